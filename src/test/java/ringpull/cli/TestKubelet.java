@@ -103,7 +103,7 @@ public final class TestKubelet implements AutoCloseable {
 
     public void unpublish(String pod) {
         var _ = NodeGrpc.newBlockingStub(channel)
-                .withDeadlineAfter(Duration.ofMinutes(2))
+                .withDeadlineAfter(Duration.ofMinutes(1))
                 .nodeUnpublishVolume(NodeUnpublishVolumeRequest.newBuilder()
                         .setVolumeId("csi-" + pod)
                         .setTargetPath(target(pod).toString())

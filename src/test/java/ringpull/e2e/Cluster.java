@@ -29,9 +29,9 @@ import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
-import ringpull.cluster.ring.RingTimeouts;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.ImageName;
+import ringpull.core.limits.Timeouts;
 import ringpull.demo.Containerd;
 import ringpull.demo.NodeConfig;
 import ringpull.demo.NodeProcess;
@@ -57,8 +57,11 @@ final class Cluster implements AutoCloseable {
 
     static final int MIB = 1 << 20;
 
-    /** JVM flags for a daemon in a test that is not about the ring's timing. */
-    static final List<String> SHORT_TIMEOUTS = List.of("-D" + RingTimeouts.PROPERTY + "=short");
+    /** JVM flags for a daemon in an ordinary test: {@link Timeouts#STRETCHED}. */
+    static final List<String> STRETCHED = List.of("-D" + Timeouts.PROPERTY + "=stretched");
+
+    /** JVM flags for a daemon in a test of faults: {@link Timeouts#QUICK_RING}. */
+    static final List<String> QUICK_RING = List.of("-D" + Timeouts.PROPERTY + "=short");
 
     /**
      * For exact counts of an origin's bytes. A lone node replaces a slow stream of more than 32 MiB by several, and loses what was
@@ -74,6 +77,7 @@ final class Cluster implements AutoCloseable {
     private final RealRegistry registry;
     private final ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor();
     private final Deque<Runnable> started = new ArrayDeque<>();
+    private List<String> timeouts = STRETCHED;
 
     /** @param registry is closed with the cluster */
     Cluster(Path directory, RealRegistry registry) {
@@ -90,6 +94,12 @@ final class Cluster implements AutoCloseable {
     /** Uses a registry with TLS, whose bytes are served to clients before the whole blob is verified. */
     static Cluster tls(Path directory) {
         return new Cluster(directory, RealRegistry.tls(directory.resolve("registry")));
+    }
+
+    /** Gives the daemons that start from now on the timeouts of production, for tests of faults. */
+    Cluster withStandardTimeouts() {
+        timeouts = QUICK_RING;
+        return this;
     }
 
     RealRegistry registry() {
@@ -155,13 +165,17 @@ final class Cluster implements AutoCloseable {
         return NodeConfig.first(directory.resolve(name), name, List.of(named)).quota("90 %");
     }
 
-    /** Starts a daemon with short ring timeouts. The caller closes it. */
+    /** Starts a daemon with stretched timeouts. The caller closes it. */
     static NodeProcess launch(NodeConfig config) throws IOException, InterruptedException {
-        return NodeProcess.start(config, List.of(), SHORT_TIMEOUTS);
+        return NodeProcess.start(config, List.of(), STRETCHED);
     }
 
     NodeProcess start(NodeConfig config) throws IOException, InterruptedException {
-        NodeProcess node = launch(config);
+        return start(config, timeouts);
+    }
+
+    NodeProcess start(NodeConfig config, List<String> flags) throws IOException, InterruptedException {
+        NodeProcess node = NodeProcess.start(config, List.of(), flags);
         atEnd(() -> {
             ProcessHandle.of(node.pid()).ifPresent(ProcessHandle::destroyForcibly);
             node.close();
@@ -262,15 +276,9 @@ final class Cluster implements AutoCloseable {
         }
     }
 
-    /** A client has its last byte before the blob is stored. */
-    static void awaitStored(NodeProcess node, Digest blob) throws IOException, InterruptedException {
-        awaitHolder(node, node.name(), blob);
-    }
-
-    /** Like {@link #awaitStored}, for a private blob, which no command names. */
-    static void awaitPrivateFile(NodeProcess node, Digest name) throws IOException, InterruptedException {
-        Path file = node.config().directory().resolve("state/private/blobs/" + name.fileName());
-        node.await("a private blob to be stored", CEILING, () -> Files.exists(file));
+    /** See {@link Await#idle}. */
+    static void awaitIdle(NodeProcess node) throws IOException, InterruptedException {
+        Await.idle(node.name(), node::metric);
     }
 
     /** Waits until a daemon knows that a member holds a blob. */

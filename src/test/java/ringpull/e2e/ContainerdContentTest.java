@@ -128,7 +128,7 @@ class ContainerdContentTest extends ClusterFixture {
             containerd.mirror(Cluster.REGISTRY, node.mirror(), Cluster.NOBODY);
             containerd.pull(IMAGE);
             SampleImage.Blob layer = largest(image);
-            Cluster.awaitStored(node, layer.digest());
+            Cluster.awaitIdle(node);
             try (FileChannel reader = FileChannel.open(Cluster.storedFile(node, layer))) {
                 for (SampleImage.Blob blob : image.contentOf(platform)) {
                     Cluster.await("one copy of " + blob, () -> isOneFile(node, containerd, blob));

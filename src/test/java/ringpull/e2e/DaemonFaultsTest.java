@@ -37,7 +37,7 @@ class DaemonFaultsTest extends ClusterFixture {
 
     @Override
     Cluster make(Path directory) {
-        return Cluster.tls(directory);
+        return Cluster.tls(directory).withStandardTimeouts();
     }
 
     private SampleImage pushLayers(int count) throws IOException {

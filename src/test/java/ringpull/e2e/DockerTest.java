@@ -58,9 +58,7 @@ class DockerTest extends ClusterFixture {
         Files.writeString(host.etc().resolve("daemon.json"), SITE);
         host.startDocker();
         node = NodeProcess.start(
-                NodeConfig.first(temp.resolve("n1"), "n1", List.of()).quota("90 %"),
-                host.inside(),
-                Cluster.SHORT_TIMEOUTS);
+                NodeConfig.first(temp.resolve("n1"), "n1", List.of()).quota("90 %"), host.inside(), Cluster.STRETCHED);
         cluster.atEnd(node::close);
     }
 

@@ -8,14 +8,12 @@ import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.nio.file.Path;
 import java.util.Map;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Future;
+import org.assertj.core.api.ThrowingConsumer;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
-import ringpull.core.blob.ByteRange;
-import ringpull.core.limits.Hedge;
 import ringpull.demo.Containerd;
 import ringpull.demo.NodeProcess;
 import ringpull.demo.Programs;
@@ -26,73 +24,44 @@ import ringpull.e2e.ScriptedMember.Script;
  * broken ones. Never a wrong byte, and a pull that ends well.
  */
 class HandoffTest extends ScriptedRingFixture {
-    /** Holds back what follows the first 16 MiB. */
-    private static final class Hold implements ScriptedMember.Gate {
-        private final CountDownLatch released = new CountDownLatch(1);
-        private final CompletableFuture<Long> heldAtNanos = new CompletableFuture<>();
-
-        @Override
-        public void pass(ByteRange range) throws InterruptedException {
-            if (range.end() > 16 * MIB) {
-                heldAtNanos.complete(System.nanoTime());
-                released.await();
-            }
-        }
-
-        /** Returns whether the hold was too brief for the holders to count as silent, which rightly brings in the registry. */
-        boolean release() {
-            released.countDown();
-            long nowNanos = System.nanoTime();
-            return nowNanos - heldAtNanos.getNow(nowNanos) < Hedge.SILENCE.toNanos() / 2;
-        }
-    }
 
     private long reads() throws InterruptedException {
         return ring.cluster.reads(one.layer());
     }
 
     @Test
-    void withTwoHonestHoldersBytesReachContainerdWhileTheRestIsStillWithThem() throws Exception {
-        Hold rest = new Hold();
-        for (int number : new int[] {1, 2}) {
-            ring.holder(one, number, one.honest().gated(rest));
-        }
-        double wrong = ScriptedRing.wrongBytesLeft(ring.node());
-
-        Future<Programs.Outcome> pull = ring.cluster.pulling(ring.containerd(), IMAGE);
-        // No more than some: the registry takes over from silent holders.
-        Cluster.await("bytes of the layer", () -> ring.unfinished(one) >= MIB || pull.isDone());
-        assertThat(pull.isDone()).isFalse();
-        boolean wasBrief = rest.release();
-
-        assertThat(Cluster.outcomeOf(pull).exit()).isZero();
-        ScriptedRing.has(one, ring.containerd());
-        if (wasBrief) {
-            assertThat(reads()).as("reads of the registry").isZero();
-        }
-        assertThat(ScriptedRing.wrongBytesLeft(ring.node())).isEqualTo(wrong);
+    void containerdReceivesBytesWhileTwoHonestHoldersStillHaveTheRest() throws Exception {
+        pullWithAPause("auto", _ -> Cluster.await("bytes of the layer", () -> ring.unfinished(one) >= MIB));
     }
 
     @Test
     void verifiedModeServesNothingBeforeVerification() throws Exception {
-        NodeProcess node = ring.start("n2", "verified");
-        Hold rest = new Hold();
+        pullWithAPause("verified", node -> {
+            Cluster.await("two runs", () -> Cluster.fromPeers(node) >= 16 * MIB);
+            assertThat(ring.unfinished(one)).isZero();
+        });
+    }
+
+    /** Both holders pause after 16 MiB until the check has run. With stretched timeouts, they do not count as silent. */
+    private void pullWithAPause(String mode, ThrowingConsumer<NodeProcess> check) throws Exception {
+        NodeProcess node = ring.cluster.start(ring.config(mode, mode), Cluster.STRETCHED);
+        CountDownLatch checked = new CountDownLatch(1);
         for (int number : new int[] {1, 2}) {
-            ring.holder(node, one, number, one.honest().gated(rest));
+            ring.holder(node, one, number, one.honest().gated(ScriptedRing.heldFrom(16 * MIB, checked)));
         }
         ring.pullThrough(node);
         try {
             Future<Programs.Outcome> pull = ring.cluster.pulling(ring.containerd(), IMAGE);
-            Cluster.await("two runs", () -> Cluster.fromPeers(node) >= 16 * MIB || pull.isDone());
-            assertThat(ring.unfinished(one)).isZero();
-            boolean wasBrief = rest.release();
+            check.accept(node);
+            assertThat(pull).isNotDone();
+            checked.countDown();
 
             assertThat(Cluster.outcomeOf(pull).exit()).isZero();
             ScriptedRing.has(one, ring.containerd());
-            if (wasBrief) {
-                assertThat(reads()).as("reads of the registry").isZero();
-            }
+            assertThat(reads()).as("reads of the registry").isZero();
+            assertThat(ScriptedRing.wrongBytesLeft(node)).isZero();
         } finally {
+            checked.countDown();
             ring.pullThrough(ring.node());
         }
     }
@@ -194,7 +163,7 @@ class HandoffTest extends ScriptedRingFixture {
     void aDiskThatRotsUnderACompleteBlobIsFoundAtTheReadAndMended() throws Exception {
         NodeProcess node = ring.node();
         ring.pullsWhole(one);
-        Cluster.awaitStored(node, one.layer().digest());
+        Cluster.awaitIdle(node);
         Cluster.flipByte(Cluster.storedFile(node, one.layer()), 7 * MIB + 7);
         Cluster.flipByte(Cluster.storedFile(node, one.layer()), one.layer().bytes() - 1);
         long before = Cluster.fromOrigin(node);

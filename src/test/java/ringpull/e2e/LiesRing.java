@@ -65,7 +65,7 @@ final class LiesRing implements AutoCloseable {
             Config.Tls files = certificate("honest").orElseThrow();
             config = config.certificates(files.cert(), files.key(), files.ca());
         }
-        node = Cluster.launch(config);
+        node = NodeProcess.start(config, List.of(), Cluster.QUICK_RING);
     }
 
     private Optional<Config.Tls> certificate(String name) throws IOException {

@@ -39,6 +39,7 @@ import ringpull.core.blob.Verification;
 import ringpull.core.config.Config;
 import ringpull.core.config.TestConfig;
 import ringpull.core.limits.RateLimiter;
+import ringpull.core.limits.Timeouts;
 import ringpull.core.tls.MemberKeys;
 import ringpull.core.tls.PeerTls;
 import ringpull.transport.tcp.ChunkServer;
@@ -100,14 +101,14 @@ final class LyingMember {
         InetSocketAddress any = new InetSocketAddress(host, 0);
         RateLimiter upload =
                 lie.bytesPerSecond == 0 ? RateLimiter.NONE : new RateLimiter(lie.bytesPerSecond, System::nanoTime);
-        data = ChunkServer.bind(any, this::open, tls, Config.Io.AUTO, upload, bytes -> {});
+        data = ChunkServer.bind(any, this::open, tls, Config.Io.AUTO, upload, bytes -> {}, Timeouts.STRETCHED);
         ControlPort control = ControlPort.bind(
                 any,
                 tls,
                 new LadderService(
                         (digest, page) -> about(digest).map(known -> known.ladder.page(page)),
                         new LadderSignatures(cluster, id, () -> epoch, keys)),
-                new ChunkService(this::open),
+                new ChunkService(this::open, Timeouts.STRETCHED),
                 new Home());
         Member self = new Member(
                 id,

@@ -53,10 +53,9 @@ class MovedAddressTest {
         try (Lan lan = Lan.open(directory)) {
             Lan.Host stays = lan.host();
             Lan.Host moves = lan.host();
-            try (NodeProcess one =
-                            NodeProcess.start(node("one", stays.address()), stays.enter(), Cluster.SHORT_TIMEOUTS);
+            try (NodeProcess one = NodeProcess.start(node("one", stays.address()), stays.enter(), Cluster.QUICK_RING);
                     NodeProcess two = NodeProcess.start(
-                            node("two", "e0").joining(one.control()), moves.enter(), Cluster.SHORT_TIMEOUTS)) {
+                            node("two", "e0").joining(one.control()), moves.enter(), Cluster.QUICK_RING)) {
                 Cluster.await("both to meet", () -> addresses(one).size() == 2);
 
                 lan.run(moves, "ip addr del " + moves.address() + "/24 dev e0");

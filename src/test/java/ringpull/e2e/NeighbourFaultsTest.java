@@ -8,13 +8,13 @@ import static ringpull.e2e.Cluster.MIB;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Future;
 import java.util.stream.StreamSupport;
 import org.junit.jupiter.api.Test;
 import ringpull.BesideOthers;
-import ringpull.LongRun;
 import ringpull.demo.Containerd;
 import ringpull.demo.NodeProcess;
 import ringpull.demo.Programs;
@@ -28,6 +28,11 @@ import ringpull.inprocess.RingView;
 @NeedsPrograms({"containerd", "ctr", "docker-registry"})
 @BesideOthers
 class NeighbourFaultsTest extends ClusterFixture {
+    @Override
+    Cluster make(Path directory) {
+        return Cluster.plain(directory).withStandardTimeouts();
+    }
+
     private SampleImage pushWithLayerOf(long bytes) throws IOException {
         return cluster.push(List.of(new Layer(bytes, Compression.GZIP), new Layer(2 * MIB, Compression.NONE)));
     }
@@ -62,7 +67,6 @@ class NeighbourFaultsTest extends ClusterFixture {
     }
 
     @Test
-    @LongRun
     void aDeadRegistryIsNotMissedWhileTheRingHoldsTheImage() throws IOException, InterruptedException {
         SampleImage image = pushWithLayerOf(12 * MIB);
         NodeProcess old = cluster.start(cluster.config("n1"));
@@ -106,7 +110,7 @@ class NeighbourFaultsTest extends ClusterFixture {
         assertThat(node.metric("ringpull_proof_failures_total", Map.of("source", "peer")))
                 .isEqualTo(1);
         assertThat(Cluster.fromOrigin(node) - asHomeOfSmallBlobs).isEqualTo(layer.bytes());
-        Cluster.awaitStored(node, layer.digest());
+        Cluster.awaitIdle(node);
         List<JsonNode> trace = trace(node, layer);
         assertThat(trace).anySatisfy(entry -> {
             assertThat(entry.path("event").asText()).isEqualTo("proof");

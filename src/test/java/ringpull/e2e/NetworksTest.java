@@ -35,7 +35,7 @@ class NetworksTest {
         NodeConfig config = NodeConfig.first(directory.resolve(host.name()), host.name(), List.of())
                 .peer("secret_file = '" + directory.resolve("secret") + "'")
                 .joining(seed);
-        return NodeProcess.start(config, enter, Cluster.SHORT_TIMEOUTS);
+        return NodeProcess.start(config, enter, Cluster.QUICK_RING);
     }
 
     /** Adds a file on one node, and pulls it on another. */

@@ -136,13 +136,13 @@ class PreviousReleaseTest extends ClusterFixture {
                 Files.write(temp.resolve("pinned"), new byte[] {1, 2, 3}).toString();
         NodeProcess node = lastRelease.start(cluster, config);
         assertPulls(node, first);
-        Cluster.awaitPrivateFile(node, newName(first));
+        awaitPrivateFile(node, newName(first));
         node.stop();
 
         node = cluster.start(config);
         assertPulls(node, first);
         assertPulls(node, second);
-        Cluster.awaitPrivateFile(node, newName(second));
+        awaitPrivateFile(node, newName(second));
         lastRelease.ringpull(node, "add", "--pin", pinned);
         node.stop();
 
@@ -178,7 +178,7 @@ class PreviousReleaseTest extends ClusterFixture {
                 Files.write(temp.resolve(from.name() + ".bin"), blob.bytes()).toString());
         Cluster.awaitHolder(to, from.name(), blob.digest());
         lastRelease.ringpull(to, "pull", blob.digest().encode());
-        Cluster.awaitStored(to, blob.digest());
+        Cluster.awaitHolder(to, to.name(), blob.digest());
     }
 
     @Test
@@ -186,7 +186,7 @@ class PreviousReleaseTest extends ClusterFixture {
         NodeConfig config = config("n1", "127.0.0.1");
         NodeProcess node = firstRelease.start(cluster, config);
         assertPulls(node, first);
-        Cluster.awaitStored(node, oldName(first));
+        Cluster.awaitHolder(node, node.name(), oldName(first));
         assertThat(statusWithoutToken(node, oldName(first), "bytes=-32"))
                 .as("the release's fault")
                 .isEqualTo(206);
@@ -195,7 +195,7 @@ class PreviousReleaseTest extends ClusterFixture {
         node = cluster.start(config);
         assertPulls(node, first);
         assertPulls(node, second);
-        Cluster.awaitPrivateFile(node, newName(second));
+        Cluster.awaitIdle(node);
         assertRefusesEveryName(node, first);
         Path pinned = Files.write(temp.resolve("pinned"), new byte[] {1, 2, 3});
         assertThat(Ran.against(node.socket(), "add", "--pin", pinned.toString()).exitCode())
@@ -320,5 +320,11 @@ class PreviousReleaseTest extends ClusterFixture {
             }
             assertLoadsKernel(current, hub);
         }
+    }
+
+    /** Earlier releases do not report whether they are idle. */
+    private static void awaitPrivateFile(NodeProcess node, Digest name) throws IOException, InterruptedException {
+        Path file = node.config().directory().resolve("state/private/blobs/" + name.fileName());
+        node.await("a private blob to be stored", Cluster.CEILING, () -> Files.exists(file));
     }
 }

@@ -23,7 +23,6 @@ import org.junit.jupiter.api.Test;
 import ringpull.BesideOthers;
 import ringpull.LongRun;
 import ringpull.core.blob.Digest;
-import ringpull.core.blob.PrivateNames;
 import ringpull.core.pki.RingSecret;
 import ringpull.demo.Containerd;
 import ringpull.demo.NodeProcess;
@@ -168,10 +167,7 @@ class PrivateImagesTest extends ClusterFixture {
 
     /** No command names a private blob. But a member announces its blobs in order, so a later public one shows that they are known. */
     private void awaitInventory(NodeProcess asked, NodeProcess holder) throws IOException, InterruptedException {
-        PrivateNames names = new PrivateNames(secret.key("private-names", "demo", PrivateNames.KEY_BYTES));
-        for (SampleImage.Blob blob : image.platforms().getFirst().blobs()) {
-            Cluster.awaitPrivateFile(holder, names.name(Cluster.REGISTRY, blob.digest()));
-        }
+        Cluster.awaitIdle(holder);
         Path later = Files.writeString(temp.resolve("later"), "added after the image");
         List<String> add = NodeProcess.command(
                 List.of("add", later.toString(), "--socket", holder.socket().toString()));

@@ -17,7 +17,6 @@ import java.util.concurrent.CompletableFuture;
 import ringpull.cluster.peer.ChunkService;
 import ringpull.cluster.ring.Member;
 import ringpull.cluster.ring.MemberId;
-import ringpull.cluster.ring.RingTimeouts;
 import ringpull.cluster.ring.wire.ControlPort;
 import ringpull.cluster.ring.wire.LadderService;
 import ringpull.cluster.ring.wire.LadderSignatures;
@@ -31,6 +30,7 @@ import ringpull.core.blob.Verification;
 import ringpull.core.config.Config;
 import ringpull.core.config.TestConfig;
 import ringpull.core.limits.RateLimiter;
+import ringpull.core.limits.Timeouts;
 import ringpull.core.tls.PeerTls;
 import ringpull.transport.ChunkSource;
 import ringpull.transport.Relay;
@@ -128,8 +128,16 @@ final class ScriptedMember implements AutoCloseable {
         Source source = new Source(script);
         Sessions sessions = new Sessions(System::nanoTime);
         ChunkServer data = first.badPath
-                ? ChunkServer.bindPlain(any, source, sessions, Config.Io.AUTO, RateLimiter.NONE, bytes -> {})
-                : ChunkServer.bind(any, source, Optional.of(tls), Config.Io.AUTO, RateLimiter.NONE, bytes -> {});
+                ? ChunkServer.bindPlain(
+                        any, source, sessions, Config.Io.AUTO, RateLimiter.NONE, bytes -> {}, Timeouts.STRETCHED)
+                : ChunkServer.bind(
+                        any,
+                        source,
+                        Optional.of(tls),
+                        Config.Io.AUTO,
+                        RateLimiter.NONE,
+                        bytes -> {},
+                        Timeouts.STRETCHED);
         Optional<Relay> path = first.badPath ? Optional.of(Relay.flipping(data.address())) : Optional.empty();
         MemberId id = new MemberId(tls.identity().memberId());
         long epoch = System.currentTimeMillis();
@@ -139,7 +147,7 @@ final class ScriptedMember implements AutoCloseable {
                 new LadderService(
                         (digest, page) -> source.of(digest).map(now -> now.ladder.page(page)),
                         new LadderSignatures(cluster, first.alias.orElse(id), () -> epoch, Optional.of(tls.keys()))),
-                new ChunkService(source));
+                new ChunkService(source, Timeouts.STRETCHED));
         if (first.badPath) {
             control.admit(member -> admission(sessions.make(member)));
         }
@@ -158,7 +166,7 @@ final class ScriptedMember implements AutoCloseable {
                 self,
                 TestConfig.ring(cluster, seed),
                 Map.of(first.digest, first.sizeBytes),
-                RingTimeouts.SHORT);
+                Timeouts.STRETCHED);
         return new ScriptedMember(data, control, ring, path, script);
     }
 

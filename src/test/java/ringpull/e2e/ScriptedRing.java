@@ -45,7 +45,7 @@ final class ScriptedRing implements AutoCloseable {
 
     private ScriptedRing(Path directory) throws IOException, InterruptedException {
         this.directory = directory;
-        cluster = Cluster.plain(directory);
+        cluster = Cluster.plain(directory).withStandardTimeouts();
         certificates = new TestCertificates(directory, "ring");
         node = start("n1", "auto");
         containerd = cluster.containerd("c1", node.mirror(), cluster.registry().url());

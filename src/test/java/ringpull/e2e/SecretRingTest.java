@@ -12,7 +12,6 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import ringpull.BesideOthers;
 import ringpull.EndToEnd;
-import ringpull.LongRun;
 import ringpull.api.client.ControlClient;
 import ringpull.core.pki.RingSecret;
 import ringpull.demo.NodeConfig;
@@ -70,7 +69,6 @@ class SecretRingTest {
     }
 
     @Test
-    @LongRun
     void theSecretChangesWithoutAPause() throws IOException, InterruptedException {
         RingSecret next = RingSecret.create();
         Path shared = write("secret", secret);

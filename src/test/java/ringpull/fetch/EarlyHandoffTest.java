@@ -34,6 +34,7 @@ import ringpull.core.blob.Digest;
 import ringpull.core.blob.Ladder;
 import ringpull.core.blob.Reason;
 import ringpull.core.limits.RateLimiter;
+import ringpull.core.limits.Timeouts;
 import ringpull.core.metrics.Meters;
 import ringpull.transport.Await;
 import ringpull.transport.ReadSink;
@@ -78,7 +79,7 @@ class EarlyHandoffTest extends FetchFixture {
                 wrong::add,
                 journal,
                 new Meters(metrics),
-                System::nanoTime);
+                Timeouts.STRETCHED);
     }
 
     @AfterEach

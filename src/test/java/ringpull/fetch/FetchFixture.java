@@ -73,7 +73,7 @@ abstract class FetchFixture {
     }
 
     Fetcher fetcher(BlobStore into, Origin from) {
-        return TestFetchers.of(into, Sources.of(ring, transport, from), journal, new Meters(metrics), System::nanoTime);
+        return TestFetchers.of(into, Sources.of(ring, transport, from), journal, new Meters(metrics));
     }
 
     BlobRequest request() {

@@ -193,7 +193,7 @@ class FetcherTest extends FetchFixture {
         origin.put(REPOSITORY, ContentKind.BLOB, digest, "application/x-layer", bytes(BYTES, 2));
         origin.authentic(false);
         Sources sources = Sources.of(ring, transport, new SeveralEndpoints());
-        try (Fetcher other = TestFetchers.of(store, sources, journal, new Meters(metrics), System::nanoTime)) {
+        try (Fetcher other = TestFetchers.of(store, sources, journal, new Meters(metrics))) {
             assertThat(finished(other.deliver(request())).state()).isEqualTo(Fetch.State.VERIFIED);
         }
         assertThat(stored()).isEqualTo(content);

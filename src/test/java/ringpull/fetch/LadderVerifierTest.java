@@ -43,11 +43,7 @@ class LadderVerifierTest extends FetchFixture {
     private final Ladders ladders = (member, digest, sizeBytes) ->
             Optional.ofNullable(offered.get(member)).map(ladder -> new Ladders.Offer(ladder, List.of()));
     private final Fetcher pulling = TestFetchers.of(
-            store,
-            new Sources(ring, ladders, transport, RateLimiter.NONE, origin),
-            journal,
-            new Meters(metrics),
-            System::nanoTime);
+            store, new Sources(ring, ladders, transport, RateLimiter.NONE, origin), journal, new Meters(metrics));
 
     @AfterEach
     void closePulling() {
@@ -76,11 +72,7 @@ class LadderVerifierTest extends FetchFixture {
         Transport liarFirst = new Gate(contradicted, TestHolders.address(1));
 
         try (Fetcher gated = TestFetchers.of(
-                store,
-                new Sources(ring, ladders, liarFirst, RateLimiter.NONE, origin),
-                journal,
-                new Meters(metrics),
-                System::nanoTime)) {
+                store, new Sources(ring, ladders, liarFirst, RateLimiter.NONE, origin), journal, new Meters(metrics))) {
             Delivery delivery = gated.deliver(bareLarge());
             awaitNote("fallback", "node-2");
             contradicted.countDown();
@@ -116,8 +108,7 @@ class LadderVerifierTest extends FetchFixture {
                 store,
                 new Sources(ring, firstFromNode1, inTurn, RateLimiter.NONE, origin),
                 journal,
-                new Meters(metrics),
-                System::nanoTime)) {
+                new Meters(metrics))) {
             Delivery.Arriving delivery = (Delivery.Arriving) gated.deliver(bareLarge());
             Await.until("a released chunk", () -> ((BlobFetch) delivery.fetch()).hasReleased());
             assertThat(delivery.fetch().handOff()).isTrue();

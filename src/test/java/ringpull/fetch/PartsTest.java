@@ -31,6 +31,7 @@ import ringpull.core.blob.Digest;
 import ringpull.core.blob.Ladder;
 import ringpull.core.blob.Repository;
 import ringpull.core.limits.RateLimiter;
+import ringpull.core.limits.Timeouts;
 import ringpull.core.metrics.Meters;
 import ringpull.fetch.range.BlobPart;
 import ringpull.transport.ChunkSource;
@@ -59,7 +60,7 @@ class PartsTest extends FetchFixture {
                 _ -> {},
                 journal,
                 new Meters(metrics),
-                System::nanoTime);
+                Timeouts.STRETCHED);
     }
 
     @AfterEach

@@ -23,6 +23,7 @@ import ringpull.core.blob.ContentKind;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.Ladder;
 import ringpull.core.limits.RateLimiter;
+import ringpull.core.limits.Timeouts;
 import ringpull.core.metrics.Meters;
 import ringpull.core.trace.Journal;
 import ringpull.store.TestBlob;
@@ -100,7 +101,7 @@ class PlainPathTest extends FetchFixture {
                 wrong -> {},
                 journal,
                 new Meters(metrics),
-                System::nanoTime);
+                Timeouts.STRETCHED);
         toClose.add(pulling);
         return finished(pulling.deliver(new BlobRequest(blob.digest(), ContentKind.BLOB, Optional.empty())));
     }

@@ -22,6 +22,7 @@ import ringpull.core.blob.Chunk;
 import ringpull.core.blob.ContentKind;
 import ringpull.core.blob.Digest;
 import ringpull.core.limits.RateLimiter;
+import ringpull.core.limits.Timeouts;
 import ringpull.core.metrics.Meters;
 import ringpull.transport.Await;
 import ringpull.transport.ChunkSource;
@@ -96,7 +97,7 @@ class RelayedChunksTest extends FetchFixture {
                 _ -> {},
                 journal,
                 meters,
-                System::nanoTime);
+                Timeouts.STRETCHED);
         toClose.add(puller);
         Delivery delivery = puller.deliver(new BlobRequest(name, ContentKind.BLOB, Optional.of(REPOSITORY)));
         try {

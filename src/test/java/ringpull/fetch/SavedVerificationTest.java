@@ -61,8 +61,7 @@ class SavedVerificationTest {
                 store,
                 new Sources(ring, ladders, by, RateLimiter.NONE, new MemoryOrigin()),
                 journal,
-                new Meters(metrics),
-                System::nanoTime);
+                new Meters(metrics));
     }
 
     private Delivery ask(Fetcher of) throws InterruptedException {

@@ -17,6 +17,7 @@ import ringpull.core.blob.ByteRange;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.Ladder;
 import ringpull.core.limits.RateLimiter;
+import ringpull.core.limits.Timeouts;
 import ringpull.core.metrics.Meters;
 import ringpull.fetch.range.BlobPart;
 import ringpull.transport.Await;
@@ -69,7 +70,7 @@ class SilentHoldersTest extends FetchFixture {
                 _ -> {},
                 journal,
                 new Meters(metrics),
-                System::nanoTime);
+                Timeouts.STRETCHED);
         toClose.add(hedging);
         neighbour(1, content);
         transport.fault(SILENT, new Fault.HoldAfter(0));

@@ -2,6 +2,7 @@ package ringpull.fetch;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.time.Duration;
 import java.time.InstantSource;
 import java.util.Optional;
 import org.junit.jupiter.api.BeforeEach;
@@ -13,20 +14,23 @@ import ringpull.cluster.blame.Standing;
 import ringpull.core.blob.Chunk;
 import ringpull.core.blob.ContentKind;
 import ringpull.core.blob.Digest;
+import ringpull.core.limits.TestClock;
+import ringpull.core.limits.Timeouts;
+import ringpull.core.limits.Wait;
 import ringpull.core.metrics.Meters;
+import ringpull.transport.Await;
 import ringpull.transport.memory.MemoryTransport;
 
 /** The only holder of a blob stands still in the middle of it, and its origin is quick. */
 class SlowHoldersTest extends FetchFixture {
-    /** How much quicker time goes for the fetcher, so that a test need not wait. */
-    private static final int HASTE = 50;
 
     private final Reputation reputation = Reputation.inMemory(InstantSource.system());
-    private Fetcher hasty;
+    private final TestClock clock = new TestClock(Timeouts.STRETCHED.with(Wait.SILENCE, Duration.ofHours(1)));
+    private Fetcher watching;
 
     @BeforeEach
     void begin() throws Exception {
-        hasty = new Fetcher(
+        watching = new Fetcher(
                 store,
                 Sources.of(ring, transport, origin),
                 new PendingEvidence(reputation, ChunkRereader.NONE, journal),
@@ -35,15 +39,19 @@ class SlowHoldersTest extends FetchFixture {
                 wrong -> {},
                 journal,
                 new Meters(metrics),
-                () -> HASTE * System.nanoTime());
-        toClose.add(hasty);
+                clock.timeouts());
+        toClose.add(watching);
         neighbour(1, content);
         transport.fault(TestHolders.address(1), new MemoryTransport.Fault.HoldAfter(Chunk.SIZE_BYTES));
     }
 
     @Test
     void theOriginBringsTheRestAndIsAskedFirstFromThenOn() throws Exception {
-        assertThat(finished(hasty.deliver(request())).state()).isEqualTo(Fetch.State.VERIFIED);
+        Delivery first = watching.deliver(request());
+        Await.until("the first chunk", () -> ((Delivery.Arriving) first).fetch().receivedBytes() >= Chunk.SIZE_BYTES);
+        clock.advance(Wait.SLOW_CHECK);
+        clock.advanceUntil("the holder to be found slow", () -> !watching.isBusy());
+        assertThat(finished(first).state()).isEqualTo(Fetch.State.VERIFIED);
 
         assertThat(stored()).isEqualTo(content);
         assertThat(reputation.standing(TestHolders.member(1).id()).map(Standing::kind))
@@ -52,7 +60,7 @@ class SlowHoldersTest extends FetchFixture {
         Digest other = origin.put(REPOSITORY, ContentKind.BLOB, "application/x-layer", next);
         ring.announce(other, TestHolders.member(1), BYTES);
         double before = count("ringpull.received.bytes", "peer");
-        assertThat(finished(hasty.deliver(new BlobRequest(other, ContentKind.BLOB, Optional.of(REPOSITORY))))
+        assertThat(finished(watching.deliver(new BlobRequest(other, ContentKind.BLOB, Optional.of(REPOSITORY))))
                         .state())
                 .isEqualTo(Fetch.State.VERIFIED);
         assertThat(count("ringpull.received.bytes", "peer")).isEqualTo(before);

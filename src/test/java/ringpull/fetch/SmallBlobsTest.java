@@ -32,6 +32,7 @@ import ringpull.cluster.swarm.SwarmEvent;
 import ringpull.core.blob.ContentKind;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.Source;
+import ringpull.core.limits.Timeouts;
 import ringpull.core.metrics.Meters;
 import ringpull.fetch.swarm.SwarmPulls;
 import ringpull.store.BlobStore;
@@ -62,7 +63,7 @@ class SmallBlobsTest extends FetchFixture {
                 wrong -> {},
                 journal,
                 new Meters(metrics),
-                System::nanoTime);
+                Timeouts.STRETCHED);
     }
 
     @AfterEach

@@ -2,12 +2,12 @@ package ringpull.fetch;
 
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.time.InstantSource;
-import java.util.function.LongSupplier;
 import ringpull.cluster.blame.ChunkRereader;
 import ringpull.cluster.blame.PendingEvidence;
 import ringpull.cluster.blame.Reputation;
 import ringpull.cluster.home.HomeAnswers;
 import ringpull.cluster.home.SmallBlobs;
+import ringpull.core.limits.Timeouts;
 import ringpull.core.metrics.Meters;
 import ringpull.core.trace.Journal;
 import ringpull.origin.memory.MemoryOrigin;
@@ -18,10 +18,10 @@ public final class TestFetchers {
     private TestFetchers() {}
 
     /** A fetcher with early release. Reputation is kept in memory, and chunks are not read twice. */
-    public static Fetcher of(BlobStore store, Sources sources, Journal journal, Meters meters, LongSupplier nanoTime) {
+    public static Fetcher of(BlobStore store, Sources sources, Journal journal, Meters meters) {
         PendingEvidence cases =
                 new PendingEvidence(Reputation.inMemory(InstantSource.system()), ChunkRereader.NONE, journal);
-        return new Fetcher(store, sources, cases, alone(store), true, _ -> {}, journal, meters, nanoTime);
+        return new Fetcher(store, sources, cases, alone(store), true, _ -> {}, journal, meters, Timeouts.STRETCHED);
     }
 
     /** The services of a node that is not in any swarm. */

@@ -34,6 +34,7 @@ import ringpull.core.blob.Grant;
 import ringpull.core.blob.Reason;
 import ringpull.core.blob.Repository;
 import ringpull.core.blob.Source;
+import ringpull.core.limits.Timeouts;
 import ringpull.origin.ClientLogins;
 import ringpull.origin.Origin;
 import ringpull.origin.OriginException;
@@ -52,7 +53,7 @@ class WithdrawnBlobsTest extends FetchFixture {
     private final PublicBlobs blobs = checkedBy(access);
 
     private PublicBlobs checkedBy(RepositoryAccess records) {
-        return new PublicBlobs(own, store, recorded, records, "configured.test"::equals, now::get);
+        return new PublicBlobs(own, store, recorded, records, "configured.test"::equals, now::get, Timeouts.STRETCHED);
     }
 
     @BeforeEach
@@ -194,7 +195,7 @@ class WithdrawnBlobsTest extends FetchFixture {
 
     @Test
     void membersDoNotGetAWithdrawnBlob() throws Exception {
-        GuardedSource holder = new GuardedSource(store::open);
+        GuardedSource holder = new GuardedSource(store::open, Timeouts.STRETCHED);
         holder.withhold(blobs::isWithheld);
         Digest inMemory = Digest.of(new byte[1]);
         HomeAnswers home = new PublicHomeAnswers(

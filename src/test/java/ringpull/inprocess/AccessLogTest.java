@@ -39,9 +39,7 @@ class AccessLogTest extends HubRingFixture {
 
     /** A line is written after its response has ended. */
     private static JsonNode line(LocalNode node, int number) throws Exception {
-        Await.until(
-                "line " + number,
-                () -> Files.exists(file(node)) && Files.readAllLines(file(node)).size() >= number);
+        node.awaitIdle();
         List<String> lines = Files.readAllLines(file(node));
         assertThat(lines).hasSize(number);
         return new ObjectMapper().readTree(lines.getLast());
@@ -101,6 +99,9 @@ class AccessLogTest extends HubRingFixture {
                             .getBytes(StandardCharsets.US_ASCII));
             assertThat(client.getInputStream().readNBytes(2 * MIB)).hasSize(2 * MIB);
         }
+        Await.until(
+                "the end of the response", () -> Files.readAllLines(file(node)).size() == 2);
+        ring.registry().valve().open();
         assertThat(summary(line(node, 2))).matches(".* 200 hung_up \\d+ pending \\[origin]");
     }
 
@@ -143,7 +144,7 @@ class AccessLogTest extends HubRingFixture {
         Files.delete(file(node));
         Files.createDirectory(file(node));
         LocalNode again = ring.join(node.config());
-        assertThat(again.pull(ring.blob(MIB))).isEmpty();
+        again.pull(ring.blob(MIB));
         Await.until("the problem", () -> again.run("status").out().contains("the access log is incomplete"));
     }
 

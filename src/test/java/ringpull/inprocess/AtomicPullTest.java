@@ -104,7 +104,6 @@ class AtomicPullTest extends FolderFixture {
                 .findAny()
                 .orElseThrow();
         Object written = inode(partial.resolve("a"));
-        NamesTest.awaitUnused(node, POLICY);
         node.ringpull("rm", POLICY);
         update(2, "--wait");
         assertThat(inode(to.resolve("a"))).isEqualTo(written);

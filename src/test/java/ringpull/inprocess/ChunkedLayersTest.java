@@ -29,6 +29,7 @@ import ringpull.cluster.home.HomeClient;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.ImageName;
 import ringpull.core.blob.Source;
+import ringpull.core.limits.Timeouts;
 import ringpull.fetch.chunked.SampleLayer;
 import ringpull.fetch.chunked.SampleLayer.File;
 import ringpull.transport.Await;
@@ -151,6 +152,7 @@ class ChunkedLayersTest extends ChunkedFixture {
     @ValueSource(booleans = {true, false})
     @LongRun
     void anotherNodeRebuildsTheLayerIfTheFirstOneDies(boolean isHome) throws Exception {
+        ring.useTimeouts(Timeouts.QUICK_RING);
         List<LocalNode> nodes = new ArrayList<>(ring.grow(3));
         KnownBlob layer = publish("v2", NEW);
         Source key = new Source.Url(Digest.of(layer.digest().bytes()).hex());
@@ -221,7 +223,7 @@ class ChunkedLayersTest extends ChunkedFixture {
             assertThat(Arrays.equals(node.get(layer).body(), NEW))
                     .as(ring.traces(layer))
                     .isTrue();
-            node.awaitStored();
+            node.awaitIdle();
 
             assertThat(keptAlive.getCount()).isZero();
             assertThat(reused(node)).as(ring.traces(layer)).isPositive();
@@ -295,7 +297,7 @@ class ChunkedLayersTest extends ChunkedFixture {
         byte[] body = node.send("GET", layer.path(repository) + query, "Authorization", PrivateRegistry.TOKEN)
                 .body();
         assertThat(Arrays.equals(body, layer.bytes())).isTrue();
-        node.awaitStored();
+        node.awaitIdle();
     }
 
     /** Accepts one token, which its token server gives to nobody. */

@@ -14,10 +14,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import ringpull.LongRun;
-import ringpull.cluster.ring.RingTimeouts;
 import ringpull.core.blob.Repository;
+import ringpull.core.limits.Timeouts;
+import ringpull.core.limits.Wait;
 import ringpull.demo.NodeConfig;
-import ringpull.node.EmbeddedDaemon;
 import ringpull.transport.Await;
 
 /** Several daemons want the same blob at the same moment, and none of them has it. */
@@ -74,16 +74,7 @@ class ColdStartTest extends LocalRingFixture {
     void aMemberThatIsNotYetEligibleSharesTheDownloadWithTheOnlyHome() throws Exception {
         LocalNode home = ring.grow(1).getFirst();
         NodeConfig config = ring.seeded(ring.config("late"));
-        RingTimeouts usual = RingTimeouts.SHORT;
-        EmbeddedDaemon.setTimeouts(
-                config.directory(),
-                new RingTimeouts(
-                        usual.probeIntervalNanos(),
-                        usual.probeTimeoutNanos(),
-                        usual.suspicionMinNanos(),
-                        usual.pushIntervalNanos(),
-                        usual.syncIntervalNanos(),
-                        Duration.ofHours(1).toNanos()));
+        ring.useTimeouts(Timeouts.STRETCHED.with(Wait.ELIGIBLE_AFTER, Duration.ofHours(1)));
         List<LocalNode> nodes = List.of(home, ring.start(config));
         for (LocalNode node : nodes) {
             Await.until("two members, and a home", () -> {
@@ -94,13 +85,13 @@ class ColdStartTest extends LocalRingFixture {
         KnownBlob blob = ring.blob(SIZE);
         valve().holdAfter(4 * MIB);
 
-        List<Future<List<String>>> pulls = ring.begin(nodes, node -> node.pull(blob));
+        List<Future<KnownBlob>> pulls = ring.begin(nodes, node -> node.pull(blob));
         Await.until(
                 "chunks from the other node",
                 () -> nodes.getFirst().fromPeers() + nodes.getLast().fromPeers() > 0);
         valve().open();
 
-        for (Future<List<String>> pull : pulls) {
+        for (Future<KnownBlob> pull : pulls) {
             LocalRing.outcomeOf(pull);
         }
         assertOneCopy(valve().sentBytes(), blob);
@@ -123,11 +114,12 @@ class ColdStartTest extends LocalRingFixture {
 
     @Test
     void theHomeAndTheOneThatReadsMostDie() throws Exception {
+        ring.useTimeouts(Timeouts.QUICK_RING);
         List<LocalNode> nodes = ring.grow(NODES);
         KnownBlob blob = ring.blob(SIZE);
         LocalNode home = ring.home(blob.digest());
         valve().holdAfter(12 * MIB);
-        List<Future<List<String>>> pulls = ring.begin(nodes, node -> node.pull(blob));
+        List<Future<KnownBlob>> pulls = ring.begin(nodes, node -> node.pull(blob));
         Await.until("a part of the blob", () -> fromOrigin(nodes) >= 6 * MIB);
         List<LocalNode> others = nodes.stream().filter(node -> node != home).toList();
         List<Long> read = ring.atOnce(others, LocalNode::fromOrigin);
@@ -147,14 +139,14 @@ class ColdStartTest extends LocalRingFixture {
         List<LocalNode> nodes = ring.grow(NODES);
         KnownBlob blob = ring.blob(2 * SIZE);
         valve().holdAfter(SIZE);
-        List<Future<List<String>>> pulls = ring.begin(nodes, node -> node.pull(blob));
+        List<Future<KnownBlob>> pulls = ring.begin(nodes, node -> node.pull(blob));
         Await.until("half of the blob", () -> valve().sentBytes() == SIZE);
         // Slow enough that the blob stays incomplete, and fast enough that no lease is revoked.
         valve().limit(4 * MIB);
         valve().holdAfter(SIZE - 2 * MIB);
 
         LocalNode late = ring.grow(1).getFirst();
-        Future<List<String>> last = ring.inBackground(() -> late.pull(blob));
+        Future<KnownBlob> last = ring.inBackground(() -> late.pull(blob));
         Await.until("the new member to catch up", () -> late.fromPeers() >= 16 * MIB);
         valve().open();
 

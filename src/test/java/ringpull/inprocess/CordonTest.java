@@ -101,7 +101,7 @@ class CordonTest extends LocalRingFixture {
         add(a, "version", "--name", "policy");
         KnownBlob cached = ring.blob(LocalRing.MIB);
         a.pull(cached);
-        a.awaitStored();
+        a.awaitIdle();
 
         api.taint("b", "karpenter.sh/disrupted");
         Await.until("b sees its taint", () -> b.ring().has(Restriction.CORDONED));

@@ -10,7 +10,6 @@ import org.junit.jupiter.api.Test;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.ImageName;
 import ringpull.host.containerd.LocalRepository;
-import ringpull.transport.Await;
 
 /** Each delivery counts once, whichever way its bytes take. */
 class DeliveredBytesTest extends HubRingFixture {
@@ -36,7 +35,7 @@ class DeliveredBytesTest extends HubRingFixture {
 
         node.pull(layer);
         node.pull(layer);
-        Await.until("both are counted", () -> sentMib(node) == 2 && deliveredMib(node) >= 2);
+        assertThat(sentMib(node)).isEqualTo(2);
         assertThat(deliveredMib(node)).isEqualTo(2);
     }
 
@@ -70,7 +69,8 @@ class DeliveredBytesTest extends HubRingFixture {
             }
         }
 
-        Await.until("the mirror has counted them", () -> sentMib(node) == 3);
+        node.awaitIdle();
+        assertThat(sentMib(node)).isEqualTo(3);
         assertThat(deliveredMib(node)).isOne();
     }
 }

@@ -44,7 +44,7 @@ class DrainTest extends LocalRingFixture {
             Path file = Files.write(temp.resolve("added"), TestImages.bytes(MIB, 2));
             leaving.ringpull("add", "--pin", file.toString());
             leaving.send("GET", "/hf/" + ModelHub.MODEL + "/resolve/main/a.bin", "Authorization", ModelHub.TOKEN);
-            leaving.awaitStored();
+            leaving.awaitIdle();
             ring.registry().stop();
 
             JsonNode drained = leaving.ringpull("drain", "--json").json();
@@ -64,7 +64,7 @@ class DrainTest extends LocalRingFixture {
                     "the drained node is no holder",
                     () -> !staying.view().holders(unnamed.digest()).contains(leaving.name()));
             assertEnds(leaving.run("status"), 3, "this node is drained");
-            assertThat(leaving.pull(unnamed)).isEmpty();
+            leaving.pull(unnamed);
 
             leaving.ringpull("resume");
             ring.awaitSettled();
@@ -162,7 +162,6 @@ class DrainTest extends LocalRingFixture {
             Files.write(file, TestImages.bytes(MIB, i));
             nodes.get(i).ringpull("add", file.toString());
         }
-        NamesTest.awaitUnused(nodes.getFirst(), file.toString());
 
         nodes.getFirst().ringpull("rm", "--everywhere", file.toString());
 

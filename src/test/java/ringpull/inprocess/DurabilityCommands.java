@@ -173,7 +173,6 @@ final class DurabilityCommands {
 
     private Attempt remove(int node, Subject subject, boolean force) throws Exception {
         String name = content.name(subject);
-        NamesTest.awaitUnused(nodes.get(node), name);
         List<Version> listed = acknowledged.get(node).complete(NamesTest.ls(nodes.get(node)), subject).stream()
                 .filter(oneOf -> oneOf.size() == 1)
                 .map(List::getFirst)

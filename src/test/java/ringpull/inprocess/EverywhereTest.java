@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static ringpull.inprocess.NamesTest.APP;
 import static ringpull.inprocess.NamesTest.assertEnds;
-import static ringpull.inprocess.NamesTest.awaitUnused;
 import static ringpull.inprocess.NamesTest.ls;
 import static ringpull.inprocess.NamesTest.names;
 
@@ -26,11 +25,11 @@ import ringpull.cli.CommandLineApp;
 import ringpull.cli.Ran;
 import ringpull.cluster.ring.Member;
 import ringpull.cluster.ring.MemberId;
-import ringpull.cluster.ring.RingTimeouts;
 import ringpull.cluster.ring.wire.ControlPort;
 import ringpull.cluster.ring.wire.RingNode;
 import ringpull.core.blob.Digest;
 import ringpull.core.config.TestConfig;
+import ringpull.core.limits.Timeouts;
 import ringpull.core.pki.SecretCertificates;
 import ringpull.core.tls.PeerTls;
 import ringpull.demo.NodeConfig;
@@ -76,8 +75,6 @@ class EverywhereTest extends LocalRingFixture {
         assertEnds(
                 first.run("rm", "--everywhere", "--dry-run", APP + ":v1"), 0, "n2: would remove", "n3: would remove");
         assertEnds(first.run("rm", "--everywhere", "--dry-run", file.toString()), 1, "n2: " + root + " is pinned");
-        awaitUnused(first, root.toString());
-        awaitUnused(nodes.get(1), root.toString());
         assertEnds(
                 first.run("rm", "--everywhere", "--force", file.toString()),
                 0,
@@ -155,7 +152,7 @@ class EverywhereTest extends LocalRingFixture {
                 "",
                 List.of("tcp"));
         try (RingNode _ = RingNode.start(
-                port, self, TestConfig.ring(LocalRing.CLUSTER, first.control()), Map.of(), RingTimeouts.SHORT)) {
+                port, self, TestConfig.ring(LocalRing.CLUSTER, first.control()), Map.of(), Timeouts.STRETCHED)) {
             first.awaitEligible(3);
 
             assertEnds(

@@ -111,10 +111,8 @@ class FolderUpdateTest extends FolderFixture {
         for (Map<String, String> files : versions) {
             String root = publish(files);
             pull(POLICY);
-            NamesTest.awaitUnused(node, POLICY);
             node.ringpull("rm", POLICY);
             assertThat(add(to)).isEqualTo(root);
-            NamesTest.awaitUnused(node, to.toString());
             node.ringpull("rm", to.toString());
         }
     }

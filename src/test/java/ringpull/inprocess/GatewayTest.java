@@ -12,6 +12,7 @@ import java.util.List;
 import java.util.concurrent.Future;
 import org.junit.jupiter.api.Test;
 import ringpull.core.blob.Digest;
+import ringpull.core.limits.Timeouts;
 import ringpull.origin.OriginContract;
 import ringpull.origin.hub.ModelHub;
 import ringpull.transport.Await;
@@ -29,10 +30,10 @@ class GatewayTest extends GatewayFixture {
         ring.atOnce(nodes.subList(0, 3), node -> node.ringpull("pull", IMAGE));
 
         assertThat(ring.registry().valve().sentBytes()).as(ring.traces(layer)).isLessThan(layer.sizeBytes() * 3L / 2);
-        Await.until("the gateway to count the layer", () -> relayed(nodes.getLast()) >= layer.sizeBytes());
+        assertThat(relayed(nodes.getLast())).isGreaterThanOrEqualTo(layer.sizeBytes());
         assertThat(nodes.getLast().storedFile(layer.digest())).doesNotExist();
         assertThat(ring.traces(layer)).contains("through gate");
-        assertThat(nodes.getFirst().pull(layer)).isEmpty();
+        nodes.getFirst().pull(layer);
         assertThat(nodes.getFirst().resolve("absent").statusCode()).isEqualTo(404);
         assertThat(nodes.getFirst().run("status").out()).doesNotContain("is not mirrored");
     }
@@ -46,7 +47,7 @@ class GatewayTest extends GatewayFixture {
                             ring.config("gate"))
                     .getFirst();
 
-            assertThat(inner.pull(blob)).isEmpty();
+            ring.whileTimePasses(() -> inner.pull(blob));
             HttpResponse<byte[]> range = inner.get(ring.blob(40 * MIB), "Range", "bytes=30000000-30000099");
             assertThat(range.statusCode()).isEqualTo(206);
             assertThat(range.body()).hasSize(100);
@@ -55,10 +56,11 @@ class GatewayTest extends GatewayFixture {
 
     @Test
     void aDownloadGoesOnWhenItsGatewayDies() throws Exception {
+        ring.useTimeouts(Timeouts.QUICK_RING);
         KnownBlob blob = ring.blob(16 * MIB);
         List<LocalNode> nodes = start(inner("a"), ring.config("one"), ring.config("two"));
         ring.registry().valve().holdAfter(4 * MIB);
-        Future<List<String>> pull = ring.inBackground(() -> nodes.getFirst().pull(blob));
+        Future<KnownBlob> pull = ring.inBackground(() -> nodes.getFirst().pull(blob));
         Await.until("a gateway to send", () -> relayed(nodes.get(1)) + relayed(nodes.get(2)) > 0);
 
         nodes.get(relayed(nodes.get(1)) > 0 ? 1 : 2).kill();

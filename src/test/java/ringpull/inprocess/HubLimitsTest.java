@@ -7,6 +7,8 @@ import java.util.List;
 import java.util.concurrent.Semaphore;
 import org.junit.jupiter.api.Test;
 import ringpull.core.blob.Digest;
+import ringpull.core.limits.Timeouts;
+import ringpull.core.limits.Wait;
 import ringpull.origin.OriginContract;
 import ringpull.origin.hub.ModelHub;
 
@@ -100,6 +102,7 @@ class HubLimitsTest extends HubRingFixture {
 
     @Test
     void aSlowFileInGitLoadsAtTheFirstTryAndIsThenShared() throws Exception {
+        ring.useTimeouts(Timeouts.STRETCHED.withStandard(Wait.HUB_BODY));
         LocalNode node = grow(1).getFirst();
         Semaphore slow = new Semaphore(0);
         hub.rule(exchange -> {

@@ -68,6 +68,6 @@ abstract class HubRingFixture extends LocalRingFixture {
                     .as(file.getKey())
                     .isEqualTo(Digest.of(file.getValue()));
         }
-        node.awaitStored();
+        node.awaitIdle();
     }
 }

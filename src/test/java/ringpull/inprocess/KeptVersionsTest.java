@@ -76,9 +76,7 @@ class KeptVersionsTest extends LocalRingFixture {
         assertResolvesTo(node, current);
 
         Digest left = Digest.of(Files.readAllBytes(small.resolve("shard0")));
-        NamesTest.awaitUnused(node, left.toString());
         assertThat(add(node, current).exitCode()).as("unchanged files").isZero();
-        NamesTest.awaitUnused(node, NAME);
         node.ringpull("unpin", NAME);
         assertThat(add(node, next).exitCode()).isZero();
     }

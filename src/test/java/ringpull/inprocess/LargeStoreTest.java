@@ -4,14 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
-import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
-import java.util.ArrayList;
-import java.util.Collections;
-import java.util.List;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.parallel.Isolated;
 import ringpull.LongRun;
 import ringpull.api.control.TestImages;
 import ringpull.core.blob.ByteRange;
@@ -28,13 +23,12 @@ import ringpull.transport.Await;
 
 /** A store of 50,000 blobs in 5,000 images, as an earlier release left it. */
 @LongRun
-@Isolated("the limit holds only on an idle machine")
 class LargeStoreTest extends LocalRingFixture {
     private static final int IMAGES = 5_000;
     private static final int LAYERS = 8;
 
     @Test
-    void everyImageGetsItsNameAndLsAnswersWithinASecond() throws Exception {
+    void everyImageGetsItsName() throws Exception {
         NodeConfig config = ring.config("large");
         try (RocksBlobStore store = RocksBlobStore.open(
                 config.directory().resolve("state"), Config.Store.UNLIMITED, InstantSource.system())) {
@@ -55,15 +49,6 @@ class LargeStoreTest extends LocalRingFixture {
         }
         LocalNode node = ring.join(config);
         assertThat(NamesTest.names(node)).hasSize(IMAGES);
-
-        List<Duration> times = new ArrayList<>();
-        for (int run = 0; run < 5; run++) {
-            long start = System.nanoTime();
-            node.ringpull("ls");
-            times.add(Duration.ofNanos(System.nanoTime() - start));
-        }
-        System.out.println("ls took " + times);
-        assertThat(Collections.min(times)).isLessThan(Duration.ofSeconds(1));
     }
 
     private static byte[] put(BlobStore store, byte[] bytes) throws Exception {

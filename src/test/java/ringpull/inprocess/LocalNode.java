@@ -8,7 +8,7 @@ import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -17,6 +17,7 @@ import ringpull.cli.Ran;
 import ringpull.cluster.ring.Membership;
 import ringpull.cluster.ring.wire.RingNode;
 import ringpull.core.blob.Digest;
+import ringpull.core.limits.Timeouts;
 import ringpull.demo.NodeConfig;
 import ringpull.demo.NodeProcess;
 import ringpull.node.EmbeddedDaemon;
@@ -34,23 +35,31 @@ public final class LocalNode {
     private final ComparingClient client;
     private final AtomicBoolean alive = new AtomicBoolean(true);
 
-    LocalNode(NodeConfig config, HttpClient http, ComparingClient client) throws IOException {
+    LocalNode(NodeConfig config, Timeouts timeouts, HttpClient http, ComparingClient client) throws IOException {
         this.config = config;
         this.http = http;
         this.client = client;
         Files.createDirectories(config.directory());
-        daemon = new EmbeddedDaemon(write(config));
+        daemon = new EmbeddedDaemon(write(config, timeouts), timeouts);
         addresses = daemon.addresses();
         view = new RingView(socket());
     }
 
     /** Writes the configuration file, which {@code ringpull reload} reads. */
     public static Path write(NodeConfig config) throws IOException {
+        return write(config, Timeouts.STRETCHED);
+    }
+
+    private static Path write(NodeConfig config, Timeouts timeouts) throws IOException {
         String limits = "[limits]\nback_off = false\n"; // other tests put this host under pressure
         String text =
                 config.toml().contains("[limits]") ? config.toml().replace("[limits]", limits) : config.toml() + limits;
         // NodeConfig writes [mirror] itself, so a test adds a key to it as a line "mirror.key = value".
         text = text.replaceFirst("(?s)(\\[mirror]\n)(.*?\n)mirror\\.([^\n]*\n)", "$1$3$2");
+
+        if (timeouts.factor() > 1 && !text.contains("[handoff]")) {
+            text += "[handoff]\nheader_wait = '30 s'\n";
+        }
         return Files.writeString(config.directory().resolve("ringpull.toml"), text + isolation(config));
     }
 
@@ -100,21 +109,26 @@ public final class LocalNode {
     }
 
     /**
-     * Downloads a blob through the mirror and compares every byte. Resumes a response that breaks off, and asks again
-     * where a real client would turn to the registry. The last byte is sent before the blob is stored, so this also waits
-     * for the store, unless the blob bypasses it. Other members may not know of the blob yet.
-     *
-     * @return the reasons of the responses that had no bytes
+     * Downloads a blob through the mirror, compares every byte, and calls {@link #awaitIdle}. A response that breaks off is
+     * resumed. A refusal fails the test, because containerd would bypass the ring. Other members may not know of the blob yet.
      */
-    public List<String> pull(KnownBlob blob) throws InterruptedException {
-        List<String> refusals = new ArrayList<>();
-        long deadline = System.nanoTime() + LocalRing.CEILING.toNanos();
+    public KnownBlob pull(KnownBlob blob) throws InterruptedException {
+        return pull(blob, Duration.ZERO);
+    }
+
+    /** The same for tests of faults, but it asks again where a real client would turn to the registry. */
+    public KnownBlob pullDespiteRefusals(KnownBlob blob) throws InterruptedException {
+        return pull(blob, LocalRing.CEILING);
+    }
+
+    private KnownBlob pull(KnownBlob blob, Duration retryFor) throws InterruptedException {
+        long deadline = System.nanoTime() + retryFor.toNanos();
         client.take(this::mirror, LocalRing.REPOSITORY, blob, 0, blob.sizeBytes(), new ComparingClient.Witness() {
             @Override
             public void refused(KnownBlob blob, String reason, String detail) {
-                refusals.add(reason);
-                if (!isAlive() || System.nanoTime() - deadline > 0) {
-                    throw new AssertionError(name() + " does not deliver " + blob + ": " + detail);
+
+                if (!isAlive() || System.nanoTime() - deadline >= 0) {
+                    throw new AssertionError(name() + " has refused " + blob + ": " + detail);
                 }
             }
 
@@ -123,19 +137,19 @@ public final class LocalNode {
                 throw new AssertionError(name() + " sent " + bytes + " wrong bytes of " + blob + " after " + offset);
             }
         });
-        try {
-            Await.until(name() + " to store " + blob, () -> !view.isStoring(blob.digest()));
-        } catch (IOException e) {
-            if (isAlive()) {
-                throw new AssertionError(name() + " does not report whether it has stored " + blob, e);
-            }
-        }
-        return refusals;
+        awaitIdle();
+        return blob;
     }
 
-    /** Waits until the blobs that {@link #send} has received are stored. No other download may be unfinished. */
-    void awaitStored() throws IOException, InterruptedException {
-        Await.until(name() + " to store its downloads", () -> !view.hasPartialBlobs());
+    /** See {@link Await#idle}. A stopped daemon is idle. */
+    public void awaitIdle() throws InterruptedException {
+        try {
+            Await.idle(name(), this::metric);
+        } catch (IOException e) {
+            if (isAlive()) {
+                throw new AssertionError(name() + " does not report its metrics", e);
+            }
+        }
     }
 
     /** Sends one GET for a blob or manifest of the ring's registry. */

@@ -20,6 +20,8 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 import ringpull.core.blob.Digest;
+import ringpull.core.limits.TestClock;
+import ringpull.core.limits.Timeouts;
 import ringpull.core.pki.RingSecret;
 import ringpull.core.tls.TestCertificates;
 import ringpull.demo.NodeConfig;
@@ -47,6 +49,8 @@ public final class LocalRing implements AutoCloseable {
     private final AtomicInteger addresses = new AtomicInteger();
     private final AtomicInteger names = new AtomicInteger();
     private final AtomicInteger blobs = new AtomicInteger();
+    private final TestClock clock = new TestClock(Timeouts.STRETCHED);
+    private volatile Timeouts timeouts = clock.timeouts();
     private final ComparingClient client = new ComparingClient(REGISTRY);
     private final HttpClient http =
             HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
@@ -85,6 +89,16 @@ public final class LocalRing implements AutoCloseable {
     /** A ring secret and a registry with TLS, as in production. */
     public static LocalRing secure(Path directory) throws IOException {
         return new LocalRing(directory, true, true);
+    }
+
+    /** Replaces {@link Timeouts#STRETCHED} for the daemons that start from now on. */
+    public void useTimeouts(Timeouts others) {
+        timeouts = others;
+    }
+
+    /** The clock by which all daemons measure silence, unless {@link #useTimeouts} has replaced it. */
+    public TestClock clock() {
+        return clock;
     }
 
     public BlobRegistry registry() {
@@ -133,7 +147,7 @@ public final class LocalRing implements AutoCloseable {
 
     /** Starts a daemon with exactly this configuration, and does not wait for it to join anything. */
     public LocalNode start(NodeConfig config) throws IOException {
-        LocalNode node = new LocalNode(config, http, client);
+        LocalNode node = new LocalNode(config, timeouts, http, client);
         started.add(node);
         return node;
     }
@@ -189,6 +203,13 @@ public final class LocalRing implements AutoCloseable {
         }
     }
 
+    /** Calls {@link LocalNode#awaitIdle} for all running daemons. */
+    public void awaitIdle() throws InterruptedException {
+        for (LocalNode node : nodes()) {
+            node.awaitIdle();
+        }
+    }
+
     /** Waits until all running daemons know that this one has the blob. */
     public void awaitHolder(LocalNode holder, KnownBlob blob) throws IOException, InterruptedException {
         for (LocalNode node : nodes()) {
@@ -208,6 +229,13 @@ public final class LocalRing implements AutoCloseable {
     /** Runs a task on each of these nodes at once, and returns the results in their order. */
     public <T> List<T> atOnce(List<LocalNode> nodes, Task<T> task) throws InterruptedException {
         return outcomesOf(begin(nodes, task));
+    }
+
+    /** Runs a task that has to wait for a silent source. See {@link TestClock#advanceUntil}. */
+    public <T> T whileTimePasses(Callable<T> task) throws InterruptedException {
+        Future<T> running = inBackground(task);
+        clock.advanceUntil("the end of the task", running::isDone);
+        return outcomeOf(running);
     }
 
     public static <T> List<T> outcomesOf(List<Future<T>> tasks) throws InterruptedException {

@@ -1,10 +1,12 @@
 package ringpull.inprocess;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static ringpull.inprocess.LocalRing.MIB;
 
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.Future;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -35,10 +37,11 @@ class LocalRingTest {
             LocalNode again = ring.join(holder.config());
             ring.awaitHolder(again, blob);
 
-            assertThat(reader.pull(blob)).isEmpty();
+            reader.pull(blob);
             assertThat(reader.fromPeers()).isEqualTo(blob.sizeBytes());
             assertThat(reader.trace(blob.digest())).isNotEmpty();
-            Await.until("the holder to count what it sent", () -> again.toPeers() >= blob.sizeBytes());
+            again.awaitIdle();
+            assertThat(again.toPeers()).isGreaterThanOrEqualTo(blob.sizeBytes());
         }
     }
 
@@ -49,7 +52,7 @@ class LocalRingTest {
             KnownBlob blob = ring.blob(6 * MIB);
             Valve valve = ring.registry().valve();
             valve.holdAfter(3 * MIB);
-            Future<List<String>> pull = ring.inBackground(() -> node.pull(blob));
+            Future<KnownBlob> pull = ring.inBackground(() -> node.pullDespiteRefusals(blob));
             Await.until("a part of the blob", () -> node.fromOrigin() >= 2 * MIB);
 
             ring.registry().stop();
@@ -60,6 +63,35 @@ class LocalRingTest {
 
             LocalRing.outcomeOf(pull);
             assertThat(ring.registry().requests(blob.digest())).hasSizeGreaterThan(1);
+        }
+    }
+
+    @Test
+    void aRefusalFailsAPull() throws Exception {
+        try (LocalRing ring = LocalRing.plain(temp)) {
+            LocalNode node = ring.grow(1).getFirst();
+            KnownBlob missing = KnownBlob.random(0, 100);
+
+            assertThatThrownBy(() -> node.pull(missing)).isInstanceOf(AssertionError.class);
+            assertThat(ring.registry().requests(missing.digest())).hasSize(1);
+        }
+    }
+
+    @Test
+    void aDownloadIsATaskUntilItIsStoredAlsoWithoutAClient() throws Exception {
+        try (LocalRing ring = LocalRing.plain(temp)) {
+            LocalNode node = ring.grow(1).getFirst();
+            KnownBlob blob = ring.blob(3 * MIB);
+            ring.registry().valve().holdAnswers();
+            Future<?> client = ring.inBackground(() -> node.get(blob));
+            Await.until("a response and a download", () -> node.metric("ringpull_tasks_running", Map.of()) == 2);
+            client.cancel(true);
+            Await.until("only the download", () -> node.metric("ringpull_tasks_running", Map.of()) == 1);
+
+            ring.registry().valve().open();
+            node.awaitIdle();
+
+            assertThat(node.storedFile(blob.digest())).hasBinaryContent(blob.bytes());
         }
     }
 }

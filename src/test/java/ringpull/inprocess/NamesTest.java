@@ -47,13 +47,6 @@ class NamesTest extends LocalRingFixture {
         assertThat(ran.out() + ran.err()).contains(fragments);
     }
 
-    /** The daemon releases the pins of a command a moment after the command has ended. */
-    static void awaitUnused(LocalNode node, String name) throws Exception {
-        Await.until(
-                "no command uses " + name,
-                () -> !node.run("rm", "--dry-run", "--force", name).err().contains("running"));
-    }
-
     /** Requests what containerd does. */
     static void pullAsClient(LocalNode node, String tag, KnownBlob manifest, List<KnownBlob> parts) throws Exception {
         assertThat(node.send("HEAD", "/v2/" + LocalRing.REPOSITORY + "/manifests/" + tag + "?ns=" + LocalRing.REGISTRY)
@@ -154,7 +147,7 @@ class NamesTest extends LocalRingFixture {
             assertThat(node.send("GET", "/hf/" + ModelHub.MODEL + "/resolve/main/a%20b.bin")
                             .body())
                     .isEqualTo(weights);
-            node.awaitStored();
+            node.awaitIdle();
             node.ringpull(
                     "pull", url + "?token=secret", "--to", temp.resolve("to").toString());
             String root = node.ringpull("add", "--json", folder.toString())
@@ -218,7 +211,7 @@ class NamesTest extends LocalRingFixture {
                                     ModelHub.TOKEN)
                             .body())
                     .isEqualTo(weights);
-            node.awaitStored();
+            node.awaitIdle();
 
             assertEnds(Ran.pin(node.socket(), Map.of(), model), 3, "pinned the version on this node");
             assertThat(ls(node)).map(entry -> entry.path("version").asText()).containsExactly(ModelHub.COMMIT);
@@ -249,7 +242,7 @@ class NamesTest extends LocalRingFixture {
         node.ringpull("pin", APP + ":pinned");
         node.ringpull("add", "--pin", file.toString());
 
-        assertThat(node.pull(ring.blob(2 * MIB))).isEmpty();
+        node.pull(ring.blob(2 * MIB));
         assertThat(ls(node))
                 .allMatch(entry -> entry.path("complete").asBoolean())
                 .map(entry -> entry.path("pinned_by").toString())
@@ -293,7 +286,6 @@ class NamesTest extends LocalRingFixture {
             assertEnds(Ran.pin(node.socket(), Map.of("HF_TOKEN", "hf_good"), page), 0, "pinned hf://");
             assertThat(ls(node)).map(entry -> entry.path("version").asText()).containsExactly(ModelHub.COMMIT);
             node.ringpull("unpin", "hf://TEAM/model-7b");
-            awaitUnused(node, page);
             node.ringpull("rm", page);
             assertThat(ls(node)).isEmpty();
         }

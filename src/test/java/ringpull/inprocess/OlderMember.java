@@ -11,7 +11,6 @@ import java.util.Map;
 import java.util.Optional;
 import ringpull.cluster.ring.Member;
 import ringpull.cluster.ring.MemberId;
-import ringpull.cluster.ring.RingTimeouts;
 import ringpull.cluster.ring.wire.ControlPort;
 import ringpull.cluster.ring.wire.RingNode;
 import ringpull.core.blob.BlobFile;
@@ -21,6 +20,7 @@ import ringpull.core.blob.Repository;
 import ringpull.core.config.Config;
 import ringpull.core.config.TestConfig;
 import ringpull.core.limits.RateLimiter;
+import ringpull.core.limits.Timeouts;
 import ringpull.core.metrics.Meters;
 import ringpull.core.trace.Journal;
 import ringpull.fetch.BlobRequest;
@@ -49,7 +49,8 @@ final class OlderMember implements AutoCloseable {
     /** @param seed the control port of a member of a ring without certificates */
     OlderMember(String name, String seed, String registry, URI endpoint) throws IOException {
         InetSocketAddress any = new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);
-        data = ChunkServer.bind(any, store::open, Optional.empty(), Config.Io.AUTO, RateLimiter.NONE, bytes -> {});
+        data = ChunkServer.bind(
+                any, store::open, Optional.empty(), Config.Io.AUTO, RateLimiter.NONE, bytes -> {}, Timeouts.STRETCHED);
         control = ControlPort.bind(any, Optional.empty());
         Member self = new Member(
                 new MemberId("0123456789abcdef0123456789abcdef"),
@@ -61,15 +62,14 @@ final class OlderMember implements AutoCloseable {
                 "",
                 "",
                 List.of("tcp"));
-        ring = RingNode.start(control, self, TestConfig.ring("demo", seed), Map.of(), RingTimeouts.SHORT);
-        transport = new TcpTransport(Optional.empty(), Config.Io.AUTO, System::nanoTime);
+        ring = RingNode.start(control, self, TestConfig.ring("demo", seed), Map.of(), Timeouts.STRETCHED);
+        transport = new TcpTransport(Optional.empty(), Config.Io.AUTO, System::nanoTime, Timeouts.STRETCHED);
         origin = new OciOrigin(List.of(TestConfig.registry(registry, "endpoints = ['" + endpoint + "']")));
         fetcher = TestFetchers.of(
                 store,
                 new Sources(ring, ring.ladders(), transport, RateLimiter.NONE, origin),
                 new Journal(InstantSource.system()),
-                new Meters(metrics),
-                System::nanoTime);
+                new Meters(metrics));
     }
 
     /** Brings a blob; its size. */

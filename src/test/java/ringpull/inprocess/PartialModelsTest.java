@@ -8,7 +8,6 @@ import java.util.Map;
 import org.junit.jupiter.api.Test;
 import ringpull.cli.Ran;
 import ringpull.origin.hub.ModelHub;
-import ringpull.transport.Await;
 
 /** {@code ls} calls a model complete only if the node has all of its files. */
 class PartialModelsTest extends HubRingFixture {
@@ -17,8 +16,9 @@ class PartialModelsTest extends HubRingFixture {
     }
 
     /** A client has its last byte before the file is stored. Until then, the model is listed as incomplete. */
-    private static void awaitPartial(LocalNode node) throws InterruptedException {
-        Await.until("a partial model", () -> node.run("ls", NAME).out().endsWith("partial\n"));
+    private static void assertPartial(LocalNode node) throws InterruptedException {
+        node.awaitIdle();
+        assertThat(node.run("ls", NAME).out()).endsWith("partial\n");
     }
 
     @Test
@@ -26,12 +26,12 @@ class PartialModelsTest extends HubRingFixture {
         LocalNode node = grow(1).getFirst();
 
         node.send("GET", FILES + "main/config.json");
-        awaitPartial(node);
+        assertPartial(node);
         assertThat(isComplete(node, NAME)).isFalse();
         assertThat(isComplete(node, NAME, "--everywhere")).isFalse();
 
         snapshot(node);
-        Await.until("the model is complete", () -> isComplete(node, NAME));
+        assertThat(isComplete(node, NAME)).isTrue();
         assertThat(isComplete(node, NAME, "--everywhere")).isTrue();
     }
 
@@ -40,7 +40,7 @@ class PartialModelsTest extends HubRingFixture {
         List<LocalNode> nodes = grow(2);
         nodes.getFirst().ringpull("pull", NAME);
         snapshot(nodes.getLast());
-        Await.until("the model is complete", () -> isComplete(nodes.getLast(), NAME));
+        assertThat(isComplete(nodes.getLast(), NAME)).isTrue();
 
         for (LocalNode node : nodes) {
             assertThat(ls(node, NAME, "--everywhere").getFirst().path("nodes").asInt())
@@ -64,7 +64,7 @@ class PartialModelsTest extends HubRingFixture {
         hub.gate();
         LocalNode node = grow(1).getFirst();
         node.send("GET", FILES + "main/weights/model.safetensors", TOKEN);
-        awaitPartial(node);
+        assertPartial(node);
         assertThat(isComplete(node, NAME)).isFalse();
 
         Ran pinned = Ran.pin(node.socket(), Map.of("HF_TOKEN", ModelHub.TOKEN.substring("Bearer ".length())), NAME);

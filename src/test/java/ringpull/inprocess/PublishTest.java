@@ -21,6 +21,8 @@ import org.junit.jupiter.api.Test;
 import ringpull.cli.Ran;
 import ringpull.core.blob.Digest;
 import ringpull.core.delta.Checkpoints;
+import ringpull.core.limits.Timeouts;
+import ringpull.core.limits.Wait;
 import ringpull.transport.Await;
 
 /** Folders under a name in the ring, from the command line. */
@@ -183,6 +185,7 @@ class PublishTest extends LocalRingFixture {
 
     @Test
     void aRestartedNodeThatHasNotFoundItsRingDoesNotTrustItsOwnRecord() throws Exception {
+
         List<LocalNode> nodes = ring.grow(2);
         Path first = step();
         publish(nodes.getFirst(), first);
@@ -191,6 +194,7 @@ class PublishTest extends LocalRingFixture {
             node.kill();
         }
 
+        ring.useTimeouts(Timeouts.STRETCHED.withStandard(Wait.NAME_CALL));
         // The first has no seed and waits to be called. The seed of the second does not answer.
         List<LocalNode> alone = List.of(
                 ring.start(nodes.getFirst().config()),

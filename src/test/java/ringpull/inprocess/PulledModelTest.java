@@ -11,6 +11,8 @@ import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 import ringpull.core.blob.Digest;
+import ringpull.core.limits.Timeouts;
+import ringpull.core.limits.Wait;
 import ringpull.origin.OriginContract;
 import ringpull.origin.hub.ModelHub;
 import ringpull.transport.Await;
@@ -109,6 +111,7 @@ class PulledModelTest extends HubRingFixture {
 
     @Test
     void aSilentHubIsNotWaitedFor() throws Exception {
+        ring.useTimeouts(Timeouts.STRETCHED.withStandard(Wait.HUB, Wait.HUB_IN_OUTAGE));
         LocalNode node = grow(1).getFirst();
         node.ringpull("pull", NAME);
         Semaphore silence = new Semaphore(0);

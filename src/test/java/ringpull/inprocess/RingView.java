@@ -37,18 +37,6 @@ public final class RingView implements AutoCloseable {
                 .sum();
     }
 
-    /** Whether this node has all chunks of the blob, but not yet the stored blob. */
-    boolean isStoring(Digest blob) throws IOException {
-        return client.holders(blob.encode(), "").getBlobsList().stream()
-                .flatMap(row -> row.getHoldersList().stream())
-                .filter(holder -> holder.getSelf() && !holder.getComplete())
-                .anyMatch(holder -> holder.getPresentBytes() == holder.getSizeBytes());
-    }
-
-    boolean hasPartialBlobs() throws IOException {
-        return client.status().getBlobsPartial() > 0;
-    }
-
     /** The name of the first member in a digest's order. */
     public String home(Digest digest) throws IOException {
         return client.ringOrder(digest.toString(), 1).getMembers(0).getName();

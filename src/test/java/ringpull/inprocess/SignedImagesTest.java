@@ -21,6 +21,8 @@ import ringpull.LongRun;
 import ringpull.cli.Ran;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.ImageName;
+import ringpull.core.limits.Timeouts;
+import ringpull.core.limits.Wait;
 import ringpull.core.manifest.Platform;
 import ringpull.core.signature.TestSigner;
 import ringpull.host.setup.UncheckedPulls;
@@ -203,7 +205,8 @@ class SignedImagesTest extends LocalRingFixture {
         }
         assertThat(ask(node, NAME, "sha512:" + good.hex().repeat(2))).startsWith("403");
         Path log = node.config().directory().resolve("state/access.log");
-        Await.until("the access log", () -> Files.readString(log).contains("\"signature\":\"unsigned\""));
+        node.awaitIdle();
+        assertThat(log).content().contains("\"signature\":\"unsigned\"");
 
         Files.delete(key);
         assertThat(ask(node, NAME + ":good", good)).startsWith("403").contains("the policy cannot be used");
@@ -234,6 +237,7 @@ class SignedImagesTest extends LocalRingFixture {
 
     @Test
     void aWarningThatWaitsForTheRegistryRefusesNothing() throws Exception {
+        ring.useTimeouts(Timeouts.STRETCHED.withStandard(Wait.SIGNATURE_WARNING));
         Digest good = signed("good");
         Path next = temp.resolve("next.pub");
         LocalNode node = node(

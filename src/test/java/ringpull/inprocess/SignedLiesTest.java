@@ -55,7 +55,7 @@ class SignedLiesTest extends LocalRingFixture {
             var _ = ring.inBackground(() -> liar.get(blob));
             Await.until("a false chunk at " + liar, () -> liar.fromOrigin() >= MIB);
         }
-        List<Future<List<String>>> pulls = ring.begin(victims, victim -> victim.pull(blob));
+        List<Future<KnownBlob>> pulls = ring.begin(victims, victim -> victim.pull(blob));
         for (LocalNode victim : victims) {
             for (LocalNode liar : liars.keySet()) {
                 Await.until(victim + " to read from " + liar, () -> hasReadFrom(liar, victim));

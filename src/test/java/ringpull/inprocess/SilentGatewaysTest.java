@@ -7,7 +7,6 @@ import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.Future;
 import org.junit.jupiter.api.Test;
-import ringpull.transport.Await;
 
 /** Routes to the origin that fall silent. Each gateway has its own copy of the registry, which a test can hold. */
 class SilentGatewaysTest extends GatewayFixture {
@@ -22,7 +21,7 @@ class SilentGatewaysTest extends GatewayFixture {
             LocalNode inner = nodes.getFirst();
             inner.ringpull("pause"); // it then downloads without a swarm or a home
             inner.pull(atBoth(other));
-            Await.until("a gateway to count the blob", () -> relayed(nodes.get(1)) + relayed(nodes.get(2)) > 0);
+
             boolean usesOne = relayed(nodes.get(1)) > 0;
             LocalNode cutOff = nodes.get(usesOne ? 1 : 2);
             BlobRegistry silent = usesOne ? ring.registry() : other;
@@ -34,10 +33,9 @@ class SilentGatewaysTest extends GatewayFixture {
             KnownBlob second = atBoth(other);
 
             silent.valve().holdAnswers();
-            Future<List<String>> ownPull = ring.inBackground(() -> cutOff.pull(own));
-            assertThat(inner.pull(first)).isEmpty();
-            assertThat(LocalRing.outcomeOf(ownPull)).isEmpty();
-            assertThat(inner.pull(second)).isEmpty();
+            Future<KnownBlob> ownPull = ring.inBackground(() -> cutOff.pull(own));
+            ring.whileTimePasses(() -> List.of(inner.pull(first), LocalRing.outcomeOf(ownPull)));
+            inner.pull(second);
 
             for (KnownBlob blob : List.of(first, own, second)) {
                 assertThat(healthy.requests(blob.digest())).hasSize(1);
@@ -66,11 +64,13 @@ class SilentGatewaysTest extends GatewayFixture {
             int probes = slow.requests("").size();
 
             blobs.holdAnswers();
-            Future<List<String>> pull = ring.inBackground(() -> inner.pull(blob));
-            Await.until("two checks of the route", () -> slow.requests("").size() >= probes + 2);
+            Future<KnownBlob> pull = ring.inBackground(() -> inner.pull(blob));
+            ring.clock()
+                    .advanceUntil(
+                            "two checks of the route", () -> slow.requests("").size() >= probes + 2);
             blobs.open();
 
-            assertThat(LocalRing.outcomeOf(pull)).isEmpty();
+            LocalRing.outcomeOf(pull);
             assertThat(slow.requests(blob.digest())).hasSize(1);
         }
     }

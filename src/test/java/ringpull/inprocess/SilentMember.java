@@ -8,13 +8,15 @@ import java.net.ServerSocket;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.atomic.AtomicInteger;
 import ringpull.cluster.ring.Member;
 import ringpull.cluster.ring.MemberId;
-import ringpull.cluster.ring.RingTimeouts;
 import ringpull.cluster.ring.wire.ControlPort;
 import ringpull.cluster.ring.wire.RingNode;
 import ringpull.cluster.swarm.wire.SwarmNode;
 import ringpull.core.config.TestConfig;
+import ringpull.core.limits.Timeouts;
+import ringpull.transport.Await;
 import ringpull.v1.SwarmBytes;
 import ringpull.v1.SwarmGrpc;
 import ringpull.v1.SwarmHeard;
@@ -31,6 +33,7 @@ final class SilentMember implements AutoCloseable {
     private final ServerSocket data = new ServerSocket(0, 256, InetAddress.getLoopbackAddress());
     private final ControlPort control;
     private final RingNode ring;
+    private final AtomicInteger requests = new AtomicInteger();
 
     /** @param seed the control port of a member of a ring without certificates */
     SilentMember(String seed) throws IOException {
@@ -46,14 +49,19 @@ final class SilentMember implements AutoCloseable {
                 "",
                 "",
                 List.of("tcp", SwarmNode.TRANSPORT));
-        ring = RingNode.start(control, self, TestConfig.ring(LocalRing.CLUSTER, seed), Map.of(), RingTimeouts.SHORT);
+        ring = RingNode.start(control, self, TestConfig.ring(LocalRing.CLUSTER, seed), Map.of(), Timeouts.STRETCHED);
     }
 
     void announce(KnownBlob blob) {
         ring.hold(blob.digest(), blob.sizeBytes());
     }
 
-    private static final class Unanswered extends SwarmGrpc.SwarmImplBase {
+    /** Waits until so many requests for tags and small blobs have arrived. */
+    void awaitRequests(int count) throws InterruptedException {
+        Await.until(() -> count + " requests, not " + requests, () -> requests.get() >= count);
+    }
+
+    private final class Unanswered extends SwarmGrpc.SwarmImplBase {
         @Override
         public StreamObserver<SwarmTold> tell(StreamObserver<SwarmHeard> sender) {
             return new StreamObserver<>() {
@@ -69,16 +77,24 @@ final class SilentMember implements AutoCloseable {
         }
 
         @Override
-        public void resolve(SwarmTag question, StreamObserver<SwarmTagAnswer> responses) {}
+        public void resolve(SwarmTag question, StreamObserver<SwarmTagAnswer> responses) {
+            requests.incrementAndGet();
+        }
 
         @Override
-        public void inline(SwarmWish request, StreamObserver<SwarmBytes> responses) {}
+        public void inline(SwarmWish request, StreamObserver<SwarmBytes> responses) {
+            requests.incrementAndGet();
+        }
 
         @Override
-        public void small(SwarmWish request, StreamObserver<SwarmBytes> responses) {}
+        public void small(SwarmWish request, StreamObserver<SwarmBytes> responses) {
+            requests.incrementAndGet();
+        }
 
         @Override
-        public void substitute(SwarmWish request, StreamObserver<SwarmBytes> responses) {}
+        public void substitute(SwarmWish request, StreamObserver<SwarmBytes> responses) {
+            requests.incrementAndGet();
+        }
 
         @Override
         public void ping(SwarmPing ping, StreamObserver<SwarmPing> responses) {}

@@ -5,6 +5,7 @@ import static ringpull.inprocess.LocalRing.MIB;
 
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Future;
@@ -12,8 +13,8 @@ import java.util.function.Supplier;
 import org.junit.jupiter.api.Test;
 import ringpull.cluster.ring.Restriction;
 import ringpull.core.blob.Digest;
-import ringpull.core.limits.Hedge;
-import ringpull.core.limits.RunningTime;
+import ringpull.core.limits.Timeouts;
+import ringpull.core.limits.Wait;
 import ringpull.transport.Await;
 
 /** While a home, a holder or an origin is silent, the next source is asked too. */
@@ -56,11 +57,11 @@ class SilentSourcesTest extends LocalRingFixture {
         return ring.image("m" + ++manifests, List.of(config, ring.blob(10)));
     }
 
-    /** Requests all blobs on all nodes at once. None may be refused. */
-    private void pullAll(List<KnownBlob> blobs) throws Exception {
-        List<Future<List<String>>> pulls = new ArrayList<>();
+    /** Requests all blobs on all nodes at once. */
+    private List<Future<KnownBlob>> beginAll(List<KnownBlob> blobs) {
+        List<Future<KnownBlob>> pulls = new ArrayList<>();
         blobs.forEach(blob -> pulls.addAll(ring.begin(ring.nodes(), node -> node.pull(blob))));
-        assertThat(LocalRing.outcomesOf(pulls)).allMatch(List::isEmpty);
+        return pulls;
     }
 
     private void awaitAnnounced(SilentMember silent, List<KnownBlob> blobs) throws Exception {
@@ -75,9 +76,9 @@ class SilentSourcesTest extends LocalRingFixture {
     @Test
     void oneSubstituteAsksTheRegistryForASilentHome() throws Exception {
         List<LocalNode> nodes = ring.grow(3);
-        try (SilentMember _ = addSilent()) {
+        try (SilentMember silent = addSilent()) {
             KnownBlob config = withHome(SilentMember.NAME, () -> ring.blob(300));
-            pullAll(List.of(withHome("n1", () -> manifest(config))));
+            LocalRing.outcomesOf(beginAll(List.of(withHome("n1", () -> manifest(config)))));
             KnownBlob manifest = withHome(SilentMember.NAME, () -> manifest(ring.blob(10)));
             String tag = tagWithHome(SilentMember.NAME);
             ring.registry().tag(tag, withHome("n1", () -> manifest(config)).bytes());
@@ -88,7 +89,11 @@ class SilentSourcesTest extends LocalRingFixture {
                                     "HEAD",
                                     "/v2/" + LocalRing.REPOSITORY + "/manifests/" + tag + "?ns=" + LocalRing.REGISTRY)
                             .statusCode());
-            pullAll(List.of(config, manifest));
+            List<Future<KnownBlob>> pulls = beginAll(List.of(config, manifest));
+            silent.awaitRequests(3 * nodes.size());
+            assertThat(pulls).noneMatch(Future::isDone);
+            ring.clock().advance(Wait.SILENCE);
+            LocalRing.outcomesOf(pulls);
 
             assertThat(LocalRing.outcomesOf(resolved)).containsOnly(200);
             assertThat(ring.registry().requests(tag)).hasSizeLessThan(nodes.size());
@@ -102,20 +107,23 @@ class SilentSourcesTest extends LocalRingFixture {
         List<LocalNode> nodes = ring.grow(3);
         KnownBlob manifest = manifest(ring.blob(10));
         ring.registry().valve().holdAnswers();
-        List<Future<List<String>>> pulls = ring.begin(nodes, node -> node.pull(manifest));
+        List<Future<KnownBlob>> pulls = ring.begin(nodes, node -> node.pull(manifest));
         Await.until(
                 "the home's request",
                 () -> !ring.registry().requests(manifest.digest()).isEmpty());
-        RunningTime.Stopwatch held = RunningTime.PROCESS.start();
-        Await.until("the silence to pass", () -> held.elapsed().compareTo(Hedge.SILENCE.plusMillis(500)) > 0);
+        Timeouts timeouts = ring.clock().timeouts();
+        long endNanos = timeouts.clock().getAsLong() + timeouts.nanos(Wait.SILENCE) * 5 / 4;
+        ring.clock().advanceUntil("the silence to pass", () -> timeouts.clock().getAsLong() - endNanos > 0);
         ring.registry().valve().open();
 
-        assertThat(LocalRing.outcomesOf(pulls)).allMatch(List::isEmpty);
+        LocalRing.outcomesOf(pulls);
         assertThat(ring.registry().requests(manifest.digest())).hasSize(1);
     }
 
     @Test
     void blobsOfASilentHolderLeaveTheRegistryOnce() throws Exception {
+        // A probe of the registry's speed would count as a request.
+        ring.useTimeouts(ring.clock().timeouts().with(Wait.SLOW_CHECK, Duration.ofHours(1)));
         ring.grow(2);
         try (SilentMember silent = addSilent()) {
             List<KnownBlob> small = List.of(
@@ -128,7 +136,7 @@ class SilentSourcesTest extends LocalRingFixture {
             all.addAll(List.of(medium, large));
             awaitAnnounced(silent, all);
 
-            pullAll(all);
+            ring.whileTimePasses(() -> LocalRing.outcomesOf(beginAll(all)));
 
             for (KnownBlob blob : small) {
                 assertThat(ring.registry().requests(blob.digest()))
@@ -150,15 +158,10 @@ class SilentSourcesTest extends LocalRingFixture {
             ring.awaitHolder(nodes.getFirst(), blob);
             awaitAnnounced(silent, List.of(blob));
 
-            RunningTime.Stopwatch watch = RunningTime.PROCESS.start();
-            assertThat(nodes.getLast().pull(blob)).isEmpty();
-            boolean wasDelayed = watch.wasDelayed();
+            ring.whileTimePasses(() -> nodes.getLast().pull(blob));
 
             assertThat(ring.registry().requests(blob.digest())).isEmpty();
-            // The silent holder's timeout is in real time, and ends less than a second after the other is asked.
-            if (!wasDelayed) {
-                assertThat(ring.traces(blob)).doesNotContain("sent nothing");
-            }
+            assertThat(ring.traces(blob)).doesNotContain("sent nothing");
         }
     }
 
@@ -170,7 +173,7 @@ class SilentSourcesTest extends LocalRingFixture {
             KnownBlob blob = ring.blob(3 * MIB);
             awaitAnnounced(silent, List.of(blob));
 
-            assertThat(node.pull(blob)).isEmpty();
+            ring.whileTimePasses(() -> node.pull(blob));
 
             assertThat(ring.registry().requests(blob.digest())).hasSize(1);
             assertThat(ring.traces(blob)).doesNotContainPattern("(?s)sent nothing.*sent nothing");
@@ -194,13 +197,13 @@ class SilentSourcesTest extends LocalRingFixture {
                         .contains(holder.ring().self().id()));
         ring.registry().valve().holdAnswers();
 
-        List<Future<List<String>>> pulls =
+        List<Future<KnownBlob>> pulls =
                 List.of(ring.inBackground(() -> reader.pull(spared)), ring.inBackground(() -> reader.pull(late)));
         Await.until(
                 "the request", () -> !ring.registry().requests(late.digest()).isEmpty());
         holder.add(late);
 
-        assertThat(LocalRing.outcomesOf(pulls)).allMatch(List::isEmpty);
+        ring.whileTimePasses(() -> LocalRing.outcomesOf(pulls));
         assertThat(reader.fromOrigin()).isZero();
         assertThat(ring.registry().requests(spared.digest())).hasSize(1);
     }
@@ -216,7 +219,13 @@ class SilentSourcesTest extends LocalRingFixture {
             KnownBlob first = ring.blob(2 * MIB);
             KnownBlob second = ring.blob(2 * MIB);
 
-            assertThat(GatewayFixture.get(node, "two.test", first).body()).isEqualTo(first.bytes());
+            Future<byte[]> waiting = ring.inBackground(
+                    () -> GatewayFixture.get(node, "two.test", first).body());
+            Await.until("the request", () -> !mirror.requests(first.digest()).isEmpty());
+            assertThat(ring.registry().requests(first.digest())).isEmpty();
+            ring.clock().advance(Wait.SILENCE);
+
+            assertThat(LocalRing.outcomeOf(waiting)).isEqualTo(first.bytes());
             assertThat(GatewayFixture.get(node, "two.test", second).body()).isEqualTo(second.bytes());
 
             assertThat(mirror.requests(first.digest())).hasSize(1);

@@ -16,7 +16,6 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import ringpull.cli.Ran;
 import ringpull.origin.hub.ModelHub;
-import ringpull.transport.Await;
 
 /** Each command accepts the names that another accepts or prints. */
 class SpellingsTest extends HubRingFixture {
@@ -77,7 +76,7 @@ class SpellingsTest extends HubRingFixture {
         KnownBlob image = ring.image("v1", List.of(config, layer));
         String version = image.digest().hex().substring(0, 12);
         NamesTest.pullAsClient(node, "v1", image, List.of(config));
-        Await.until("the name", () -> node.ringpull("ls").out().contains("partly cached"));
+        assertThat(node.ringpull("ls").out()).contains("partly cached");
         assertThat(node.storedFile(layer.digest())).doesNotExist();
 
         node.ringpull("pin", APP + ":v1@" + version);
@@ -96,7 +95,6 @@ class SpellingsTest extends HubRingFixture {
             assertThat(ls(node, name)).as(name).hasSize(1);
             node.ringpull("pin", name);
             node.ringpull("unpin", name);
-            NamesTest.awaitUnused(node, name);
             assertEnds(node.run("rm", "--dry-run", name), 0, "would remove");
         }
         // These are also names of images, so only ls takes them for the added files.
@@ -139,7 +137,6 @@ class SpellingsTest extends HubRingFixture {
         root(node, "add", folder("one").toString(), "--name=" + name);
 
         assertEnds(node.run("pin", name), 0, "pinned " + name);
-        NamesTest.awaitUnused(node, name);
         node.ringpull("rm", "--force", name);
         assertEnds(node.run("rm", "--force", name), 5, "write ring://" + name);
 

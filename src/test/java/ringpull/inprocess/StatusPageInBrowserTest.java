@@ -68,7 +68,7 @@ class StatusPageInBrowserTest extends HubRingFixture {
 
             browser.type("input", "app:");
             ring.registry().valve().holdAfter(14 * MIB);
-            List<Future<List<String>>> pulls = ring.begin(nodes, each -> each.pull(slow));
+            List<Future<KnownBlob>> pulls = ring.begin(nodes, each -> each.pull(slow));
             Await.until(
                     "the download to appear",
                     () -> browser.text().matches("(?s).*MiB of 24.0 MiB\\s+[\\d.]+ [KM]iB/s.*"));

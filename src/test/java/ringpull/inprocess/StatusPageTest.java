@@ -94,7 +94,7 @@ class StatusPageTest extends HubRingFixture {
         KnownBlob slow = ring.blob(4 * MIB);
         assertThat(awaitText(node, "Problems of the kind prefetch: 1")).doesNotContain("absent");
         ring.registry().valve().holdAfter(2 * MIB);
-        Future<List<String>> running = ring.inBackground(() -> node.pull(slow));
+        Future<KnownBlob> running = ring.inBackground(() -> node.pull(slow));
         awaitText(node, "app:one");
         assertThat(awaitText(node, "2.0 MiB of 4.0 MiB"))
                 .contains(

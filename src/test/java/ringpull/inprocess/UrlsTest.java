@@ -18,6 +18,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import ringpull.cli.Ran;
 import ringpull.core.blob.Digest;
+import ringpull.core.limits.Wait;
 import ringpull.demo.NodeConfig;
 import ringpull.origin.OriginContract;
 import ringpull.transport.Await;
@@ -115,6 +116,8 @@ class UrlsTest extends LocalRingFixture {
 
         nodes.getFirst().kill();
         server.gate = _ -> true;
+        ring.awaitSettled();
+        ring.clock().advance(Wait.FIRST_READER);
 
         assertThat(pull(nodes.getLast(), url)).isEqualTo(Digest.of(data));
         assertThat(LocalRing.outcomeOf(first).exitCode()).isNotZero();

@@ -20,6 +20,8 @@ import ringpull.core.blob.Digest;
 import ringpull.core.blob.ImageName;
 import ringpull.core.blob.Reference;
 import ringpull.core.config.Config;
+import ringpull.core.limits.Timeouts;
+import ringpull.core.limits.Wait;
 import ringpull.transport.Await;
 
 /** The commands of an ordinary user. They name that role's socket, which {@code UsersUnderSystemdTest} finds by itself. */
@@ -197,8 +199,7 @@ class UsersTest extends HubRingFixture {
         image("large", 6 * MIB);
 
         pull(0, APP + "0");
-        // The first command's pins end a moment after it.
-        Await.until("space in the share", () -> run("pull", APP + "1").exitCode() == 0);
+        pull(0, APP + "1");
 
         assertThat(node.storedFile(own.getFirst().digest())).doesNotExist();
         assertThat(node.storedFile(own.getLast().digest())).exists();
@@ -241,9 +242,7 @@ class UsersTest extends HubRingFixture {
             for (KnownBlob file : files) {
                 adder.add(file);
                 ring.awaitHolder(adder, file);
-                Await.until(
-                        "space in the share",
-                        () -> run("pull", file.digest().toString()).exitCode() == 0);
+                pull(0, file.digest().toString());
             }
             assertThat(node.storedFile(files.getFirst().digest())).doesNotExist();
 
@@ -253,13 +252,15 @@ class UsersTest extends HubRingFixture {
             pull(0, "--sha256=" + last.hex(), "http://" + web.host() + "/any", "--to=" + temp + "/a");
             image("v1", MIB);
 
-            Await.until("a refusal", () -> pull(1, APP + "v1").contains("only copies"));
+            assertThat(pull(1, APP + "v1")).contains("only copies");
             assertThat(node.storedFile(last)).exists();
         }
     }
 
     @Test
     void aUrlIsNeitherListedNorFoundAndCountsAgainstTheShare() throws Exception {
+        // holders tries an unknown URL as an image, and the web server never answers the TLS handshake.
+        ring.useTimeouts(Timeouts.STRETCHED.withStandard(Wait.TAG));
         try (WebServer web = new WebServer();
                 WebServer unlisted = new WebServer()) {
             start("64 MiB", "5 MiB", "[[registry]]\nname = '" + web.host() + "'");

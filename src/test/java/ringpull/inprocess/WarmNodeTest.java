@@ -8,6 +8,7 @@ import java.util.concurrent.Future;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import ringpull.LongRun;
+import ringpull.core.limits.Timeouts;
 import ringpull.transport.Await;
 
 /** Several nodes pull a blob that one node already has. That node's upload is limited, so that the pulls overlap. */
@@ -33,8 +34,9 @@ class WarmNodeTest {
             ring.awaitHolder(warm, blob);
             long before = ring.registry().valve().sentBytes();
 
-            assertThat(ring.atOnce(pullers, node -> node.pull(blob))).allMatch(List::isEmpty);
+            ring.atOnce(pullers, node -> node.pull(blob));
 
+            warm.awaitIdle();
             assertThat(copies(warm.toPeers())).as(() -> ring.traces(blob)).isLessThan(1.3);
             assertThat(copies(ring.registry().valve().sentBytes() - before))
                     .as(() -> ring.traces(blob))
@@ -54,6 +56,7 @@ class WarmNodeTest {
 
             ring.atOnce(pullers, node -> node.ringpull("pull", blob.digest().toString()));
 
+            warm.awaitIdle();
             assertThat(copies(warm.toPeers())).as(() -> ring.traces(blob)).isLessThan(1.3);
             for (LocalNode node : pullers) {
                 assertThat(node.storedFile(blob.digest())).hasBinaryContent(blob.bytes());
@@ -62,9 +65,9 @@ class WarmNodeTest {
     }
 
     @Test
-    @LongRun
     void whenTheNodeDiesTheRestLeavesTheRegistryOnce() throws Exception {
         try (LocalRing ring = LocalRing.secure(temp)) {
+            ring.useTimeouts(Timeouts.QUICK_RING);
             List<LocalNode> pullers = ring.grow(PULLERS);
             LocalNode warm = ring.join(ring.config("warm").more("[limits]\nupload = '4 MiB'"));
             KnownBlob blob = ring.blob(BYTES);
@@ -72,7 +75,7 @@ class WarmNodeTest {
             ring.awaitHolder(warm, blob);
             long before = ring.registry().valve().sentBytes();
 
-            List<Future<List<String>>> pulls = ring.begin(pullers, node -> node.pull(blob));
+            List<Future<KnownBlob>> pulls = ring.begin(pullers, node -> node.pull(blob));
             Await.until("half of the blob to be sent", () -> copies(warm.toPeers()) >= 0.5);
             warm.kill();
             LocalRing.outcomesOf(pulls);

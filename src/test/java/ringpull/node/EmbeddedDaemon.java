@@ -5,15 +5,15 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
-import ringpull.cluster.ring.RingTimeouts;
 import ringpull.cluster.ring.wire.RingNode;
 import ringpull.core.config.Config;
 import ringpull.core.config.ConfigFile;
 import ringpull.core.config.Settings;
+import ringpull.core.limits.Timeouts;
 import ringpull.demo.NodeProcess;
 import ringpull.host.os.NativeLibraries;
 
-/** A {@link Daemon} in the tests' own process, with short timeouts. */
+/** A {@link Daemon} in the tests' own process. */
 public final class EmbeddedDaemon {
     static {
         // Otherwise the first daemon's state directory is used, which its test deletes.
@@ -22,27 +22,18 @@ public final class EmbeddedDaemon {
 
     private static final Map<Path, Map<String, String>> ENVIRONMENTS = new ConcurrentHashMap<>();
 
-    private static final Map<Path, RingTimeouts> TIMEOUTS = new ConcurrentHashMap<>();
-
     private final Daemon daemon;
 
     public EmbeddedDaemon(Config config) throws IOException {
         daemon = Daemon.start(
                 new LiveConfig(Path.of("/nonexistent"), false, new Settings(config, Map.of(), Map.of())),
-                RingTimeouts.SHORT);
+                Timeouts.STRETCHED);
     }
 
     /** A daemon that can reload this file. */
-    public EmbeddedDaemon(Path file) throws IOException {
+    public EmbeddedDaemon(Path file, Timeouts timeouts) throws IOException {
         Map<String, String> environment = ENVIRONMENTS.getOrDefault(file.resolveSibling(""), Map.of());
-        daemon = Daemon.start(
-                new LiveConfig(file, false, ConfigFile.settings(file, false), environment),
-                TIMEOUTS.getOrDefault(file.resolveSibling(""), RingTimeouts.SHORT));
-    }
-
-    /** Sets the timeouts for each daemon whose configuration file is in this directory. */
-    public static void setTimeouts(Path directory, RingTimeouts timeouts) {
-        TIMEOUTS.put(directory, timeouts);
+        daemon = Daemon.start(new LiveConfig(file, false, ConfigFile.settings(file, false), environment), timeouts);
     }
 
     /** Sets the variables of Kubernetes for each daemon whose configuration file is in this directory. */

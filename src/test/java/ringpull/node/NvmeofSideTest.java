@@ -15,6 +15,7 @@ import ringpull.cluster.peer.DiskLeasesFixture;
 import ringpull.core.blob.ByteRange;
 import ringpull.core.blob.Digest;
 import ringpull.core.config.ConfigFile;
+import ringpull.core.limits.Timeouts;
 import ringpull.core.metrics.Meters;
 import ringpull.core.text.Problem;
 import ringpull.transport.Await;
@@ -69,14 +70,15 @@ class NvmeofSideTest extends DiskLeasesFixture {
                 sessions,
                 Optional.empty(),
                 new Meters(new SimpleMeterRegistry()),
-                parts);
+                parts,
+                Timeouts.STRETCHED);
         shows(side.exports());
         return side;
     }
 
     private List<FallbackTransport.Preferred> preferred(
             NvmeofSide side, DiskLeases leases, Optional<FallbackTransport.Preferred> rdma) {
-        List<FallbackTransport.Preferred> preferred = side.preferred(leases, rdma);
+        List<FallbackTransport.Preferred> preferred = side.preferred(leases, rdma, Timeouts.STRETCHED);
         preferred.forEach(each -> open.add(each.transport()));
         return preferred;
     }

@@ -14,6 +14,7 @@ import org.junit.jupiter.api.io.TempDir;
 import ringpull.core.blob.BlobFile;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.PrivateNames;
+import ringpull.core.limits.Timeouts;
 import ringpull.fetch.points.SharedPoints;
 import ringpull.inprocess.LocalNode;
 import ringpull.inprocess.LocalRing;
@@ -33,7 +34,9 @@ class SharedPointsTest {
             NodeContext context = (NodeContext) field(fetching, "node");
             PrivateNames names = FetchSide.privateNames(context.config());
             return new Member(
-                    new SharedPoints(fetching.fetcher, context.store(), fetching.records, names), context, names);
+                    new SharedPoints(fetching.fetcher, context.store(), fetching.records, names, Timeouts.STRETCHED),
+                    context,
+                    names);
         }
 
         private static Object field(Object owner, String name) throws ReflectiveOperationException {

@@ -16,9 +16,9 @@ import ringpull.cluster.ring.Membership.Status;
 import ringpull.cluster.ring.Ring;
 import ringpull.cluster.ring.RingEffect;
 import ringpull.cluster.ring.RingEvent;
-import ringpull.cluster.ring.RingTimeouts;
 import ringpull.cluster.ring.wire.WireLimits;
 import ringpull.core.blob.Digest;
+import ringpull.core.limits.Timeouts;
 
 /** A place where a daemon runs, once or several times after another. */
 public final class SimNode {
@@ -156,7 +156,7 @@ public final class SimNode {
                 simulation.generator(index * 101L + life),
                 announce,
                 simulation.memberNumbers,
-                RingTimeouts.STANDARD);
+                Timeouts.STANDARD);
         simulation.started(this);
         blobs.forEach((digest, size) -> happen(new RingEvent.Held(digest, size)));
         happen(new RingEvent.Tick());

@@ -1,6 +1,8 @@
 package ringpull.transport;
 
+import java.io.IOException;
 import java.time.Duration;
+import java.util.Map;
 import java.util.function.Supplier;
 
 /** Waiting for a condition, with a ceiling that no working machine reaches. */
@@ -46,5 +48,19 @@ public final class Await {
             }
             Thread.sleep(Math.clamp(waited.toMillis() / 8, POLL_MILLIS_MIN, POLL_MILLIS_MAX));
         }
+    }
+
+    /** Reads a daemon's metrics. */
+    @FunctionalInterface
+    public interface Metrics {
+        double metric(String name, Map<String, String> labels) throws IOException, InterruptedException;
+    }
+
+    /**
+     * Waits until a daemon has no response or download running. A client gets its last byte before the blob is stored, counted,
+     * traced and logged, so a test calls this before it checks any of those.
+     */
+    public static void idle(String name, Metrics daemon) throws IOException, InterruptedException {
+        until(name + " to be idle", () -> daemon.metric("ringpull_tasks_running", Map.of()) == 0);
     }
 }

@@ -104,8 +104,7 @@ final class KilledPull {
                 store,
                 Sources.of(new NoHolders(), new NoTransport(), new SlowOrigin(blob)),
                 new Journal(InstantSource.system()),
-                new Meters(new SimpleMeterRegistry()),
-                System::nanoTime);
+                new Meters(new SimpleMeterRegistry()));
         Repository repository = new Repository("registry.test", "bench");
         if (fetcher.deliver(new BlobRequest(digest, ContentKind.BLOB, Optional.of(repository)))
                 instanceof Delivery.Arriving(var fetch)) {

@@ -15,6 +15,7 @@ import java.util.UUID;
 import ringpull.core.blob.BlobFile;
 import ringpull.core.blob.ByteRange;
 import ringpull.core.blob.Digest;
+import ringpull.core.limits.Timeouts;
 import ringpull.host.helper.NvmeofEndpoint;
 import ringpull.transport.ChunkSource;
 import ringpull.transport.TransferException;
@@ -111,7 +112,8 @@ final class NvmeofReads {
                         sessions,
                         directory.resolve("exports"),
                         bytes + (4L << 20),
-                        System::nanoTime);
+                        System::nanoTime,
+                        Timeouts.STANDARD);
                 NvmeofTransport transport =
                         new NvmeofTransport(socket, new LocalLeasing(exports, sessions), System::nanoTime)) {
             while (rounds.next()) {

@@ -120,9 +120,11 @@ final class DownloadEvidence {
         if (!evidence.hasSuspects()) {
             return;
         }
+        var task = trace.meters().beginTask();
         try {
             threads.execute(() -> {
-                try (BlobFile file = store.open(digest).orElse(null)) {
+                try (task;
+                        BlobFile file = store.open(digest).orElse(null)) {
                     if (file != null) {
                         evidence.compareWithVerified(file);
                     }
@@ -133,6 +135,7 @@ final class DownloadEvidence {
                 }
             });
         } catch (RejectedExecutionException e) {
+            task.close();
             log.debug("the daemon stopped before the sources of {} were checked", digest);
         }
     }

@@ -6,7 +6,6 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
-import java.util.function.LongSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import ringpull.cluster.blame.ChunkRereader;
@@ -14,6 +13,7 @@ import ringpull.cluster.blame.Evidence;
 import ringpull.cluster.blame.PendingEvidence;
 import ringpull.cluster.blame.Reputation;
 import ringpull.core.hash.HashThreads;
+import ringpull.core.limits.Timeouts;
 import ringpull.core.metrics.Meters;
 import ringpull.core.trace.BlobTrace;
 import ringpull.core.trace.Journal;
@@ -56,7 +56,7 @@ final class Downloads implements AutoCloseable {
             ManifestSizes manifestSizes,
             Journal journal,
             Meters meters,
-            LongSupplier nanoTime) {
+            Timeouts timeouts) {
         this.store = store;
         this.sources = sources;
         this.cases = cases;
@@ -72,7 +72,7 @@ final class Downloads implements AutoCloseable {
                 sources.download(),
                 cases.reputation(),
                 threads,
-                nanoTime);
+                timeouts);
         homes = new HomeBlobs(swarm.swarmClient(), swarm.smallBlobs(), manifestSizes);
     }
 
@@ -82,7 +82,7 @@ final class Downloads implements AutoCloseable {
 
     /** Starts the download of a blob on its own thread. */
     void begin(BlobRequest request, BlobFetch fetch, StoreFullCache storeFull, WrongBytes wrongBytes, Runnable ended) {
-        threads.execute(() -> {
+        execute(() -> {
             try {
                 download(request, fetch).run(storeFull, wrongBytes);
             } finally {
@@ -101,8 +101,17 @@ final class Downloads implements AutoCloseable {
         Components parts = components(request, fetch, events, unused);
         boolean trustsMembers = engine.client().statements().areSigned();
         ProvisionalDownload download = new ProvisionalDownload(parts, sizeBytes, role, trustsMembers);
-        download.start(threads);
+        download.start(this::execute);
         return download;
+    }
+
+    private void execute(Runnable download) {
+        Meters.Task task = meters.beginTask();
+        threads.execute(() -> {
+            try (task) {
+                download.run();
+            }
+        });
     }
 
     /** The components of one download. */
@@ -120,10 +129,12 @@ final class Downloads implements AutoCloseable {
         Evidence evidence = blame.evidence();
         LadderSearch ladders = new LadderSearch(request.digest(), sources.ladders(), evidence, threads);
         BlobVerifier verifier = new BlobVerifier(fetch, ladders, hashing, System::nanoTime);
-        SizeCheck sizes = new SizeCheck(request, manifestSizes, fetch.origins(), sources.origin(), store, trace);
+        SizeCheck sizes = new SizeCheck(
+                request, manifestSizes, fetch.origins(), sources.origin(), store, trace, engine.timeouts());
         PartialDownload blob = new PartialDownload(request, store, fetch, verifier, sizes, manifestSizes);
         HolderChoice choice = new HolderChoice(request, sources.ring(), cases, manifestSizes);
-        OriginReads reads = new OriginReads(fetch.origins(), sources.origin(), sources.transport(), blob, trace);
+        OriginReads reads =
+                new OriginReads(fetch.origins(), sources.origin(), sources.transport(), blob, trace, engine.timeouts());
         SwarmAttempt swarm = new SwarmAttempt(engine, homes, choice, fetch.origins(), reads, blob, evidence, trace);
         return new Components(trace, blob, choice, swarm, reads, blame);
     }

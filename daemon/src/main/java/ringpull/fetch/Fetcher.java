@@ -7,7 +7,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
-import java.util.function.LongSupplier;
 import ringpull.cluster.blame.PendingEvidence;
 import ringpull.cluster.blame.Suspects;
 import ringpull.cluster.home.HomeAnswers;
@@ -23,6 +22,7 @@ import ringpull.core.blob.Source;
 import ringpull.core.files.FileProblem;
 import ringpull.core.limits.ClientShare;
 import ringpull.core.limits.FoldedLog;
+import ringpull.core.limits.Timeouts;
 import ringpull.core.metrics.Meters;
 import ringpull.core.trace.BlobTrace;
 import ringpull.core.trace.Journal;
@@ -49,6 +49,7 @@ public final class Fetcher implements Blobs, AutoCloseable {
     private static final int FETCHES_MAX = ClientShare.DOWNLOADS_MAX;
 
     private final BlobStore store;
+    private final Timeouts timeouts;
     private final Sources sources;
     private final PendingEvidence cases;
     private final Suspects suspects;
@@ -68,7 +69,6 @@ public final class Fetcher implements Blobs, AutoCloseable {
      * @param early whether data may be sent before the whole blob is verified: data from an authenticated origin, and data that
      *     two members on different hosts have signed
      * @param wrongBytesLeft called when a client has received corrupt data for a blob, to make the client discard it
-     * @param nanoTime the clock by which sources are judged slow or stalled. It should stop while this process does not run
      */
     public Fetcher(
             BlobStore store,
@@ -79,7 +79,8 @@ public final class Fetcher implements Blobs, AutoCloseable {
             Consumer<Digest> wrongBytesLeft,
             Journal journal,
             Meters meters,
-            LongSupplier nanoTime) {
+            Timeouts timeouts) {
+        this.timeouts = timeouts;
         this.store = store;
         this.sources = sources;
         this.cases = cases;
@@ -87,7 +88,7 @@ public final class Fetcher implements Blobs, AutoCloseable {
         this.early = early;
         this.journal = journal;
         this.meters = meters;
-        this.storeFull = new StoreFullCache(nanoTime);
+        this.storeFull = new StoreFullCache(timeouts.clock());
         this.manifestSizes = new ManifestSizes(sources.origin());
         this.wrongBytes = new WrongBytes(journal, meters, wrongBytesLeft);
         this.parts = new Parts(
@@ -99,8 +100,9 @@ public final class Fetcher implements Blobs, AutoCloseable {
                 sources.ladders(),
                 sources.transport(),
                 sources.download(),
-                suspects);
-        this.downloads = new Downloads(store, sources, cases, swarm, manifestSizes, journal, meters, nanoTime);
+                suspects,
+                timeouts);
+        this.downloads = new Downloads(store, sources, cases, swarm, manifestSizes, journal, meters, timeouts);
     }
 
     /** Lets downloads try these recipes first. */
@@ -252,7 +254,7 @@ public final class Fetcher implements Blobs, AutoCloseable {
             throw new IOException("private blobs are served only by their own digest, with credentials");
         }
         HolderChoice choice = new HolderChoice(request, sources.ring(), cases, manifestSizes);
-        new UnstoredRead(request, sizeBytes, sources, trace(request.digest()), sink)
+        new UnstoredRead(request, sizeBytes, sources, trace(request.digest()), sink, timeouts)
                 .run(choice.trustedForParts(), choice.sparedForParts());
     }
 

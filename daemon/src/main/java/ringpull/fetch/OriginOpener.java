@@ -12,6 +12,7 @@ import ringpull.cluster.ring.Holders.Holder;
 import ringpull.cluster.ring.MemberId;
 import ringpull.core.blob.ByteRange;
 import ringpull.core.limits.Hedge;
+import ringpull.core.limits.Timeouts;
 import ringpull.origin.Origin;
 import ringpull.origin.OriginException;
 import ringpull.origin.OriginStream;
@@ -27,6 +28,7 @@ final class OriginOpener implements AutoCloseable {
     private static final Duration POLL = Duration.ofMillis(500);
 
     private final Origin origin;
+    private final Timeouts timeouts;
     private final Transport transport;
 
     /** Holders that have taken over once. They do not interrupt the origin again. */
@@ -58,7 +60,8 @@ final class OriginOpener implements AutoCloseable {
         }
     }
 
-    OriginOpener(Origin origin, Transport transport) {
+    OriginOpener(Origin origin, Transport transport, Timeouts timeouts) {
+        this.timeouts = timeouts;
         this.origin = origin;
         this.transport = transport;
     }
@@ -96,11 +99,14 @@ final class OriginOpener implements AutoCloseable {
             return last.hedge;
         }
         close();
-        Hedge<Answer, OriginException> hedge = new Hedge<>(OriginException.class, answer -> {
-            if (answer instanceof Opened(OriginStream stream)) {
-                stream.close();
-            }
-        });
+        Hedge<Answer, OriginException> hedge = new Hedge<>(
+                OriginException.class,
+                answer -> {
+                    if (answer instanceof Opened(OriginStream stream)) {
+                        stream.close();
+                    }
+                },
+                timeouts);
         hedge.add(() -> Optional.of(new Opened(request.open(origin, offset))));
         pending = new Pending(request, offset, hedge);
         return hedge;

@@ -7,6 +7,7 @@ import java.util.Optional;
 import java.util.function.Supplier;
 import ringpull.cluster.ring.Holders.Holder;
 import ringpull.core.limits.FoldedLog;
+import ringpull.core.limits.Timeouts;
 import ringpull.core.trace.BlobTrace;
 import ringpull.origin.Origin;
 import ringpull.origin.OriginException;
@@ -36,8 +37,14 @@ final class OriginReads implements AutoCloseable {
 
     private OriginPull.Successor successor = OriginPull.Successor.NONE;
 
-    OriginReads(NamedOrigins origins, Origin origin, Transport transport, PartialDownload blob, BlobTrace trace) {
-        this.opener = new OriginOpener(origin, transport);
+    OriginReads(
+            NamedOrigins origins,
+            Origin origin,
+            Transport transport,
+            PartialDownload blob,
+            BlobTrace trace,
+            Timeouts timeouts) {
+        this.opener = new OriginOpener(origin, transport, timeouts);
         this.origins = origins;
         this.origin = origin;
         this.blob = blob;

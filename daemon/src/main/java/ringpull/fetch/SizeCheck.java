@@ -7,6 +7,7 @@ import ringpull.core.blob.ByteRange;
 import ringpull.core.blob.ContentKind;
 import ringpull.core.blob.Digest;
 import ringpull.core.limits.Hedge;
+import ringpull.core.limits.Timeouts;
 import ringpull.core.trace.BlobTrace;
 import ringpull.fetch.swarm.SizeDiffers;
 import ringpull.origin.Origin;
@@ -22,6 +23,7 @@ import ringpull.store.BlobStore;
  */
 final class SizeCheck {
     private final BlobRequest request;
+    private final Timeouts timeouts;
     private final ManifestSizes named;
     private final NamedOrigins origins;
     private final Origin origin;
@@ -34,7 +36,9 @@ final class SizeCheck {
             NamedOrigins origins,
             Origin origin,
             BlobStore store,
-            BlobTrace trace) {
+            BlobTrace trace,
+            Timeouts timeouts) {
+        this.timeouts = timeouts;
         this.request = request;
         this.named = named;
         this.origins = origins;
@@ -50,7 +54,7 @@ final class SizeCheck {
         }
         List<Hedge.Attempt<OptionalLong, RuntimeException>> attempts =
                 List.of(() -> Optional.of(askOrigin()), () -> Optional.of(OptionalLong.empty()));
-        OptionalLong reported = Hedge.first(attempts).orElseThrow();
+        OptionalLong reported = Hedge.first(attempts, timeouts).orElseThrow();
         if (reported.isPresent() && reported.getAsLong() != sizeBytes) {
             throw new SizeDiffers(sizeBytes, reported.getAsLong());
         }

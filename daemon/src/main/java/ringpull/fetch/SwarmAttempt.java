@@ -17,6 +17,7 @@ import ringpull.core.blob.ByteRange;
 import ringpull.core.blob.ContentKind;
 import ringpull.core.blob.Source;
 import ringpull.core.limits.Hedge;
+import ringpull.core.limits.Wait;
 import ringpull.core.trace.BlobTrace;
 import ringpull.fetch.swarm.PullPlan;
 import ringpull.fetch.swarm.SwarmEngine;
@@ -33,9 +34,6 @@ import ringpull.store.StoreFull;
 final class SwarmAttempt {
     /** Size up to which a blob is read from its holders without a swarm, whose messages would cost more than the data. */
     private static final long SMALL_BYTES = 256 << 10;
-
-    /** Holders that asked to be spared are used once the other sources have delivered no chunk for this long. */
-    private static final long SPARED_NANOS = Hedge.SILENCE.toNanos();
 
     /** How long each poll waits for the source that is asked beside silent holders. */
     private static final Duration FALLBACK_POLL = Duration.ofMillis(400);
@@ -89,7 +87,7 @@ final class SwarmAttempt {
             return share(holders);
         }
         Set<MemberId> used = new HashSet<>();
-        try (Hedge<Inline, RuntimeException> home = new Hedge<>(RuntimeException.class, _ -> {})) {
+        try (Hedge<Inline, RuntimeException> home = new Hedge<>(RuntimeException.class, _ -> {}, engine.timeouts())) {
             origins.get(0)
                     .filter(request -> isShared && (homes.mayServe(request) || isAnnouncedAsSmall(holders)))
                     .ifPresent(request -> home.add(() -> homes.ask(request, trace)));
@@ -171,20 +169,22 @@ final class SwarmAttempt {
     }
 
     private SwarmPull pull(List<Holder> holders, boolean isShared, PullPlan.Fallback fallback) {
-        progressNanos = engine.nanoTime().getAsLong();
+        progressNanos = engine.timeouts().clock().getAsLong();
         PullPlan plan = new PullPlan(holders, this::currentHolders, this::repository, isShared, fallback);
         return new SwarmPull(engine, plan, blob, evidence, trace);
     }
 
-    /** Called regularly by the download thread. */
+    /** Includes holders that asked to be spared once the other sources are silent. Polled by the download thread. */
     private List<Holder> currentHolders() {
-        long nowNanos = engine.nanoTime().getAsLong();
+        long nowNanos = engine.timeouts().clock().getAsLong();
         long bytes = blob.partial().map(PartialBlob::presentBytes).orElse(0L);
         if (bytes != presentBytes) {
             presentBytes = bytes;
             progressNanos = nowNanos;
         }
-        return nowNanos - progressNanos < SPARED_NANOS ? choice.inGoodStanding() : choice.withSpared();
+        return nowNanos - progressNanos < engine.timeouts().nanos(Wait.SILENCE)
+                ? choice.inGoodStanding()
+                : choice.withSpared();
     }
 
     /** The origin from which the swarm reads ranges. Manifests have none. */

@@ -16,6 +16,7 @@ import ringpull.cluster.ring.Member;
 import ringpull.core.blob.ByteRange;
 import ringpull.core.blob.Chunk;
 import ringpull.core.limits.Hedge;
+import ringpull.core.limits.Timeouts;
 import ringpull.core.manifest.ImagePart;
 import ringpull.core.metrics.Meters;
 import ringpull.core.trace.BlobTrace;
@@ -33,6 +34,7 @@ final class UnstoredRead {
     private static final int RETRIES_MAX = 3;
 
     private final BlobRequest request;
+    private final Timeouts timeouts;
     private final long sizeBytes;
     private final Sources sources;
     private final BlobTrace trace;
@@ -54,7 +56,9 @@ final class UnstoredRead {
 
     private record FromOrigin(OriginStream stream) implements Answer {}
 
-    UnstoredRead(BlobRequest request, long sizeBytes, Sources sources, BlobTrace trace, Blobs.Sink sink) {
+    UnstoredRead(
+            BlobRequest request, long sizeBytes, Sources sources, BlobTrace trace, Blobs.Sink sink, Timeouts timeouts) {
+        this.timeouts = timeouts;
         this.request = request;
         this.sizeBytes = sizeBytes;
         this.sources = sources;
@@ -105,11 +109,15 @@ final class UnstoredRead {
             attempts.add(() -> openOrigin(chunk.offset()));
         }
         last.forEach(holder -> attempts.add(attempt(holder, chunk)));
-        return Hedge.first(attempts, RuntimeException.class, answer -> {
-            if (answer instanceof FromOrigin(OriginStream stream)) {
-                stream.close();
-            }
-        });
+        return Hedge.first(
+                attempts,
+                RuntimeException.class,
+                answer -> {
+                    if (answer instanceof FromOrigin(OriginStream stream)) {
+                        stream.close();
+                    }
+                },
+                timeouts);
     }
 
     private Hedge.Attempt<Answer, RuntimeException> attempt(Member holder, ByteRange chunk) {

@@ -37,7 +37,6 @@ import ringpull.catalog.grant.HubGrants;
 import ringpull.catalog.signature.Signatures;
 import ringpull.cli.CommandLineApp;
 import ringpull.cluster.blame.Reputation;
-import ringpull.cluster.ring.RingTimeouts;
 import ringpull.cluster.ring.wire.Identity;
 import ringpull.cluster.ring.wire.RingNode;
 import ringpull.core.blob.PrivateNames;
@@ -48,6 +47,7 @@ import ringpull.core.hash.Sha256;
 import ringpull.core.limits.FailingJobs;
 import ringpull.core.limits.IdleHeap;
 import ringpull.core.limits.SpareCarriers;
+import ringpull.core.limits.Timeouts;
 import ringpull.core.metrics.MetricsPage;
 import ringpull.core.metrics.ProblemList;
 import ringpull.core.metrics.ProblemList.Kind;
@@ -106,7 +106,7 @@ final class Daemon implements AutoCloseable {
      *
      * @throws IOException if it cannot start; the message names the fix, and nothing is left running
      */
-    static Daemon start(LiveConfig live, RingTimeouts timeouts) throws IOException {
+    static Daemon start(LiveConfig live, Timeouts timeouts) throws IOException {
         Closer parts = new Closer();
         try {
             synchronized (live) { // a reload waits until all components follow it
@@ -118,7 +118,7 @@ final class Daemon implements AutoCloseable {
         }
     }
 
-    private Daemon(LiveConfig live, RingTimeouts timeouts, Closer parts) throws IOException {
+    private Daemon(LiveConfig live, Timeouts timeouts, Closer parts) throws IOException {
         this.config = live.started();
         this.parts = parts;
         NativeCode nativeCode = NativeCode.ofStore(state());
@@ -140,9 +140,9 @@ final class Daemon implements AutoCloseable {
                         MetricsPage::bind));
 
         netty.await();
-        node = new NodeContext(live, blobs, reputation, journal, metrics.meters(), clock, parts);
+        node = new NodeContext(live, blobs, reputation, journal, metrics.meters(), clock, parts, timeouts);
         store.pins().onMount(metrics.meters().deliveries()::used);
-        members = new MemberSide(node, timeouts, tls);
+        members = new MemberSide(node, tls);
         live.follow(
                 LiveConfig.Part.SEEDS,
                 parts,
@@ -316,7 +316,7 @@ final class Daemon implements AutoCloseable {
                         metrics.meters(),
                         node.journal(),
                         accessLog,
-                        Duration.ZERO),
+                        node.timeouts()),
                 new RegistryContext(
                         fetching.tags,
                         fetching.registries,

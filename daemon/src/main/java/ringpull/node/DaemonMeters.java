@@ -28,6 +28,7 @@ final class DaemonMeters {
         meters.counter("ringpull.faults", reputation, Reputation::faults);
         meters.counter("ringpull.quarantines", reputation, Reputation::quarantines);
         meters.gauge("ringpull.tags.waiting", fetching.tags, SharedTags::waiting);
+        meters.gauge("ringpull.tasks.running", members, side -> meters.runningTasks() + side.runningResponses());
         meters.gauge("ringpull.swarm.messages.sent", members.swarm, SwarmNode::messagesSent);
         meters.gauge("ringpull.ring.messages.sent", ring, RingNode::messagesSent);
         meters.counter("ringpull.ring.messages.rejected", ring, RingNode::messagesRejected);

@@ -40,7 +40,6 @@ import ringpull.core.blob.PrivateNames;
 import ringpull.core.config.Config;
 import ringpull.core.config.PrivateAddresses;
 import ringpull.core.limits.RateLimiter;
-import ringpull.core.limits.RunningTime;
 import ringpull.core.manifest.ManifestType;
 import ringpull.core.metrics.Meters;
 import ringpull.core.metrics.ProblemList.Kind;
@@ -106,7 +105,7 @@ final class FetchSide {
         Closer parts = node.parts();
         List<Config.Registry> tables = live.of(LiveConfig.Part.REGISTRIES).registries();
         boolean tls = config.peer().certified();
-        HttpEnvironment http = HttpEnvironment.real();
+        HttpEnvironment http = HttpEnvironment.real().with(node.timeouts());
         registries = new OciOrigin(tables, site(config.mirror(), clock), http);
 
         records = new SharedRecords(store, store.tags(), members.recordPeers(), clock);
@@ -139,19 +138,19 @@ final class FetchSide {
                         digest -> wrongHandoffs.add(digest.content()),
                         journal,
                         meters,
-                        RunningTime.PROCESS));
-        fetcher.rebuildWith(new ChunkedLayers(
-                new ChunkedLayers.Node(fetcher, store, sources, records, privateNames, System::nanoTime)));
-        privateImages = new PrivateImages(grants, privateNames, fetcher, System::nanoTime);
+                        node.timeouts()));
+        fetcher.rebuildWith(new ChunkedLayers(new ChunkedLayers.Node(
+                fetcher, store, sources, records, privateNames, System::nanoTime, node.timeouts())));
+        privateImages = new PrivateImages(grants, privateNames, fetcher, node.timeouts());
         parts.add("wrong handoffs", wrongHandoffs);
         tags = tags(config);
-        blobs = new PublicBlobs(fetcher, store, origin, access, registries::isConfigured, clock);
+        blobs = new PublicBlobs(fetcher, store, origin, access, registries::isConfigured, clock, node.timeouts());
         var home = new LocalHomeAnswers(
-                tags, fetcher, smallBlobs, store, meters, members.limiters.upload(), System::nanoTime);
+                tags, fetcher, smallBlobs, store, meters, members.limiters.upload(), node.timeouts());
         members.answer(new PublicHomeAnswers(home, blobs), blobs::isWithheld, node.reputation());
         hub = hub(models, hubAccess);
         published = parts.add("published names", new PublishSide(node, members, this));
-        images = new Images(published.and(tags), blobs, journal, privateImages::name, System::nanoTime);
+        images = new Images(published.and(tags), blobs, journal, privateImages::name, node.timeouts());
         signatures = signatures();
 
         FirstRead firstRead = new FirstRead(fetcher, store, privateNames, journal);
@@ -177,17 +176,18 @@ final class FetchSide {
     }
 
     private SharedHub hub(HubOrigin models, HubAccess access) {
-        ManifestReader documents = new ManifestReader(fetcher, System::nanoTime);
+        ManifestReader documents = new ManifestReader(fetcher, node.timeouts());
         HubRecords lists = new HubRecords(
                 node.store(), records, documents, node.config().mirror().tagStaleMax(), node.clock());
-        return new SharedHub(models, access, tags, members.homes, documents, lists, fetcher::isHeld);
+        return new SharedHub(models, access, tags, members.homes, documents, lists, fetcher::isHeld, node.timeouts());
     }
 
     private Optional<Signatures> signatures() {
         if (node.config().policies().isEmpty()) {
             return Optional.empty();
         }
-        SignatureSources sources = new SignatureSources(tags, blobs, privateImages, members.swarm::hasPeers);
+        SignatureSources sources =
+                new SignatureSources(tags, blobs, privateImages, members.swarm::hasPeers, node.timeouts());
         return Optional.of(SignatureSide.start(node, sources, hub, images));
     }
 
@@ -206,7 +206,8 @@ final class FetchSide {
                         members.swarm::hasPeers,
                         repository -> registries.credentialId(repository, tls),
                         node.clock()),
-                registries::forgetTokens);
+                registries::forgetTokens,
+                node.timeouts());
         access.upgrade(
                 tag -> records.own(SharedRecords.imported(tag)).isPresent()
                         || store.find(NameMark.digest(tag)).isPresent(),
@@ -220,9 +221,14 @@ final class FetchSide {
                 .add(
                         "tags",
                         new OriginTags(
-                                origin, access, isImported, config.mirror().tagStaleMax()));
+                                origin, access, isImported, config.mirror().tagStaleMax(), node.timeouts()));
         return new SharedTags(
-                own, members.homes, members.swarm::hasPeers, config.peer().certified(), System::nanoTime);
+                own,
+                members.homes,
+                members.swarm::hasPeers,
+                config.peer().certified(),
+                System::nanoTime,
+                node.timeouts());
     }
 
     /** Members of a ring with a secret share private blobs. Other rings have no common key, so each node has its own. */

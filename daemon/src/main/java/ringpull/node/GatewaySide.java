@@ -21,6 +21,7 @@ import ringpull.core.config.Config;
 import ringpull.core.config.GatewayConfig;
 import ringpull.core.config.RegistryHosts;
 import ringpull.core.limits.RateLimiter;
+import ringpull.core.limits.Timeouts;
 import ringpull.core.metrics.Meters;
 import ringpull.host.setup.CertsDirectories;
 import ringpull.origin.Origin;
@@ -155,6 +156,11 @@ final class GatewaySide implements GatewayPolicy, GatewayRing {
     @Override
     public String credentialId(Source source) {
         return lent.credentialId(source, true);
+    }
+
+    @Override
+    public Timeouts timeouts() {
+        return members.ring.timeouts();
     }
 
     @Override

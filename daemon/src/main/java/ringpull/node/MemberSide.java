@@ -36,7 +36,6 @@ import ringpull.cluster.ring.MemberId;
 import ringpull.cluster.ring.MemberVersion;
 import ringpull.cluster.ring.Membership.MemberState;
 import ringpull.cluster.ring.Restriction;
-import ringpull.cluster.ring.RingTimeouts;
 import ringpull.cluster.ring.wire.ControlPort;
 import ringpull.cluster.ring.wire.Identity;
 import ringpull.cluster.ring.wire.LadderService;
@@ -46,6 +45,7 @@ import ringpull.cluster.swarm.SwarmEvent;
 import ringpull.cluster.swarm.wire.SwarmNode;
 import ringpull.core.blob.Digest;
 import ringpull.core.config.Config;
+import ringpull.core.limits.Timeouts;
 import ringpull.core.metrics.Meters;
 import ringpull.core.text.Problem;
 import ringpull.core.tls.PeerTls;
@@ -77,6 +77,7 @@ final class MemberSide implements Place {
     private static final Logger log = LoggerFactory.getLogger(MemberSide.class);
 
     private final Config config;
+    private final Timeouts timeouts;
     private final Optional<PeerTls> tls;
     private final Meters meters;
     private final Sessions sessions = new Sessions(System::nanoTime);
@@ -95,7 +96,8 @@ final class MemberSide implements Place {
     private final DataPaths paths;
     final Transport transport;
 
-    MemberSide(NodeContext node, RingTimeouts timeouts, Optional<PeerTls> tls) throws IOException {
+    MemberSide(NodeContext node, Optional<PeerTls> tls) throws IOException {
+        this.timeouts = node.timeouts();
         this.config = node.config();
         this.tls = tls;
         this.meters = node.meters();
@@ -104,7 +106,7 @@ final class MemberSide implements Place {
         Config.Ring seeded = config.ring()
                 .withSeeds(node.live().of(LiveConfig.Part.SEEDS).ring().seeds());
         this.pulls = new SwarmPulls(store);
-        this.guarded = new GuardedSource(pulls);
+        this.guarded = new GuardedSource(pulls, timeouts);
         this.served = PrivateReads.holder(guarded);
         host = HostAddress.choose(config.peer(), config.ring());
         host.warning().ifPresent(log::warn);
@@ -119,7 +121,7 @@ final class MemberSide implements Place {
                         "[peer] control_port",
                         host.listening(),
                         config.peer().controlPort(),
-                        address -> ControlPort.bind(address, tls, new ChunkService(served))));
+                        address -> ControlPort.bind(address, tls, new ChunkService(served, timeouts))));
         Optional<RdmaSide> rdma = RdmaSide.open(config.peer().rdma(), served, sessions, meters);
         rdma.ifPresent(side -> parts.add("RDMA", side));
         if (PeerTransports.wantsSessions(config.peer())) {
@@ -127,7 +129,7 @@ final class MemberSide implements Place {
             control.admit(member -> PeerSessions.make(sessions, member, places));
             tls.ifPresent(certificates -> certificates.onChange(sessions::clear));
         }
-        nvmeof = NvmeofSide.start(config, host.address(), served, sessions, tls, meters, parts);
+        nvmeof = NvmeofSide.start(config, host.address(), served, sessions, tls, meters, parts, timeouts);
         control.add(new DiskLeaseService(nvmeof.exports(), Pressure.ofCpu()));
 
         ring = parts.add(
@@ -147,10 +149,11 @@ final class MemberSide implements Place {
         PeerSessions peers = new PeerSessions(ring);
         HolderSessions holders = new HolderSessions(peers, System::nanoTime);
         paths = new DataPaths(
-                new TcpTransport(tls, config.peer().io(), holders, System::nanoTime),
+                new TcpTransport(tls, config.peer().io(), holders, System::nanoTime, timeouts),
                 ring,
                 ring::address,
-                System::nanoTime);
+                System::nanoTime,
+                timeouts);
         transport = parts.add("transport", PrivateReads.reader(transport(rdma, peers, holders)));
     }
 
@@ -158,8 +161,8 @@ final class MemberSide implements Place {
         Config.Io io = config.peer().io();
         LongConsumer sent = bytes -> meters.served("tcp", bytes);
         return PeerTransports.wantsSessions(config.peer())
-                ? ChunkServer.bindPlain(address, served, sessions, io, limiters.upload(), sent)
-                : ChunkServer.bind(address, served, tls, io, limiters.upload(), sent);
+                ? ChunkServer.bindPlain(address, served, sessions, io, limiters.upload(), sent, timeouts)
+                : ChunkServer.bind(address, served, tls, io, limiters.upload(), sent, timeouts);
     }
 
     private Member self(Identity identity, boolean rdma) {
@@ -220,7 +223,7 @@ final class MemberSide implements Place {
 
     private Transport transport(Optional<RdmaSide> rdma, PeerSessions peers, HolderSessions holders) {
         return new FallbackTransport(
-                nvmeof.preferred(new DiskLeases(ring, peers), rdma.flatMap(side -> side.preferred(holders))),
+                nvmeof.preferred(new DiskLeases(ring, peers), rdma.flatMap(side -> side.preferred(holders)), timeouts),
                 paths,
                 (name, bytes) -> {
                     if (!name.equals(RdmaTransport.NAME)) { // RDMA counts its own bytes, per rail
@@ -239,7 +242,8 @@ final class MemberSide implements Place {
                 homes,
                 new ReputationFilter(statements, reputation, System::nanoTime),
                 answers,
-                System::nanoTime));
+                System::nanoTime,
+                timeouts));
         reputation.onQuarantine(swarm::quarantined);
         homes.trustOnly(member -> !reputation.isQuarantined(member));
     }
@@ -297,6 +301,10 @@ final class MemberSide implements Place {
         public ChunkStatements statements() {
             return made.get();
         }
+    }
+
+    int runningResponses() {
+        return data.runningResponses();
     }
 
     InetSocketAddress dataAddress() {

@@ -4,6 +4,7 @@ import java.nio.file.Path;
 import java.time.InstantSource;
 import ringpull.cluster.blame.Reputation;
 import ringpull.core.config.Config;
+import ringpull.core.limits.Timeouts;
 import ringpull.core.metrics.Meters;
 import ringpull.core.trace.Journal;
 import ringpull.store.rocksdb.RocksBlobStore;
@@ -20,7 +21,8 @@ record NodeContext(
         Journal journal,
         Meters meters,
         InstantSource clock,
-        Closer parts) {
+        Closer parts,
+        Timeouts timeouts) {
     /** The configuration at startup. */
     Config config() {
         return live.started();

@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.Optional;
 import ringpull.cluster.peer.DiskLeases;
 import ringpull.core.config.Config;
+import ringpull.core.limits.Timeouts;
 import ringpull.core.metrics.Meters;
 import ringpull.core.text.Problem;
 import ringpull.core.text.Remedy;
@@ -49,7 +50,8 @@ final class NvmeofSide {
             Sessions sessions,
             Optional<PeerTls> tls,
             Meters meters,
-            Closer parts) {
+            Closer parts,
+            Timeouts timeouts) {
         Config.Nvmeof settings = config.nvmeof();
         Path helper = config.helper().socket();
         HelperClient.Abilities none = new HelperClient.Abilities("not asked", "not asked");
@@ -85,7 +87,8 @@ final class NvmeofSide {
                             sessions,
                             copies,
                             settings.memoryBytes(),
-                            System::nanoTime));
+                            System::nanoTime,
+                            timeouts));
             tls.ifPresent(certificates -> certificates.onChange(started::clear));
             meters.gauge("ringpull.nvmeof.shown", started, Exports::count);
             exports = Optional.of(started);
@@ -110,11 +113,12 @@ final class NvmeofSide {
      * Returns the transports to try before TCP, best first. RDMA comes first, except for holders that are short of CPU:
      * NVMe-oF is served by their kernel and does not need their daemon.
      */
-    List<FallbackTransport.Preferred> preferred(DiskLeases leases, Optional<FallbackTransport.Preferred> rdma) {
+    List<FallbackTransport.Preferred> preferred(
+            DiskLeases leases, Optional<FallbackTransport.Preferred> rdma, Timeouts timeouts) {
         if (!abilities.host()) {
             return rdma.stream().toList();
         }
-        NvmeofTransport disks = new NvmeofTransport(helper, leases, System::nanoTime);
+        NvmeofTransport disks = new NvmeofTransport(helper, leases, System::nanoTime, timeouts);
         FallbackTransport.Preferred otherwise = new FallbackTransport.Preferred(disks, disks::fits);
         if (rdma.isEmpty()) {
             return List.of(otherwise);

@@ -11,11 +11,11 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import ringpull.cluster.ring.RingTimeouts;
 import ringpull.core.config.Config;
 import ringpull.core.config.ConfigFile;
 import ringpull.core.config.HostAndPort;
 import ringpull.core.config.Policy;
+import ringpull.core.limits.Timeouts;
 import ringpull.core.metrics.ProblemList.Kind;
 import ringpull.core.text.Problem;
 import ringpull.core.text.Remedy;
@@ -51,7 +51,7 @@ final class RunningDaemon {
     }
 
     private synchronized void start() throws IOException {
-        Daemon started = Daemon.start(live, RingTimeouts.ofProcess());
+        Daemon started = Daemon.start(live, Timeouts.ofProcess());
         daemon = started;
         started.problems().watch(Kind.CONFIG, live::problems);
         // In a Pod the files are volumes, whose modes concern no other user.

@@ -29,7 +29,8 @@ final class SignatureSide {
                 watch,
                 node.journal(),
                 meters,
-                node.clock());
+                node.clock(),
+                node.timeouts());
 
         meters.problems().watch(ProblemList.Kind.CONFIG, signatures::fileProblems);
         meters.problems().watch(ProblemList.Kind.CLIENT, watch::problems);

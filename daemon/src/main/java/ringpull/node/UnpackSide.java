@@ -25,7 +25,8 @@ final class UnpackSide implements Snapshots {
 
     UnpackSide(NodeContext node, FetchSide fetching, PrivateNames privateNames) {
         Config config = node.config();
-        SharedPoints shared = new SharedPoints(fetching.fetcher, node.store(), fetching.records, privateNames);
+        SharedPoints shared =
+                new SharedPoints(fetching.fetcher, node.store(), fetching.records, privateNames, node.timeouts());
         points = new PointsCalls(shared, config.node().state());
         Unpacking.Services services = new Unpacking.Services(
                 config.unpack().socket(),
@@ -35,7 +36,8 @@ final class UnpackSide implements Snapshots {
                 fetching.images,
                 fetching.privateImages,
                 fetching.signatures.map(Signatures::images),
-                shared);
+                shared,
+                node.timeouts());
         unpacking = node.parts()
                 .add(
                         "unpacking",

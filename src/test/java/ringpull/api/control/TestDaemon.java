@@ -40,6 +40,7 @@ import ringpull.core.blob.Reference;
 import ringpull.core.blob.Repository;
 import ringpull.core.blob.Verification;
 import ringpull.core.config.TestConfig;
+import ringpull.core.limits.Timeouts;
 import ringpull.core.metrics.Meters;
 import ringpull.core.trace.Journal;
 import ringpull.fetch.Fetcher;
@@ -129,12 +130,8 @@ public final class TestDaemon implements AutoCloseable {
         socket = directory.resolve("run").resolve("control.sock");
         tags = LocalTags.of(origin, store.tags(), Duration.ofHours(1), InstantSource.system());
         fetcher = TestFetchers.of(
-                store,
-                Sources.of(ring, transport, origin),
-                journal,
-                new Meters(new SimpleMeterRegistry()),
-                System::nanoTime);
-        images = new Images(tags, fetcher, journal, Grant::digest, System::nanoTime);
+                store, Sources.of(ring, transport, origin), journal, new Meters(new SimpleMeterRegistry()));
+        images = new Images(tags, fetcher, journal, Grant::digest, Timeouts.STRETCHED);
         verifier = new Verifier(store, new Damage(store, fetcher, journal), new Meters(new SimpleMeterRegistry()));
         names = NameRecorder.start(store, InstantSource.system());
         UrlFiles urls = urls(images);
@@ -236,7 +233,7 @@ public final class TestDaemon implements AutoCloseable {
                 host -> {
                     throw new IllegalArgumentException("this test has no web server " + host);
                 },
-                HttpEnvironment.real());
+                HttpEnvironment.real().with(Timeouts.STRETCHED));
         return new UrlFiles(
                 web,
                 new SharedRecords(store, store.tags(), RecordPeers.NONE, InstantSource.system()),

@@ -244,7 +244,8 @@ class ConnectionLimitsTest {
             }
 
             assertThat(client.read(large.bytes().length - read)).isEqualTo(large.slice(read, large.bytes().length));
-            Await.until("it is counted", () -> mirror.answers(200, "ok") == 1);
+            mirror.awaitIdle();
+            assertThat(mirror.answers(200, "ok")).isEqualTo(1);
         }
     }
 }

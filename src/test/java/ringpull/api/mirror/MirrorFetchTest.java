@@ -28,6 +28,7 @@ import ringpull.core.blob.ContentKind;
 import ringpull.core.blob.Repository;
 import ringpull.core.config.Config;
 import ringpull.core.config.TestConfig;
+import ringpull.core.limits.Timeouts;
 import ringpull.core.metrics.Meters;
 import ringpull.core.trace.Journal;
 import ringpull.fetch.Fetcher;
@@ -53,8 +54,7 @@ class MirrorFetchTest {
     private final TestHolders ring = new TestHolders();
     private final Journal journal = new Journal(InstantSource.system());
     private final Meters meters = new Meters(new SimpleMeterRegistry());
-    private final Fetcher fetcher =
-            TestFetchers.of(store, Sources.of(ring, transport, origin), journal, meters, System::nanoTime);
+    private final Fetcher fetcher = TestFetchers.of(store, Sources.of(ring, transport, origin), journal, meters);
     private final AtomicInteger asked = new AtomicInteger();
 
     @AfterEach
@@ -160,7 +160,13 @@ class MirrorFetchTest {
         InstantSource clock = InstantSource.system();
         MirrorServer.Context context = new MirrorServer.Context(
                 new ExchangeContext(
-                        fetcher, (_, wanted) -> wanted.end(), handoff, meters, journal, AccessLog.OFF, Duration.ZERO),
+                        fetcher,
+                        (_, wanted) -> wanted.end(),
+                        handoff,
+                        meters,
+                        journal,
+                        AccessLog.OFF,
+                        Timeouts.STRETCHED),
                 new RegistryContext(
                         new ScriptedTags(),
                         new ScriptedLists(),

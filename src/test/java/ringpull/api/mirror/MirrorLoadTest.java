@@ -50,7 +50,8 @@ class MirrorLoadTest {
             for (int i = 0; i < clients; i++) {
                 assertThat(bodies.get(i).get()).isEqualTo(layer.slice(i * 1000, layer.bytes().length));
             }
-            Await.until("all are counted", () -> mirror.answers(206, "ok") == clients);
+            mirror.awaitIdle();
+            assertThat(mirror.answers(206, "ok")).isEqualTo(clients);
             Await.until("all files are closed", mirror.blobs::allFilesClosed);
         }
     }

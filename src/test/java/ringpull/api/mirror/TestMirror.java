@@ -25,8 +25,11 @@ import ringpull.catalog.hub.ScriptedHub;
 import ringpull.catalog.name.NoArrivals;
 import ringpull.core.config.Config;
 import ringpull.core.config.TestConfig;
+import ringpull.core.limits.Timeouts;
+import ringpull.core.limits.Wait;
 import ringpull.core.metrics.Meters;
 import ringpull.core.trace.Journal;
+import ringpull.transport.Await;
 
 /** A mirror on a free loopback port, with scripted blobs, tags, lists and hub. */
 public final class TestMirror implements AutoCloseable {
@@ -41,12 +44,13 @@ public final class TestMirror implements AutoCloseable {
     public final AtomicReference<Instant> now = new AtomicReference<>(Instant.parse("2026-01-01T00:00:00Z"));
     public final Journal journal = new Journal(now::get);
     /** The scripted store and origin answer at once, but their threads may start late on a busy machine. */
-    private static final Duration CALL_WAIT_MIN = Duration.ofSeconds(2);
+    private static final Timeouts TIMEOUTS = Timeouts.STANDARD.with(Wait.CLIENT_CALL_MIN, Duration.ofSeconds(5));
 
     public final Path directory;
     final MirrorServer.Context context;
     final MirrorServer server;
     private final SimpleMeterRegistry registry = new SimpleMeterRegistry();
+    private final Meters meters = new Meters(registry);
     private final HttpClient http =
             HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
 
@@ -73,8 +77,7 @@ public final class TestMirror implements AutoCloseable {
     private TestMirror(Path directory, Config.Handoff handoff, ClientConnection.Limits limits, boolean epoll)
             throws IOException {
         this.directory = directory;
-        ExchangeContext shared =
-                new ExchangeContext(blobs, blobs, handoff, new Meters(registry), journal, AccessLog.OFF, CALL_WAIT_MIN);
+        ExchangeContext shared = new ExchangeContext(blobs, blobs, handoff, meters, journal, AccessLog.OFF, TIMEOUTS);
         Config.Mirror settings = TestConfig.of("mirror.port = 0", "mirror.exclude = ['*.never.test']")
                 .mirror();
         PrivateImages images = access.images(blobs);
@@ -135,6 +138,11 @@ public final class TestMirror implements AutoCloseable {
     /** The body as text. */
     public static String text(HttpResponse<byte[]> response) {
         return new String(response.body(), StandardCharsets.UTF_8);
+    }
+
+    /** See {@link Await#idle}. */
+    public void awaitIdle() throws IOException, InterruptedException {
+        Await.idle("the mirror", (_, _) -> meters.runningTasks());
     }
 
     @Override

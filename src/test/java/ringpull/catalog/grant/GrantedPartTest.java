@@ -60,8 +60,7 @@ class GrantedPartTest {
             store,
             Sources.of(new TestHolders(), new MemoryTransport(), origin),
             new Journal(InstantSource.system()),
-            new Meters(new SimpleMeterRegistry()),
-            System::nanoTime);
+            new Meters(new SimpleMeterRegistry()));
 
     GrantedPartTest() throws IOException {}
 

@@ -12,6 +12,7 @@ import ringpull.catalog.tag.LocalTags;
 import ringpull.core.blob.ContentKind;
 import ringpull.core.blob.PrivateNames;
 import ringpull.core.blob.Repository;
+import ringpull.core.limits.Timeouts;
 import ringpull.fetch.Blobs;
 import ringpull.origin.ClientAccess;
 import ringpull.origin.ClientLogins;
@@ -43,7 +44,7 @@ public class ScriptedAccess implements ClientAccess {
 
     /** As a mirror uses them. */
     public PrivateImages images(Blobs blobs) {
-        return new PrivateImages(grants, NAMES, blobs, System::nanoTime);
+        return new PrivateImages(grants, NAMES, blobs, Timeouts.STRETCHED);
     }
 
     @Override

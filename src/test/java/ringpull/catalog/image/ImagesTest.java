@@ -37,6 +37,9 @@ import ringpull.core.blob.Digest;
 import ringpull.core.blob.Grant;
 import ringpull.core.blob.ImageName;
 import ringpull.core.blob.Reason;
+import ringpull.core.limits.TestClock;
+import ringpull.core.limits.Timeouts;
+import ringpull.core.limits.Wait;
 import ringpull.core.manifest.ImagePart;
 import ringpull.core.manifest.ManifestJson;
 import ringpull.core.manifest.Platform;
@@ -46,7 +49,6 @@ import ringpull.fetch.Blobs;
 import ringpull.fetch.Delivery;
 import ringpull.fetch.Fetch;
 import ringpull.origin.OriginStream;
-import ringpull.origin.http.HttpEnvironment;
 
 @Timeout(60)
 class ImagesTest {
@@ -69,7 +71,7 @@ class ImagesTest {
     private Tags.TagOutcome tag = new Tags.TagOutcome.Unresolved(Reason.NOT_FOUND, "no such tag");
 
     private Images images() {
-        return new Images(name -> tag, shelf, journal, Grant::digest, nanos::get);
+        return new Images(name -> tag, shelf, journal, Grant::digest, TestClock.showing(nanos));
     }
 
     private Digest root(byte[] bytes) throws IOException {
@@ -287,12 +289,6 @@ class ImagesTest {
         assertThat(fetch.polls.get()).as("it was watched while it moved").isGreaterThan(StuckFetch.MOVES);
     }
 
-    /** Some caches load a layer whole before they send its first byte. */
-    @Test
-    void aTransferMayStandStillForAsLongAsItsOriginIsWaitedFor() {
-        assertThat(FetchWait.STALL_MAX).isGreaterThan(HttpEnvironment.Timeouts.DEFAULT.content());
-    }
-
     @Test
     void fullStoreFailsALayerButNotAManifest() throws Exception {
         byte[] manifest = TestImages.manifest(config, layer);
@@ -398,7 +394,7 @@ class ImagesTest {
         @Override
         public OptionalLong sizeBytes() {
             polls.incrementAndGet();
-            nanos.addAndGet(FetchWait.STALL_MAX.toNanos() / 2 + 1);
+            nanos.addAndGet(Timeouts.STANDARD.nanos(Wait.FETCH_STALL) / 2 + 1);
             return OptionalLong.of(sizeBytes);
         }
 

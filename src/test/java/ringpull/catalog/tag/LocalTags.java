@@ -3,6 +3,7 @@ package ringpull.catalog.tag;
 import java.time.Duration;
 import java.time.InstantSource;
 import ringpull.cluster.home.HomeAnswers;
+import ringpull.core.limits.Timeouts;
 import ringpull.origin.Origin;
 import ringpull.store.TagRecords;
 
@@ -11,7 +12,7 @@ public final class LocalTags {
     private LocalTags() {}
 
     public static OriginTags of(Origin origin, TagRecords records, Duration staleMax, InstantSource clock) {
-        return new OriginTags(origin, access(records, clock), _ -> false, staleMax);
+        return new OriginTags(origin, access(records, clock), _ -> false, staleMax, Timeouts.STRETCHED);
     }
 
     /** Keeps its records in memory. */
@@ -20,6 +21,7 @@ public final class LocalTags {
     }
 
     public static RepositoryAccess access(TagRecords records, InstantSource clock) {
-        return new RepositoryAccess(new Verdicts(records, HomeAnswers.NONE, () -> false, _ -> "", clock), _ -> {});
+        return new RepositoryAccess(
+                new Verdicts(records, HomeAnswers.NONE, () -> false, _ -> "", clock), _ -> {}, Timeouts.STRETCHED);
     }
 }

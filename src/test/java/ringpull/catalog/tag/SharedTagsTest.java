@@ -33,6 +33,8 @@ import ringpull.core.blob.OriginVerdict;
 import ringpull.core.blob.Reason;
 import ringpull.core.blob.Repository;
 import ringpull.core.blob.Source;
+import ringpull.core.limits.Timeouts;
+import ringpull.core.limits.Wait;
 import ringpull.origin.Origin;
 import ringpull.origin.Origin.TagAnswer;
 import ringpull.origin.OriginException;
@@ -124,7 +126,8 @@ class SharedTagsTest {
     private SharedTags tags(CountDownLatch gate, HomeAnswers homes, boolean mutualTls) {
         memory.tag(REPOSITORY, "v1", manifest());
         OriginTags origin = LocalTags.of(new Counted(gate), store.tags(), Duration.ofHours(1), clock::get);
-        return new SharedTags(origin, homes, () -> true, mutualTls, now::get);
+        return new SharedTags(
+                origin, homes, () -> true, mutualTls, now::get, Timeouts.STRETCHED.withStandard(Wait.TAG_ORIGIN_MIN));
     }
 
     @AfterEach
@@ -291,7 +294,7 @@ class SharedTagsTest {
         HomeAnswers slow = new SilentHome() {
             @Override
             public TagResolution tag(ImageName tag, Duration within) {
-                now.addAndGet(TimeUnit.SECONDS.toNanos(5));
+                now.addAndGet(within.toNanos());
                 return NoDigest.UNKNOWN;
             }
 

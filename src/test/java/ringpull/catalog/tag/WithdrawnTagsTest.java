@@ -30,7 +30,6 @@ import ringpull.cluster.home.SilentHome;
 import ringpull.cluster.ring.Member;
 import ringpull.cluster.ring.MemberId;
 import ringpull.cluster.ring.Membership;
-import ringpull.cluster.ring.RingTimeouts;
 import ringpull.cluster.ring.wire.ControlPort;
 import ringpull.cluster.ring.wire.RingNode;
 import ringpull.cluster.swarm.Statement;
@@ -41,6 +40,7 @@ import ringpull.core.blob.Digest;
 import ringpull.core.blob.ImageName;
 import ringpull.core.blob.Repository;
 import ringpull.core.config.TestConfig;
+import ringpull.core.limits.Timeouts;
 import ringpull.store.TagRecords;
 import ringpull.transport.Await;
 
@@ -95,15 +95,20 @@ class WithdrawnTagsTest {
                     .limit(1)
                     .map(first -> "127.0.0.1:" + first.ring.self().controlPort())
                     .toArray(String[]::new);
-            ring = RingNode.start(port, self, TestConfig.ring("test", seeds), Map.of(), RingTimeouts.SHORT);
+            ring = RingNode.start(port, self, TestConfig.ring("test", seeds), Map.of(), Timeouts.STRETCHED);
             swarm = SwarmNode.start(ring, "test", effect -> {});
             HomeClient homes = new HomeClient(ring, swarm, "test", System::nanoTime);
             access = new RepositoryAccess(
-                    new Verdicts(records, homes, () -> true, _ -> credential, () -> now), loggedOut::add);
-            OriginTags own = new OriginTags(registry, access, imported::contains, Duration.ofDays(1));
-            tags = new SharedTags(own, homes, () -> true, true, () -> now.getEpochSecond() * 1_000_000_000);
+                    new Verdicts(records, homes, () -> true, _ -> credential, () -> now),
+                    loggedOut::add,
+                    Timeouts.STRETCHED);
+            OriginTags own =
+                    new OriginTags(registry, access, imported::contains, Duration.ofDays(1), Timeouts.STRETCHED);
+            tags = new SharedTags(
+                    own, homes, () -> true, true, () -> now.getEpochSecond() * 1_000_000_000, Timeouts.STRETCHED);
             open.addAll(List.of(ring, swarm, own, homes));
-            HomeService service = new HomeService("test", swarm, homes, this, this, System::nanoTime);
+            HomeService service =
+                    new HomeService("test", swarm, homes, this, this, System::nanoTime, Timeouts.STRETCHED);
             port.add(() -> ServerInterceptors.intercept(service, this));
         }
 

@@ -25,6 +25,7 @@ import ringpull.cluster.swarm.wire.SwarmEncoder;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.Repository;
 import ringpull.core.blob.Source;
+import ringpull.core.limits.Timeouts;
 import ringpull.v1.GatewayOffers;
 
 /** The cost of a search in a ring of 1,000, in which this node is the home. */
@@ -48,6 +49,11 @@ class GatewaySearchTest implements GatewayRing {
     private final AtomicLong nowNanos = new AtomicLong();
     private final GatewaySearch search = new GatewaySearch(this, nowNanos::get);
     private Predicate<Member> hasRoute = _ -> false;
+
+    @Override
+    public Timeouts timeouts() {
+        return Timeouts.STRETCHED;
+    }
 
     @Override
     public Member self() {

@@ -9,11 +9,11 @@ import ringpull.core.blob.ImageName;
 class FirstReadersTest {
     @Test
     void theFirstWhoAsksReadsUntilItFallsSilent() {
-        FirstReaders readers = new FirstReaders();
+        long silence = 100;
+        FirstReaders readers = new FirstReaders(silence);
         ImageName file = ImageName.ofWire("url.invalid/a:1");
         MemberId first = new MemberId("1".repeat(32));
         MemberId second = new MemberId("2".repeat(32));
-        long silence = FirstReaders.SILENCE_NANOS;
 
         assertThat(readers.ask(file, first, 0)).isEqualTo(first);
         assertThat(readers.ask(ImageName.ofWire("url.invalid/a:2"), second, 0)).isEqualTo(second);

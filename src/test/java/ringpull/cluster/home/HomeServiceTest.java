@@ -23,7 +23,6 @@ import org.junit.jupiter.api.Test;
 import ringpull.UncaughtExceptions;
 import ringpull.cluster.ring.Member;
 import ringpull.cluster.ring.MemberId;
-import ringpull.cluster.ring.RingTimeouts;
 import ringpull.cluster.ring.wire.ControlPort;
 import ringpull.cluster.ring.wire.RingNode;
 import ringpull.cluster.swarm.Statement;
@@ -35,6 +34,7 @@ import ringpull.core.blob.Digest;
 import ringpull.core.blob.ImageName;
 import ringpull.core.blob.Source;
 import ringpull.core.config.TestConfig;
+import ringpull.core.limits.Timeouts;
 import ringpull.transport.Await;
 import ringpull.v1.SwarmGrpc;
 import ringpull.v1.SwarmHeard;
@@ -57,7 +57,7 @@ class HomeServiceTest {
         ControlPort port = ControlPort.bind(anywhere, Optional.empty());
         Member self = new Member(
                 ID, 1, "n", List.of("127.0.0.1"), port.address().getPort(), 1, "", "", List.of(SwarmNode.TRANSPORT));
-        try (RingNode ring = RingNode.start(port, self, TestConfig.ring("test"), Map.of(), RingTimeouts.SHORT);
+        try (RingNode ring = RingNode.start(port, self, TestConfig.ring("test"), Map.of(), Timeouts.STRETCHED);
                 SwarmNode swarm = SwarmNode.start(ring, "test", effect -> {})) {
             HomeService service = new HomeService(
                     "test",
@@ -65,7 +65,8 @@ class HomeServiceTest {
                     new HomeClient(ring, swarm, "test", System::nanoTime),
                     new AcceptsAll(),
                     answers,
-                    System::nanoTime);
+                    System::nanoTime,
+                    Timeouts.STRETCHED);
             port.add(service);
             Await.until("it to be the home of all", () -> swarm.isHome(Digest.of(new byte[1])));
             questions.ask(

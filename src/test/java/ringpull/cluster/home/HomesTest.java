@@ -20,7 +20,6 @@ import ringpull.cluster.ring.Address;
 import ringpull.cluster.ring.Member;
 import ringpull.cluster.ring.MemberId;
 import ringpull.cluster.ring.Membership.MemberState;
-import ringpull.cluster.ring.RingTimeouts;
 import ringpull.cluster.ring.wire.ControlPort;
 import ringpull.cluster.ring.wire.RingNode;
 import ringpull.cluster.swarm.wire.Ping;
@@ -29,6 +28,7 @@ import ringpull.core.blob.ByteRange;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.Repository;
 import ringpull.core.config.TestConfig;
+import ringpull.core.limits.Timeouts;
 import ringpull.transport.Await;
 import ringpull.v1.SwarmBytes;
 import ringpull.v1.SwarmGrpc;
@@ -81,7 +81,7 @@ class HomesTest {
         List<String> transports = List.of("tcp", SwarmNode.TRANSPORT);
         Member self = new Member(
                 id, 1, "node-" + id, List.of("127.0.0.1"), port.address().getPort(), 1, "", "", transports);
-        return RingNode.start(port, self, TestConfig.ring("test", seeds), Map.of(), RingTimeouts.SHORT);
+        return RingNode.start(port, self, TestConfig.ring("test", seeds), Map.of(), Timeouts.STRETCHED);
     }
 
     @AfterEach
@@ -121,9 +121,9 @@ class HomesTest {
 
     @Test
     void anOlderOneAnswersAPingUntilItIsDown() {
-        assertThat(Ping.isAnswered(ring.channel(other.self()))).isTrue();
+        assertThat(Ping.isAnswered(ring.channel(other.self()), ring.timeouts())).isTrue();
         otherPort.close();
-        assertThat(Ping.isAnswered(ring.channel(other.self()))).isFalse();
+        assertThat(Ping.isAnswered(ring.channel(other.self()), ring.timeouts())).isFalse();
     }
 
     @Test

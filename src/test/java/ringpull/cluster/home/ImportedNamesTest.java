@@ -19,7 +19,6 @@ import ringpull.cluster.ring.Address;
 import ringpull.cluster.ring.Member;
 import ringpull.cluster.ring.MemberId;
 import ringpull.cluster.ring.Membership.MemberState;
-import ringpull.cluster.ring.RingTimeouts;
 import ringpull.cluster.ring.wire.ControlPort;
 import ringpull.cluster.ring.wire.RingNode;
 import ringpull.cluster.swarm.wire.SwarmNode;
@@ -27,6 +26,7 @@ import ringpull.core.blob.Digest;
 import ringpull.core.blob.ImageName;
 import ringpull.core.blob.NameMark;
 import ringpull.core.config.TestConfig;
+import ringpull.core.limits.Timeouts;
 import ringpull.transport.Await;
 import ringpull.v1.SwarmGrpc;
 import ringpull.v1.SwarmTag;
@@ -79,7 +79,7 @@ class ImportedNamesTest {
         String[] seeds = ring.isEmpty()
                 ? new String[0]
                 : new String[] {new Address("127.0.0.1", ring.getFirst().self().controlPort()).toString()};
-        RingNode node = RingNode.start(port, self, TestConfig.ring("test", seeds), Map.of(), RingTimeouts.SHORT);
+        RingNode node = RingNode.start(port, self, TestConfig.ring("test", seeds), Map.of(), Timeouts.STRETCHED);
         open.add(node);
         ring.add(node);
     }

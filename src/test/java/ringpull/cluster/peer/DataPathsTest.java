@@ -27,6 +27,8 @@ import ringpull.cluster.ring.Membership.MemberState;
 import ringpull.core.blob.ByteRange;
 import ringpull.core.blob.Digest;
 import ringpull.core.limits.RunningTime;
+import ringpull.core.limits.Timeouts;
+import ringpull.core.limits.Wait;
 import ringpull.transport.Await;
 import ringpull.transport.ReadSink;
 import ringpull.transport.TransferException;
@@ -95,7 +97,11 @@ class DataPathsTest {
             public void close() {}
         };
         paths = new DataPaths(
-                failing, ring, member -> new Address(HOST.getHostAddress(), member.controlPort()), System::nanoTime);
+                failing,
+                ring,
+                member -> new Address(HOST.getHostAddress(), member.controlPort()),
+                System::nanoTime,
+                Timeouts.STRETCHED.withStandard(Wait.PATH_ANSWER));
         open.add(paths);
     }
 
@@ -203,22 +209,24 @@ class DataPathsTest {
                 new RunningTime(() -> nanos.addAndGet(Duration.ofSeconds(1).toNanos()), _ -> {});
         InetSocketAddress port = new InetSocketAddress(HOST, holder.dataPort());
         largestBytes = 1_400;
-        assertThat(PathProbe.of(port, holder.controlPort(), stopped)).isEqualTo(PathProbe.Finding.UNKNOWN);
+        assertThat(new PathProbe(Timeouts.STANDARD.with(stopped)).of(port, holder.controlPort()))
+                .isEqualTo(PathProbe.Finding.UNKNOWN);
         close(data);
-        assertThat(PathProbe.of(port, holder.controlPort(), stopped)).isEqualTo(PathProbe.Finding.UNKNOWN);
+        assertThat(new PathProbe(Timeouts.STANDARD.with(stopped)).of(port, holder.controlPort()))
+                .isEqualTo(PathProbe.Finding.UNKNOWN);
     }
 
     @Test
     void aMemberThatIsStoppedOrDownIsLeftToTheRing() throws Exception {
         InetSocketAddress port = new InetSocketAddress(HOST, holder.dataPort());
-        assertThat(PathProbe.of(port, holder.controlPort(), RunningTime.PROCESS))
+        assertThat(new PathProbe(Timeouts.STANDARD).of(port, holder.controlPort()))
                 .isEqualTo(PathProbe.Finding.NOTHING);
         largestBytes = 0;
-        assertThat(PathProbe.of(port, holder.controlPort(), RunningTime.PROCESS))
+        assertThat(new PathProbe(Timeouts.STANDARD).of(port, holder.controlPort()))
                 .isEqualTo(PathProbe.Finding.NOTHING);
         close(data);
         close(control);
-        assertThat(PathProbe.of(port, holder.controlPort(), RunningTime.PROCESS))
+        assertThat(new PathProbe(Timeouts.STANDARD).of(port, holder.controlPort()))
                 .isEqualTo(PathProbe.Finding.NOTHING);
     }
 }

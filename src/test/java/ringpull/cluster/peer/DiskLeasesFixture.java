@@ -20,6 +20,7 @@ import ringpull.cluster.ring.wire.RingNode;
 import ringpull.core.blob.Digest;
 import ringpull.core.config.Config;
 import ringpull.core.config.TestConfig;
+import ringpull.core.limits.Timeouts;
 import ringpull.core.tls.PeerTls;
 import ringpull.core.tls.TestCertificates;
 import ringpull.host.helper.NvmeofEndpoint;
@@ -118,7 +119,8 @@ public abstract class DiskLeasesFixture {
                 sessions,
                 directory.resolve("exports"),
                 64 << 20,
-                System::nanoTime);
+                System::nanoTime,
+                Timeouts.STANDARD);
         open.add(started);
         shows(Optional.of(started));
     }

@@ -9,6 +9,7 @@ import java.util.random.RandomGeneratorFactory;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import ringpull.cluster.ring.Membership.Status;
+import ringpull.core.limits.Timeouts;
 import ringpull.sim.RingSimulation;
 import ringpull.sim.SimNode;
 
@@ -79,7 +80,7 @@ class CapsTest {
 
     @Test
     void aNodeThatNobodyAnswersAccusesFewAtATime() {
-        Time time = new Time(RingTimeouts.STANDARD);
+        Time time = new Time(Timeouts.STANDARD);
         Outbox outbox = new Outbox();
         Peers peers = peers(time, outbox);
         GossipQueue news = new GossipQueue(peers, time);
@@ -108,7 +109,7 @@ class CapsTest {
 
     @Test
     void theLongestDeadMakeRoomAndTheLivingDoNot() {
-        Time time = new Time(RingTimeouts.STANDARD);
+        Time time = new Time(Timeouts.STANDARD);
         Peers peers = peers(time, new Outbox());
         for (int i = 1; i < RingLimits.MEMBERS; i++) {
             peers.learn(new Rumor(member(i), 0, Status.ALIVE));

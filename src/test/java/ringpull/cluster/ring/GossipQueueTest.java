@@ -7,12 +7,13 @@ import java.util.List;
 import java.util.random.RandomGeneratorFactory;
 import org.junit.jupiter.api.Test;
 import ringpull.cluster.ring.Membership.Status;
+import ringpull.core.limits.Timeouts;
 
 /** What goes first of what a node has to say, how often, and how much of it. */
 class GossipQueueTest {
     private static final int COPIES = 5;
 
-    private final Time time = new Time(RingTimeouts.STANDARD);
+    private final Time time = new Time(Timeouts.STANDARD);
     private final Peers peers = new Peers(
             member(0),
             new MemberNumbers(),

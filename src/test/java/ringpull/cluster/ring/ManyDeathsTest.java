@@ -8,6 +8,8 @@ import java.util.random.RandomGeneratorFactory;
 import org.junit.jupiter.api.Test;
 import ringpull.LongRun;
 import ringpull.cluster.ring.Membership.Status;
+import ringpull.core.limits.Timeouts;
+import ringpull.core.limits.Wait;
 import ringpull.sim.RingSimulation;
 import ringpull.sim.SimNode;
 
@@ -43,7 +45,7 @@ class ManyDeathsTest {
                 member(0),
                 new MemberNumbers(),
                 Announce.CLUSTER,
-                new Time(RingTimeouts.STANDARD),
+                new Time(Timeouts.STANDARD),
                 new Outbox(),
                 RandomGeneratorFactory.of("L64X128MixRandom").create(1));
     }
@@ -94,7 +96,7 @@ class ManyDeathsTest {
     @Test
     void manyDeathsTakeEightBytesEachAndFewCarryMemberId() {
         Peers peers = peers();
-        GossipQueue news = new GossipQueue(peers, new Time(RingTimeouts.STANDARD));
+        GossipQueue news = new GossipQueue(peers, new Time(Timeouts.STANDARD));
         for (int i = 1; i <= 200; i++) {
             peers.learn(new Rumor(member(i), 0, Status.ALIVE));
         }
@@ -129,21 +131,21 @@ class ManyDeathsTest {
 
     @Test
     void callsInVainShortenASuspicionOnlyWhereManyAreSuspected() {
-        Suspicions suspicions = new Suspicions(RingTimeouts.STANDARD);
+        Suspicions suspicions = new Suspicions(Timeouts.STANDARD);
         suspicions.start(0, 0);
         suspicions.accuse(0, 900, true);
         suspicions.calledInVain(0, 3);
         suspicions.calledInVain(1, 3);
-        assertThat(suspicions.expired(RingTimeouts.STANDARD.suspicionMinNanos(), 10))
+        assertThat(suspicions.expired(Timeouts.STANDARD.nanos(Wait.SUSPICION_MIN), 10))
                 .isEmpty();
         for (int subject = 1; subject <= Suspicions.MANY_SUSPECTS; subject++) {
             suspicions.start(subject, 0);
             suspicions.accuse(subject, 900, true);
         }
-        assertThat(suspicions.expired(RingTimeouts.STANDARD.suspicionMinNanos() + SECOND, 10))
+        assertThat(suspicions.expired(Timeouts.STANDARD.nanos(Wait.SUSPICION_MIN) + SECOND, 10))
                 .containsExactly(0);
         assertThat(suspicions.expired(
-                        RingTimeouts.STANDARD.suspicionMinNanos() + 2 * SECOND,
+                        Timeouts.STANDARD.nanos(Wait.SUSPICION_MIN) + 2 * SECOND,
                         10 + Suspicions.MANY_SUSPECTS * Suspicions.MANY_ONE_IN))
                 .as("not so many in a larger ring")
                 .isEmpty();

@@ -8,6 +8,7 @@ import java.util.random.RandomGeneratorFactory;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import ringpull.cluster.ring.Membership.Status;
+import ringpull.core.limits.Timeouts;
 
 class MemberStatesTest {
     private static final int MEMBERS = 200;
@@ -20,7 +21,7 @@ class MemberStatesTest {
                 member(self),
                 new MemberNumbers(),
                 Announce.CLUSTER,
-                new Time(RingTimeouts.STANDARD),
+                new Time(Timeouts.STANDARD),
                 new Outbox(),
                 RandomGeneratorFactory.of("L64X128MixRandom").create(self));
         // In opposite orders, so that their numbers and chains differ.

@@ -3,40 +3,42 @@ package ringpull.cluster.ring;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import org.junit.jupiter.api.Test;
+import ringpull.core.limits.Timeouts;
+import ringpull.core.limits.Wait;
 
 class SuspicionsTest {
     private static final long SECOND = Time.SECONDS;
 
     @Test
     void eachIndependentAccuserShortensTheTimeToRefute() {
-        long least = RingTimeouts.STANDARD.suspicionMinNanos();
-        assertThat(new Suspicions(RingTimeouts.STANDARD).timeoutNanos(1, 12))
+        long least = Timeouts.STANDARD.nanos(Wait.SUSPICION_MIN);
+        assertThat(new Suspicions(Timeouts.STANDARD).timeoutNanos(1, 12))
                 .isEqualTo(least * Suspicions.UNCONFIRMED_FACTOR);
-        assertThat(new Suspicions(RingTimeouts.STANDARD).timeoutNanos(2, 12)).isBetween(3 * least, 4 * least);
-        assertThat(new Suspicions(RingTimeouts.STANDARD).timeoutNanos(3, 12)).isBetween(least, 3 * least);
-        assertThat(new Suspicions(RingTimeouts.STANDARD).timeoutNanos(4, 12)).isEqualTo(least);
-        assertThat(new Suspicions(RingTimeouts.STANDARD).timeoutNanos(9, 12)).isEqualTo(least);
+        assertThat(new Suspicions(Timeouts.STANDARD).timeoutNanos(2, 12)).isBetween(3 * least, 4 * least);
+        assertThat(new Suspicions(Timeouts.STANDARD).timeoutNanos(3, 12)).isBetween(least, 3 * least);
+        assertThat(new Suspicions(Timeouts.STANDARD).timeoutNanos(4, 12)).isEqualTo(least);
+        assertThat(new Suspicions(Timeouts.STANDARD).timeoutNanos(9, 12)).isEqualTo(least);
     }
 
     @Test
     void whereNobodyElseCanConfirmTheTimeIsTheLeast() {
-        assertThat(new Suspicions(RingTimeouts.STANDARD).timeoutNanos(1, 1))
-                .isEqualTo(RingTimeouts.STANDARD.suspicionMinNanos());
-        assertThat(new Suspicions(RingTimeouts.STANDARD).timeoutNanos(1, 2))
-                .isEqualTo(Suspicions.UNCONFIRMED_FACTOR * RingTimeouts.STANDARD.suspicionMinNanos());
-        assertThat(new Suspicions(RingTimeouts.STANDARD).timeoutNanos(2, 2))
-                .isEqualTo(RingTimeouts.STANDARD.suspicionMinNanos());
+        assertThat(new Suspicions(Timeouts.STANDARD).timeoutNanos(1, 1))
+                .isEqualTo(Timeouts.STANDARD.nanos(Wait.SUSPICION_MIN));
+        assertThat(new Suspicions(Timeouts.STANDARD).timeoutNanos(1, 2))
+                .isEqualTo(Suspicions.UNCONFIRMED_FACTOR * Timeouts.STANDARD.nanos(Wait.SUSPICION_MIN));
+        assertThat(new Suspicions(Timeouts.STANDARD).timeoutNanos(2, 2))
+                .isEqualTo(Timeouts.STANDARD.nanos(Wait.SUSPICION_MIN));
     }
 
     @Test
     void theTimeGrowsWithTheLogarithmOfTheRingUpToElevenSeconds() {
-        assertThat(new Suspicions(RingTimeouts.STANDARD).timeoutNanos(4, 999)).isEqualTo(9 * SECOND);
-        assertThat(new Suspicions(RingTimeouts.STANDARD).timeoutNanos(4, 9_999)).isEqualTo(11 * Time.SECONDS);
+        assertThat(new Suspicions(Timeouts.STANDARD).timeoutNanos(4, 999)).isEqualTo(9 * SECOND);
+        assertThat(new Suspicions(Timeouts.STANDARD).timeoutNanos(4, 9_999)).isEqualTo(11 * Time.SECONDS);
     }
 
     @Test
     void accusersCountOnceAndOnlyTheFirstFew() {
-        Suspicions suspicions = new Suspicions(RingTimeouts.STANDARD);
+        Suspicions suspicions = new Suspicions(Timeouts.STANDARD);
         suspicions.start(7, 0);
         assertThat(suspicions.accuse(7, 1, true)).isTrue();
         assertThat(suspicions.accuse(7, 1, true)).as("again").isFalse();
@@ -51,7 +53,7 @@ class SuspicionsTest {
 
     @Test
     void suspectsExpireEachAtItsTimeAndNotOnceTheyHaveRefuted() {
-        Suspicions suspicions = new Suspicions(RingTimeouts.STANDARD);
+        Suspicions suspicions = new Suspicions(Timeouts.STANDARD);
         for (int subject = 0; subject < 20; subject++) {
             suspicions.start(subject, subject * SECOND);
             for (int accuser = 100; accuser < 104; accuser++) {
@@ -60,12 +62,12 @@ class SuspicionsTest {
         }
         suspicions.end(5);
         suspicions.end(5);
-        assertThat(suspicions.expired(RingTimeouts.STANDARD.suspicionMinNanos() - 1, 10))
+        assertThat(suspicions.expired(Timeouts.STANDARD.nanos(Wait.SUSPICION_MIN) - 1, 10))
                 .isEmpty();
-        assertThat(suspicions.expired(RingTimeouts.STANDARD.suspicionMinNanos(), 10))
+        assertThat(suspicions.expired(Timeouts.STANDARD.nanos(Wait.SUSPICION_MIN), 10))
                 .containsExactly(0);
         suspicions.end(0);
-        assertThat(suspicions.expired(RingTimeouts.STANDARD.suspicionMinNanos() + 6 * SECOND, 10))
+        assertThat(suspicions.expired(Timeouts.STANDARD.nanos(Wait.SUSPICION_MIN) + 6 * SECOND, 10))
                 .containsExactlyInAnyOrder(1, 2, 3, 4, 6);
         for (int subject = 0; subject < 20; subject++) {
             suspicions.end(subject);
@@ -76,15 +78,15 @@ class SuspicionsTest {
 
     @Test
     void accusersThatAreNotBelievedShortenNothing() {
-        Suspicions suspicions = new Suspicions(RingTimeouts.STANDARD);
+        Suspicions suspicions = new Suspicions(Timeouts.STANDARD);
         suspicions.start(7, 0);
         for (int accuser = 1; accuser <= 4; accuser++) {
             suspicions.accuse(7, accuser, false);
         }
         assertThat(suspicions.expired(
-                        RingTimeouts.STANDARD.suspicionMinNanos() * Suspicions.UNCONFIRMED_FACTOR - 1, 10))
+                        Timeouts.STANDARD.nanos(Wait.SUSPICION_MIN) * Suspicions.UNCONFIRMED_FACTOR - 1, 10))
                 .isEmpty();
-        assertThat(suspicions.expired(RingTimeouts.STANDARD.suspicionMinNanos() * Suspicions.UNCONFIRMED_FACTOR, 10))
+        assertThat(suspicions.expired(Timeouts.STANDARD.nanos(Wait.SUSPICION_MIN) * Suspicions.UNCONFIRMED_FACTOR, 10))
                 .containsExactly(7);
     }
 

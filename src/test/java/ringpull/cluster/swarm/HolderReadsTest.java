@@ -15,6 +15,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import ringpull.cluster.ring.MemberId;
 import ringpull.core.blob.Digest;
+import ringpull.core.limits.Timeouts;
 
 /**
  * The last chunk of a blob is coming from a slow neighbour, and three holders are idle. Each new read of the chunk displaces
@@ -25,7 +26,7 @@ class HolderReadsTest {
     private static final int PULLERS = 2;
 
     private final TestRing ring = new TestRing(1);
-    private final SwarmContext context = new SwarmContext(ring.self, ring, new Random(1));
+    private final SwarmContext context = new SwarmContext(ring.self, ring, new Random(1), Timeouts.STANDARD);
     private final ChunkExchange exchange = new ChunkExchange(context, BLOB, 1, new Mesh(context, 1));
     private final NeighbourReads neighbours = new NeighbourReads(context, BLOB, exchange, _ -> true);
     private final HolderPool pool = new HolderPool(context, false);

@@ -16,6 +16,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import ringpull.cluster.ring.MemberId;
 import ringpull.core.blob.Digest;
+import ringpull.core.limits.Timeouts;
+import ringpull.core.limits.Wait;
 
 /** A home, told event by event. */
 class HomeTest {
@@ -102,7 +104,7 @@ class HomeTest {
         assertThat(recipients(effects, PullMessage.Probe.class))
                 .as("asked directly and through two others")
                 .containsExactly(FIRST, member(3), member(4));
-        effects = ring.passes(SwarmLimits.PROBE_TIMEOUT_NANOS - 40 * MILLIS);
+        effects = ring.passes(Timeouts.STANDARD.nanos(Wait.HOME_PROBE) - 40 * MILLIS);
         assertThat(effects).isEmpty();
 
         assertThat(recipients(ring.passes(100 * MILLIS), PullMessage.Grant.class))
@@ -126,7 +128,7 @@ class HomeTest {
                 new PullMessage.Alive(FIRST, ring.self, probes.getFirst().nonce()));
 
         assertThat(recipients(effects, PullMessage.Report.class)).containsExactly(FIRST);
-        assertThat(recipients(ring.passes(2 * SwarmLimits.PROBE_TIMEOUT_NANOS), PullMessage.Grant.class))
+        assertThat(recipients(ring.passes(2 * Timeouts.STANDARD.nanos(Wait.HOME_PROBE)), PullMessage.Grant.class))
                 .isEmpty();
     }
 
@@ -178,7 +180,7 @@ class HomeTest {
         List<SwarmEffect> effects = new ArrayList<>();
         long stalledNanos = 0;
         for (;
-                stalledNanos < SwarmLimits.LEASE_STALL_NANOS - SwarmLimits.REPORT_INTERVAL_MIN_NANOS;
+                stalledNanos < Timeouts.STANDARD.nanos(Wait.LEASE_STALL) - SwarmLimits.REPORT_INTERVAL_MIN_NANOS;
                 stalledNanos += SwarmLimits.REPORT_INTERVAL_MIN_NANOS) {
             RunLease progressed =
                     new RunLease(lease.id(), lease.kind(), lease.first(), lease.first(), lease.end(), stalledNanos);

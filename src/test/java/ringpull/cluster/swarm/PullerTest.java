@@ -22,6 +22,8 @@ import org.junit.jupiter.params.provider.CsvSource;
 import ringpull.cluster.ring.MemberId;
 import ringpull.core.blob.Chunk;
 import ringpull.core.blob.Digest;
+import ringpull.core.limits.Timeouts;
+import ringpull.core.limits.Wait;
 
 /** A puller among neighbours, told event by event: what it asks of whom, and what it tells them. */
 class PullerTest {
@@ -136,7 +138,7 @@ class PullerTest {
                         read -> IntStream.of(late).anyMatch(chunk -> read.run().first() == chunk));
         int reads = asked(ONE).size();
         int already = asked(OTHER).size();
-        passes(SwarmLimits.READ_STALL_NANOS);
+        passes(Timeouts.STANDARD.nanos(Wait.READ_STALL));
         answers(OTHER, already - 1);
         passes(SECONDS);
 

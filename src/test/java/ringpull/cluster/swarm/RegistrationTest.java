@@ -16,6 +16,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import ringpull.cluster.ring.MemberId;
 import ringpull.core.blob.Digest;
+import ringpull.core.limits.Timeouts;
+import ringpull.core.limits.Wait;
 
 /** A puller's standing with its home, told event by event. */
 class RegistrationTest {
@@ -84,7 +86,7 @@ class RegistrationTest {
     void aHomeThatDoesNotAnswerTwiceIsNamedToTheNext() {
         TestRing ring = ring(1);
         List<PullMessage.Report> reports = new ArrayList<>(messages(starts(ring), PullMessage.Report.class));
-        reports.addAll(messages(ring.passes(3 * SwarmLimits.ANSWER_WAIT_NANOS), PullMessage.Report.class));
+        reports.addAll(messages(ring.passes(3 * Timeouts.STANDARD.nanos(Wait.GRANT)), PullMessage.Report.class));
 
         assertThat(reports.getFirst().silentHomes()).isEmpty();
         assertThat(reports.getLast().silentHomes()).containsExactly(HOME);

@@ -23,8 +23,8 @@ class HedgeTest {
     private final Queue<Runnable> beats = new ConcurrentLinkedQueue<>();
     private final List<String> released = new CopyOnWriteArrayList<>();
     private final CountDownLatch firstAnswers = new CountDownLatch(1);
-    private final Hedge<String, IOException> hedge =
-            new Hedge<>(IOException.class, released::add, new RunningTime(nanos::get, beats::add));
+    private final Hedge<String, IOException> hedge = new Hedge<>(
+            IOException.class, released::add, Timeouts.STANDARD.with(new RunningTime(nanos::get, beats::add)));
 
     @AfterEach
     void close() {

@@ -33,6 +33,7 @@ import ringpull.core.blob.Digest;
 import ringpull.core.blob.ImageName;
 import ringpull.core.blob.PrivateNames;
 import ringpull.core.limits.RateLimiter;
+import ringpull.core.limits.Timeouts;
 import ringpull.core.metrics.Meters;
 import ringpull.core.trace.BlobTrace;
 import ringpull.core.trace.Journal;
@@ -347,7 +348,7 @@ class ArrivingChunksTest {
                             RateLimiter.NONE,
                             Reputation.inMemory(InstantSource.system()),
                             threads,
-                            System::nanoTime),
+                            Timeouts.STRETCHED),
                     chunks,
                     new PullEvents(blob.digest(), swarm, System::nanoTime),
                     evidence,

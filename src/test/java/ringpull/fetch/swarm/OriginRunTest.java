@@ -31,6 +31,7 @@ import ringpull.core.blob.Digest;
 import ringpull.core.blob.Repository;
 import ringpull.core.blob.Source;
 import ringpull.core.limits.RateLimiter;
+import ringpull.core.limits.Timeouts;
 import ringpull.core.metrics.Meters;
 import ringpull.core.trace.BlobTrace;
 import ringpull.core.trace.Journal;
@@ -258,7 +259,7 @@ class OriginRunTest {
                             RateLimiter.NONE,
                             reputation,
                             threads,
-                            System::nanoTime),
+                            Timeouts.STRETCHED),
                     new PullPlan(List.of(), List::of, Optional::empty, true, PullPlan.Fallback.NONE),
                     new Opened(partial),
                     new PendingEvidence(reputation, ChunkRereader.NONE, journal).of(blob.digest()),

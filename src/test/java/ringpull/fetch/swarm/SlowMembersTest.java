@@ -3,6 +3,7 @@ package ringpull.fetch.swarm;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.common.util.concurrent.MoreExecutors;
+import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.TimeUnit;
@@ -14,6 +15,8 @@ import ringpull.core.blob.Digest;
 import ringpull.core.blob.Repository;
 import ringpull.core.blob.Source;
 import ringpull.core.limits.RateLimiter;
+import ringpull.core.limits.TestClock;
+import ringpull.core.limits.Wait;
 import ringpull.origin.memory.MemoryOrigin;
 
 /** Members against an origin that answers at once, or not at all. */
@@ -30,7 +33,13 @@ class SlowMembersTest {
 
     private Optional<Source> named = Optional.of(REPOSITORY);
     private final SlowMembers slow = new SlowMembers(
-            digest, () -> named, origin, RateLimiter.NONE, threads, now::get, SlowMembers.OwnReads.NONE);
+            digest,
+            () -> named,
+            origin,
+            RateLimiter.NONE,
+            threads,
+            TestClock.showing(now).with(Wait.SLOW_ORIGIN_PROBE, Duration.ofSeconds(20)),
+            SlowMembers.OwnReads.NONE);
 
     @AfterEach
     void end() {
@@ -121,7 +130,13 @@ class SlowMembersTest {
     void whatThisNodeReadsItselfShowsHowQuickTheOriginIs() throws InterruptedException {
         AtomicLong read = new AtomicLong();
         SlowMembers swarm = new SlowMembers(
-                digest, () -> named, origin, RateLimiter.NONE, threads, now::get, new SlowMembers.OwnReads() {
+                digest,
+                () -> named,
+                origin,
+                RateLimiter.NONE,
+                threads,
+                TestClock.showing(now).with(Wait.SLOW_ORIGIN_PROBE, Duration.ofSeconds(20)),
+                new SlowMembers.OwnReads() {
                     @Override
                     public boolean areRunning() {
                         return true;

@@ -72,11 +72,7 @@ class ReadGuardTest {
     void open() throws Exception {
         store = RocksBlobStore.open(state, Config.Store.UNLIMITED, InstantSource.system());
         fetcher = TestFetchers.of(
-                store,
-                Sources.of(new TestHolders(), new MemoryTransport(), origin),
-                journal,
-                new Meters(metrics),
-                nanos::get);
+                store, Sources.of(new TestHolders(), new MemoryTransport(), origin), journal, new Meters(metrics));
         guard = new ReadGuard(store, new Damage(store, fetcher, journal), new Meters(metrics), nanos::get);
         origin.put(SOURCE, ContentKind.BLOB, blob.digest(), "application/x", blob.bytes());
         blob.store(store);

@@ -89,8 +89,7 @@ class VerifierTest {
             }
         });
         Meters meters = new Meters(metrics);
-        fetcher = TestFetchers.of(
-                store, Sources.of(new NoHolders(), new MemoryTransport(), origin), journal, meters, System::nanoTime);
+        fetcher = TestFetchers.of(store, Sources.of(new NoHolders(), new MemoryTransport(), origin), journal, meters);
         verifier = new Verifier(store, new Damage(store, fetcher, journal), meters);
     }
 

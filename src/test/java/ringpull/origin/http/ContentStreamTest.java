@@ -16,6 +16,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
+import ringpull.core.limits.Wait;
 import ringpull.origin.OriginContract;
 import ringpull.origin.OriginException;
 import ringpull.origin.OriginStream;
@@ -23,11 +24,6 @@ import ringpull.transport.Await;
 
 class ContentStreamTest extends HttpFixture {
     private static final Duration SHORT = Duration.ofMillis(200);
-
-    /** For what is not under test, on a busy machine. */
-    private static final Duration LONG = Duration.ofSeconds(20);
-
-    private static final HttpEnvironment.Floor FLOOR = HttpEnvironment.Timeouts.DEFAULT.floor();
 
     private OriginStream open(HostileServer.Handler handler, long offset) throws Exception {
         return endpoints(plain(handler).url()).open(offset);
@@ -144,7 +140,7 @@ class ContentStreamTest extends HttpFixture {
     @ParameterizedTest
     @ValueSource(strings = {"a", "X: aaaa\r\n", "HTTP/1.1 100 Continue\r\n\r\n"})
     void endlessHeadersAreCutOff(String piece) {
-        timeouts = timeouts(LONG, Duration.ofSeconds(1), LONG, FLOOR);
+        timeouts = timeouts.with(Wait.ORIGIN_CONTENT, Duration.ofSeconds(1));
         assertThatThrownBy(() -> open(
                         (request, out) -> {
                             out.write("HTTP/1.1 200 OK\r\nX: ".getBytes(UTF_8));
@@ -159,7 +155,7 @@ class ContentStreamTest extends HttpFixture {
 
     @Test
     void headersThatDripAreCutOff() {
-        timeouts = timeouts(LONG, SHORT, LONG, FLOOR);
+        timeouts = timeouts.with(Wait.ORIGIN_CONTENT, SHORT);
         assertThatThrownBy(() -> open(
                         (request, out) -> {
                             while (true) {
@@ -175,14 +171,15 @@ class ContentStreamTest extends HttpFixture {
 
     @Test
     void aSilentServerIsGivenUp() {
-        timeouts = timeouts(LONG, SHORT, LONG, FLOOR);
+        timeouts = timeouts.with(Wait.ORIGIN_CONTENT, SHORT);
         assertThatThrownBy(() -> open((request, out) -> sleep(20_000), 0))
-                .isInstanceOf(OriginException.Unreachable.class);
+                .isInstanceOf(OriginException.Unreachable.class)
+                .hasMessageContaining("in time");
     }
 
     @Test
     void aBodyThatFallsSilentIsAnIOException() throws Exception {
-        timeouts = timeouts(LONG, LONG, Duration.ofSeconds(2), FLOOR);
+        timeouts = timeouts.with(Wait.ORIGIN_STALL, Duration.ofSeconds(2));
         HostileServer.Handler silent = (request, out) -> {
             HostileServer.head(out, 200, "Content-Length: 10", "");
             out.write(1);
@@ -208,7 +205,7 @@ class ContentStreamTest extends HttpFixture {
 
     @Test
     void aBodyThatDripsIsLeftForTheNextEndpointWhichGoesOnWhereItStopped() throws Exception {
-        timeouts = timeouts(LONG, LONG, LONG, new HttpEnvironment.Floor(10_000, Duration.ofSeconds(2)));
+        timeouts = timeouts.with(Wait.ORIGIN_MIB, Duration.ofSeconds(2));
         HostileServer dripping = plain(DRIPPING);
         HostileServer good = plain(ContentStreamTest::sendRest);
         Endpoints origin = endpoints(dripping.url(), good.url());
@@ -238,7 +235,7 @@ class ContentStreamTest extends HttpFixture {
 
     @Test
     void timeInWhichNobodyReadsDoesNotCountAsSlow() throws Exception {
-        timeouts = timeouts(LONG, LONG, LONG, new HttpEnvironment.Floor(10_000_000, Duration.ofSeconds(3)));
+        timeouts = timeouts.with(Wait.ORIGIN_MIB, Duration.ofSeconds(3));
         HostileServer server = plain((request, out) -> HostileServer.send(out, 200, BYTES));
         ByteBuffer into = ByteBuffer.allocate(BYTES.length);
         try (OriginStream stream = endpoints(server.url()).open(0)) {

@@ -13,6 +13,7 @@ import java.util.Map;
 import org.junit.jupiter.api.Test;
 import ringpull.cluster.swarm.SwarmLimits;
 import ringpull.core.blob.ByteRange;
+import ringpull.core.limits.Wait;
 import ringpull.origin.OriginContract;
 import ringpull.origin.OriginException;
 import ringpull.origin.OriginStream;
@@ -63,9 +64,7 @@ class HttpEndpointTest extends HttpFixture {
             closing(new Socket(full.getInetAddress(), full.getLocalPort())); // what its queue holds
         }
         names.put("registry.test", addresses);
-        HttpEnvironment.Timeouts usual = HttpEnvironment.Timeouts.DEFAULT;
-        timeouts = new HttpEnvironment.Timeouts(
-                usual.name(), connect, answer, answer, answer, usual.silence(), usual.pool(), usual.floor());
+        timeouts = timeouts.with(Wait.ORIGIN_CONNECT, connect).with(Wait.ORIGIN_ANSWER, answer);
         return endpoints(server.url("registry.test"));
     }
 

@@ -23,12 +23,12 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.io.TempDir;
 import ringpull.core.blob.ByteRange;
+import ringpull.core.limits.Timeouts;
 import ringpull.core.tls.Pem;
 import ringpull.core.tls.TestCertificates;
 import ringpull.origin.OriginContract;
 import ringpull.origin.OriginException;
 import ringpull.origin.OriginStream;
-import ringpull.origin.http.HttpEnvironment.Floor;
 
 /**
  * Hostile servers, and surroundings whose time, names and authorities belong to the test. Here 127.0.0.2 counts as a
@@ -47,7 +47,7 @@ public abstract class HttpFixture {
     protected final List<Duration> pauses = new ArrayList<>();
     protected Instant now = Instant.parse("2026-01-01T00:00:00Z");
     protected InstantSource clock = () -> now;
-    protected HttpEnvironment.Timeouts timeouts = HttpEnvironment.Timeouts.DEFAULT;
+    protected Timeouts timeouts = Timeouts.STRETCHED;
     protected Proxies proxies = Proxies.NONE;
     private TestCertificates certificates;
     private TestCertificates.Issued certificate;
@@ -65,17 +65,9 @@ public abstract class HttpFixture {
         }
         names.clear();
         pauses.clear();
-        timeouts = HttpEnvironment.Timeouts.DEFAULT;
+        timeouts = Timeouts.STRETCHED;
         proxies = Proxies.NONE;
         clock = () -> now;
-    }
-
-    /** The default, but for what a test wants short. */
-    protected static HttpEnvironment.Timeouts timeouts(
-            Duration answer, Duration content, Duration silence, Floor floor) {
-        Duration longTimeout = Duration.ofSeconds(20); // for what is not under test, on a busy machine
-        return new HttpEnvironment.Timeouts(
-                longTimeout, longTimeout, answer, answer, content, silence, longTimeout, floor);
     }
 
     protected final <T extends AutoCloseable> T closing(T resource) {

@@ -11,6 +11,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
+import ringpull.core.limits.Wait;
 import ringpull.origin.OriginContract;
 import ringpull.origin.OriginException;
 import ringpull.origin.OriginStream;
@@ -82,6 +83,7 @@ class ProxyTest extends HttpFixture {
 
     @Test
     void aNameInsideIsRefusedBehindAProxyAsSoonAsItIsKnown() throws Exception {
+        timeouts = timeouts.withStandard(Wait.DNS_BEHIND_PROXY);
         CompletableFuture<List<InetAddress>> answer = new CompletableFuture<>();
         Egress before = guarded(host -> answer.join());
         before.check(REGISTRY); // does not wait for ever

@@ -24,6 +24,7 @@ import ringpull.core.blob.ContentKind;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.Grant;
 import ringpull.core.blob.Source;
+import ringpull.core.limits.Timeouts;
 import ringpull.origin.Origin;
 import ringpull.origin.OriginContract;
 import ringpull.origin.OriginException;
@@ -44,7 +45,8 @@ class HubOriginTest {
     @BeforeEach
     void open() throws IOException {
         hub = new ModelHub().with("model.safetensors", WEIGHTS).with("config.json", CONFIG);
-        origin = new HubOrigin(List.of(hub.url()), HttpEnvironment.real(), access, HubOrigin.Keeper.NONE);
+        origin = new HubOrigin(
+                List.of(hub.url()), HttpEnvironment.real().with(Timeouts.STRETCHED), access, HubOrigin.Keeper.NONE);
     }
 
     @AfterEach
@@ -84,8 +86,11 @@ class HubOriginTest {
                         ("HTTP/1.1 200 OK\r\nETag: \"" + wrong + "\"\r\nContent-Length: 2\r\nConnection: close\r\n\r\n"
                                         + (request.method().equals("HEAD") ? "" : "{}"))
                                 .getBytes(UTF_8)));
-                HubOrigin lying =
-                        new HubOrigin(List.of(liar.url()), HttpEnvironment.real(), access, HubOrigin.Keeper.NONE)) {
+                HubOrigin lying = new HubOrigin(
+                        List.of(liar.url()),
+                        HttpEnvironment.real().with(Timeouts.STRETCHED),
+                        access,
+                        HubOrigin.Keeper.NONE)) {
             HubAnswer answer = lying.ask(new HubPath(FOLDER + "config.json"));
 
             assertThat(answer.needsRelay()).isTrue();

@@ -27,6 +27,7 @@ import ringpull.catalog.tag.Tags;
 import ringpull.core.blob.ContentKind;
 import ringpull.core.blob.ImageName;
 import ringpull.core.config.Config;
+import ringpull.core.limits.Timeouts;
 import ringpull.origin.OriginException;
 import ringpull.origin.http.HostileServer;
 
@@ -50,7 +51,7 @@ class RefusalTest extends HostileFixture {
     /** The tag v1 has been resolved once. */
     private OriginTags tags(Config.Registry registry) throws Exception {
         RecordedOrigin origin = new RecordedOrigin(origin(registry), access);
-        OriginTags tags = closing(new OriginTags(origin, access, _ -> false, Duration.ofDays(1)));
+        OriginTags tags = closing(new OriginTags(origin, access, _ -> false, Duration.ofDays(1), Timeouts.STRETCHED));
         assertThat(resolves(tags, "v1")).isTrue();
         return tags;
     }

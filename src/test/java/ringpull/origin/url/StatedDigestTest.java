@@ -21,6 +21,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import ringpull.core.blob.Digest;
+import ringpull.core.limits.Timeouts;
 import ringpull.origin.OriginException;
 import ringpull.origin.http.HttpEnvironment;
 import ringpull.origin.http.HttpPools;
@@ -34,7 +35,8 @@ class StatedDigestTest {
     private static final String CHECKSUM = "/my data.tar.sha256";
     private static final Page HTML = new Page(200, "\n<!DOCTYPE html><script src=\"/" + OTHER + ".js\">");
 
-    private final HttpPools pools = new HttpPools("[[registry]]", HttpEnvironment.real());
+    private final HttpPools pools =
+            new HttpPools("[[registry]]", HttpEnvironment.real().with(Timeouts.STRETCHED));
     private final Map<String, Page> pages = new ConcurrentHashMap<>(Map.of("/my data.tar", new Page(200, "x")));
     private volatile Page missing = new Page(404, "");
     private volatile Map<String, String> headers = Map.of();
@@ -66,7 +68,8 @@ class StatedDigestTest {
     }
 
     private Optional<Digest> digest() throws OriginException, InterruptedException {
-        UrlOrigin origin = new UrlOrigin(_ -> pools.named(), HttpEnvironment.real());
+        UrlOrigin origin =
+                new UrlOrigin(_ -> pools.named(), HttpEnvironment.real().with(Timeouts.STRETCHED));
         return origin.file("http://127.0.0.1:" + server.getAddress().getPort() + "/my%20data.tar", Optional.empty())
                 .digest();
     }

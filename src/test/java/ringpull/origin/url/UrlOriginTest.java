@@ -21,6 +21,7 @@ import ringpull.core.blob.ByteRange;
 import ringpull.core.blob.ContentKind;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.Source;
+import ringpull.core.limits.Timeouts;
 import ringpull.origin.OriginContract;
 import ringpull.origin.OriginException;
 import ringpull.origin.OriginStream;
@@ -36,7 +37,8 @@ class UrlOriginTest {
     private static final byte[] BYTES = OriginContract.random(300_000);
     private static final Digest DIGEST = Digest.of(BYTES);
 
-    private final HttpPools pools = new HttpPools("[[registry]]", HttpEnvironment.real());
+    private final HttpPools pools =
+            new HttpPools("[[registry]]", HttpEnvironment.real().with(Timeouts.STRETCHED));
     private ModelHub server;
     private String url;
     private UrlOrigin origin;
@@ -45,7 +47,7 @@ class UrlOriginTest {
     void open() throws IOException {
         server = new ModelHub().with("data.bin", BYTES);
         url = server.url() + "/" + ModelHub.MODEL + "/resolve/main/data.bin";
-        origin = new UrlOrigin(_ -> pools.named(), HttpEnvironment.real());
+        origin = new UrlOrigin(_ -> pools.named(), HttpEnvironment.real().with(Timeouts.STRETCHED));
     }
 
     @AfterEach
@@ -123,7 +125,8 @@ class UrlOriginTest {
     @Test
     void nobodyElseDecidesWhatIsAsked() throws IOException {
         try (OciOrigin none = new OciOrigin(List.of());
-                UrlOrigin another = new UrlOrigin(none::pool, HttpEnvironment.real())) {
+                UrlOrigin another =
+                        new UrlOrigin(none::pool, HttpEnvironment.real().with(Timeouts.STRETCHED))) {
             assertThatThrownBy(() -> another.open(file(url).name(), ContentKind.BLOB, DIGEST, 0))
                     .isInstanceOf(OriginException.NotFound.class);
             assertThatThrownBy(() -> another.file(url, Optional.empty()).version())

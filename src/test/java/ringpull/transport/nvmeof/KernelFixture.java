@@ -14,6 +14,7 @@ import java.util.TreeSet;
 import java.util.UUID;
 import java.util.stream.Stream;
 import ringpull.core.blob.Digest;
+import ringpull.core.limits.Timeouts;
 import ringpull.demo.NodeProcess;
 import ringpull.host.helper.NvmeofEndpoint;
 import ringpull.transport.Await;
@@ -98,7 +99,8 @@ final class KernelFixture implements AutoCloseable {
                 sessions,
                 Files.createDirectories(store.resolve("exports")),
                 512 << 20,
-                System::nanoTime);
+                System::nanoTime,
+                Timeouts.STANDARD);
     }
 
     static KernelFixture inMemory(Helper helper) throws IOException {
@@ -106,7 +108,7 @@ final class KernelFixture implements AutoCloseable {
     }
 
     NvmeofTransport reader(String member) {
-        return reader(member, NvmeofTransport.Times.DEFAULT);
+        return reader(member, NvmeofTransport.Times.of(Timeouts.STANDARD));
     }
 
     NvmeofTransport reader(String member, NvmeofTransport.Times times) {

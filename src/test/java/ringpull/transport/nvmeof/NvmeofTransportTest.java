@@ -17,6 +17,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import ringpull.core.blob.ByteRange;
 import ringpull.core.blob.Digest;
+import ringpull.core.limits.Timeouts;
 import ringpull.transport.Await;
 import ringpull.transport.ChunkSource;
 import ringpull.transport.TestBlobs;
@@ -80,8 +81,8 @@ class NvmeofTransportTest extends TransportContract {
 
     @Test
     void aBlobIsOpenedOnceHoweverOftenItIsRead() throws Exception {
-        NvmeofTransport withLongTimeouts =
-                new NvmeofTransport(targets(), targets(), NvmeofTransport.Times.DEFAULT, System::nanoTime);
+        NvmeofTransport withLongTimeouts = new NvmeofTransport(
+                targets(), targets(), NvmeofTransport.Times.of(Timeouts.STANDARD), System::nanoTime);
         assertThat(withLongTimeouts.fits(holder, digest, SMALL)).isFalse();
         for (int i = 0; i < 10; i++) {
             TestBlobs.MemorySink received = new TestBlobs.MemorySink(i, 1000);
@@ -128,7 +129,7 @@ class NvmeofTransportTest extends TransportContract {
 
     @Test
     void aHolderThatFailedIsLeftAloneForAWhile() throws Exception {
-        NvmeofTransport.Times maxWait = NvmeofTransport.Times.DEFAULT;
+        NvmeofTransport.Times maxWait = NvmeofTransport.Times.of(Timeouts.STANDARD);
         try (NvmeofTransport once = new NvmeofTransport(targets(), targets(), maxWait, System::nanoTime)) {
             assertThat(once.fits(holder, digest, LARGE)).isTrue();
             assertThat(once.fits(nobody(), digest, LARGE)).isFalse();
@@ -146,8 +147,8 @@ class NvmeofTransportTest extends TransportContract {
 
     @Test
     void aHolderThatLacksABlobIsNotAskedForItAgainAtOnce() throws Exception {
-        try (NvmeofTransport withLongTimeouts =
-                new NvmeofTransport(targets(), targets(), NvmeofTransport.Times.DEFAULT, System::nanoTime)) {
+        try (NvmeofTransport withLongTimeouts = new NvmeofTransport(
+                targets(), targets(), NvmeofTransport.Times.of(Timeouts.STANDARD), System::nanoTime)) {
             Digest other = Digest.ofBytes(new byte[32]);
             assertThat(withLongTimeouts.fits(holder, other, LARGE)).isTrue();
             assertThatThrownBy(() ->

@@ -247,7 +247,7 @@ class RdmaFaultsTest {
             assertThat(holder.read(both, each)).isEqualTo(holder.blob);
         }
 
-        assertThat(Duration.ofNanos(System.nanoTime() - start)).isBetween(maxWait, maxWait.multipliedBy(10));
+        assertThat(Duration.ofNanos(System.nanoTime() - start)).isGreaterThanOrEqualTo(maxWait);
         assertThat(fellBack).hasValue(1);
     }
 

@@ -22,6 +22,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.io.TempDir;
 import ringpull.core.blob.Digest;
 import ringpull.core.config.Config;
+import ringpull.core.limits.Timeouts;
 import ringpull.transport.Await;
 import ringpull.transport.TestBlobs;
 
@@ -30,7 +31,7 @@ abstract class ChunkServerHarness {
     /** More than the sockets' buffers of both sides ever hold. */
     static final int LARGE = 64 << 20;
 
-    static final ChunkServer.Limits LONG_TIMEOUTS = ChunkServer.Limits.DEFAULT;
+    static final ChunkServer.Limits LONG_TIMEOUTS = ChunkServer.Limits.of(Timeouts.STRETCHED);
     static final Duration SHORT = Duration.ofMillis(300);
 
     @TempDir

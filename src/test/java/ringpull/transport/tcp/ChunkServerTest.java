@@ -16,6 +16,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import ringpull.core.blob.ByteRange;
 import ringpull.core.config.Config;
+import ringpull.core.limits.Timeouts;
 import ringpull.transport.Await;
 import ringpull.transport.TestBlobs;
 
@@ -170,7 +171,7 @@ class ChunkServerTest extends ChunkServerHarness {
                 io,
                 servedBytes::addAndGet);
         TestBlobs.MemorySink received = new TestBlobs.MemorySink(0, blob.length);
-        try (TcpTransport transport = new TcpTransport(Optional.empty(), io, System::nanoTime)) {
+        try (TcpTransport transport = new TcpTransport(Optional.empty(), io, System::nanoTime, Timeouts.STRETCHED)) {
             transport.read(server().address(), digest, new ByteRange(0, blob.length), received);
         }
         assertThat(received.bytes()).isEqualTo(blob);

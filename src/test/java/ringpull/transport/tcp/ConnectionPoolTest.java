@@ -20,6 +20,7 @@ import org.junit.jupiter.api.io.TempDir;
 import ringpull.core.blob.ByteRange;
 import ringpull.core.blob.Digest;
 import ringpull.core.config.Config;
+import ringpull.core.limits.Timeouts;
 import ringpull.transport.Await;
 import ringpull.transport.TestBlobs;
 import ringpull.transport.session.Admission;
@@ -136,8 +137,7 @@ class ConnectionPoolTest {
                 Config.Io.AUTO,
                 new HolderSessions(Admission.NONE, System::nanoTime),
                 System::nanoTime,
-                new TcpTransport.Times(Duration.ofSeconds(10), Duration.ofSeconds(20), idle, 0),
-                perHolder,
-                total);
+                Timeouts.STRETCHED,
+                new TcpTransport.Limits(perHolder, total, idle, 0));
     }
 }

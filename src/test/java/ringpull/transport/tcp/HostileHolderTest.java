@@ -18,6 +18,8 @@ import org.junit.jupiter.params.provider.MethodSource;
 import ringpull.core.blob.ByteRange;
 import ringpull.core.blob.Digest;
 import ringpull.core.config.Config;
+import ringpull.core.limits.Timeouts;
+import ringpull.core.limits.Wait;
 import ringpull.transport.Await;
 import ringpull.transport.TestBlobs;
 import ringpull.transport.TransferException;
@@ -51,9 +53,12 @@ class HostileHolderTest {
                 Config.Io.AUTO,
                 new HolderSessions(Admission.NONE, System::nanoTime),
                 System::nanoTime,
-                new TcpTransport.Times(LONG_TIMEOUT, stall, Duration.ofSeconds(30), delayedRetries),
-                ConnectionPool.PER_HOLDER_MAX,
-                ConnectionPool.TOTAL_MAX);
+                Timeouts.STRETCHED.with(Wait.PEER_STALL, stall),
+                new TcpTransport.Limits(
+                        ConnectionPool.PER_HOLDER_MAX,
+                        ConnectionPool.TOTAL_MAX,
+                        Duration.ofSeconds(30),
+                        delayedRetries));
     }
 
     private void useShortTimeouts() throws IOException {

@@ -23,6 +23,7 @@ import org.junit.jupiter.api.parallel.Isolated;
 import ringpull.core.blob.ByteRange;
 import ringpull.core.blob.Digest;
 import ringpull.core.config.Config;
+import ringpull.core.limits.Timeouts;
 import ringpull.core.tls.PeerTls;
 import ringpull.core.tls.TestCertificates;
 import ringpull.transport.Await;
@@ -99,7 +100,7 @@ class LeaksTest {
     private void exercise(Config.Io io, Optional<PeerTls> tls) throws Exception {
         try (ChunkServer server = TestServers.bind(
                         new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), blobs, tls, io, bytes -> {});
-                TcpTransport transport = new TcpTransport(tls, io, System::nanoTime)) {
+                TcpTransport transport = new TcpTransport(tls, io, System::nanoTime, Timeouts.STRETCHED)) {
             InetSocketAddress holder = server.address();
             TestBlobs.MemorySink received = new TestBlobs.MemorySink(0, SIZE);
             transport.read(holder, digest, new ByteRange(0, SIZE), received);
@@ -124,7 +125,8 @@ class LeaksTest {
                         Optional.empty(),
                         io,
                         new HolderSessions(new TestAdmission(holder -> sessions.make("reader")), System::nanoTime),
-                        System::nanoTime)) {
+                        System::nanoTime,
+                        Timeouts.STRETCHED)) {
             for (int i = 0; i < 3; i++) {
                 TestBlobs.MemorySink received = new TestBlobs.MemorySink(0, SIZE);
                 transport.read(server.address(), digest, new ByteRange(0, SIZE), received);

@@ -23,6 +23,7 @@ import org.junit.jupiter.api.io.TempDir;
 import ringpull.core.blob.ByteRange;
 import ringpull.core.blob.Digest;
 import ringpull.core.config.Config;
+import ringpull.core.limits.Timeouts;
 import ringpull.core.tls.PeerTls;
 import ringpull.core.tls.Strangers;
 import ringpull.core.tls.TestCertificates;
@@ -120,7 +121,8 @@ class MutualTlsTest {
                 Config.Io.AUTO,
                 servedBytes::addAndGet)) {
             TestBlobs.MemorySink received = new TestBlobs.MemorySink(0, blob.length);
-            try (TcpTransport transport = new TcpTransport(Optional.of(tls), Config.Io.AUTO, System::nanoTime)) {
+            try (TcpTransport transport =
+                    new TcpTransport(Optional.of(tls), Config.Io.AUTO, System::nanoTime, Timeouts.STRETCHED)) {
                 assertThatThrownBy(() -> transport.read(
                                 revoked.address(), Digest.of(blob), new ByteRange(0, blob.length), received))
                         .isInstanceOf(TransferException.Unreachable.class)
@@ -154,7 +156,7 @@ class MutualTlsTest {
     }
 
     private void read(Optional<PeerTls> tls, TestBlobs.MemorySink received) throws Exception {
-        try (TcpTransport transport = new TcpTransport(tls, Config.Io.AUTO, System::nanoTime)) {
+        try (TcpTransport transport = new TcpTransport(tls, Config.Io.AUTO, System::nanoTime, Timeouts.STRETCHED)) {
             transport.read(server.address(), Digest.of(blob), new ByteRange(0, blob.length), received);
         }
     }

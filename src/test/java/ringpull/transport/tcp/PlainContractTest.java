@@ -6,6 +6,7 @@ import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.Optional;
 import ringpull.core.config.Config;
+import ringpull.core.limits.Timeouts;
 import ringpull.transport.ChunkSource;
 import ringpull.transport.Transport;
 import ringpull.transport.session.HolderSessions;
@@ -38,8 +39,8 @@ class PlainContractTest extends TcpContract {
                 io(),
                 new HolderSessions(new TestAdmission(holder -> sessions.make("reader")), System::nanoTime),
                 System::nanoTime,
-                new TcpTransport.Times(Duration.ofSeconds(10), Duration.ofSeconds(20), Duration.ofSeconds(30), 0),
-                ConnectionPool.PER_HOLDER_MAX,
-                ConnectionPool.TOTAL_MAX);
+                Timeouts.STRETCHED,
+                new TcpTransport.Limits(
+                        ConnectionPool.PER_HOLDER_MAX, ConnectionPool.TOTAL_MAX, Duration.ofSeconds(30), 0));
     }
 }

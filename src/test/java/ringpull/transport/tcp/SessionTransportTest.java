@@ -27,6 +27,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 import ringpull.core.blob.ByteRange;
 import ringpull.core.blob.Digest;
 import ringpull.core.config.Config;
+import ringpull.core.limits.Timeouts;
+import ringpull.core.limits.Wait;
 import ringpull.core.tls.PeerTls;
 import ringpull.core.tls.TestCertificates;
 import ringpull.transport.TestBlobs;
@@ -254,9 +256,9 @@ class SessionTransportTest {
                 Config.Io.AUTO,
                 new HolderSessions(by, now::get),
                 System::nanoTime,
-                new TcpTransport.Times(connect, Duration.ofSeconds(20), Duration.ofSeconds(30), 0),
-                ConnectionPool.PER_HOLDER_MAX,
-                ConnectionPool.TOTAL_MAX));
+                Timeouts.STRETCHED.with(Wait.PEER_CONNECT, connect),
+                new TcpTransport.Limits(
+                        ConnectionPool.PER_HOLDER_MAX, ConnectionPool.TOTAL_MAX, Duration.ofSeconds(30), 0)));
     }
 
     private <T extends AutoCloseable> T closing(T part) {

@@ -14,13 +14,15 @@ import org.junit.jupiter.api.Test;
 import ringpull.core.blob.ByteRange;
 import ringpull.core.blob.Digest;
 import ringpull.core.config.Config;
+import ringpull.core.limits.RunningTime;
+import ringpull.core.limits.Timeouts;
 
 /** The silence of a holder, and delays of the reader that look like it. */
 class SilentHolderTest {
     private static final InetSocketAddress HOLDER = new InetSocketAddress(InetAddress.getLoopbackAddress(), 7747);
 
     private final AtomicLong nanos = new AtomicLong();
-    private final SilentHolders silent = new SilentHolders(nanos::get);
+    private final SilentHolders silent = new SilentHolders(nanos::get, Duration.ofSeconds(2));
 
     private void advanceSeconds(int seconds) {
         nanos.addAndGet(Duration.ofSeconds(seconds).toNanos());
@@ -66,8 +68,11 @@ class SilentHolderTest {
     @Test
     void aReadThatBreaksWhileThisNodeIsStoppedIsResumed() throws Exception {
         StringBuilder received = new StringBuilder();
-        try (TcpTransport transport =
-                        new TcpTransport(Optional.empty(), Config.Io.AUTO, () -> System.nanoTime() + nanos.get());
+        try (TcpTransport transport = new TcpTransport(
+                        Optional.empty(),
+                        Config.Io.AUTO,
+                        System::nanoTime,
+                        Timeouts.STRETCHED.with(new RunningTime(() -> System.nanoTime() + nanos.get(), _ -> {})));
                 ScriptedHolder holder = new ScriptedHolder((request, out) -> {
                     if (request == 1) {
                         advanceSeconds(60);

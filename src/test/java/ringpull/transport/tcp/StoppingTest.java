@@ -21,6 +21,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 import ringpull.core.blob.ByteRange;
 import ringpull.core.blob.Digest;
 import ringpull.core.config.Config;
+import ringpull.core.limits.Timeouts;
 import ringpull.transport.Await;
 
 /** Both ends of a connection, when one of them is told to stop. */
@@ -93,7 +94,7 @@ class StoppingTest extends ChunkServerHarness {
         ChunkServer server = start(io, LONG_TIMEOUTS);
         ByteRange range = new ByteRange(0, blob.length);
         for (int round = 0; round < ROUNDS; round++) {
-            try (TcpTransport transport = new TcpTransport(Optional.empty(), io, System::nanoTime);
+            try (TcpTransport transport = new TcpTransport(Optional.empty(), io, System::nanoTime, Timeouts.STRETCHED);
                     ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
                 CyclicBarrier together = new CyclicBarrier(CONNECTIONS);
                 List<Future<?>> reads = new ArrayList<>();

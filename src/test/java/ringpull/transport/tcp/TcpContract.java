@@ -19,6 +19,7 @@ import ringpull.core.blob.BlobFile;
 import ringpull.core.blob.ByteRange;
 import ringpull.core.blob.Digest;
 import ringpull.core.config.Config;
+import ringpull.core.limits.Timeouts;
 import ringpull.core.tls.PeerTls;
 import ringpull.transport.Await;
 import ringpull.transport.ChunkSource;
@@ -73,9 +74,9 @@ abstract class TcpContract extends TransportContract {
                 io(),
                 new HolderSessions(Admission.NONE, System::nanoTime),
                 System::nanoTime,
-                new TcpTransport.Times(Duration.ofSeconds(10), Duration.ofSeconds(20), Duration.ofSeconds(30), 0),
-                ConnectionPool.PER_HOLDER_MAX,
-                ConnectionPool.TOTAL_MAX);
+                Timeouts.STRETCHED,
+                new TcpTransport.Limits(
+                        ConnectionPool.PER_HOLDER_MAX, ConnectionPool.TOTAL_MAX, Duration.ofSeconds(30), 0));
     }
 
     @Override
@@ -145,7 +146,10 @@ abstract class TcpContract extends TransportContract {
         Await.until(
                 () -> "every connection gone; left are those " + server().connections(),
                 () -> server().connections().count() == 0);
-        Await.until("every buffer back", () -> server().budget().free() == ChunkServer.Limits.DEFAULT.buffers());
+        Await.until(
+                "every buffer back",
+                () -> server().budget().free()
+                        == ChunkServer.Limits.of(Timeouts.STRETCHED).buffers());
         server().close();
     }
 }

@@ -6,6 +6,7 @@ import java.util.Optional;
 import java.util.function.LongConsumer;
 import ringpull.core.config.Config;
 import ringpull.core.limits.RateLimiter;
+import ringpull.core.limits.Timeouts;
 import ringpull.core.tls.PeerTls;
 import ringpull.transport.ChunkSource;
 import ringpull.transport.session.Sessions;
@@ -17,7 +18,7 @@ final class TestServers {
     static ChunkServer bind(
             InetSocketAddress address, ChunkSource source, Optional<PeerTls> tls, Config.Io io, LongConsumer served)
             throws IOException {
-        return ChunkServer.bind(address, source, tls, io, RateLimiter.NONE, served);
+        return ChunkServer.bind(address, source, tls, io, RateLimiter.NONE, served, Timeouts.STRETCHED);
     }
 
     static ChunkServer bind(
@@ -35,7 +36,7 @@ final class TestServers {
     static ChunkServer bindPlain(
             InetSocketAddress address, ChunkSource source, Sessions sessions, Config.Io io, LongConsumer served)
             throws IOException {
-        return ChunkServer.bindPlain(address, source, sessions, io, RateLimiter.NONE, served);
+        return ChunkServer.bindPlain(address, source, sessions, io, RateLimiter.NONE, served, Timeouts.STRETCHED);
     }
 
     static ChunkServer bindPlain(

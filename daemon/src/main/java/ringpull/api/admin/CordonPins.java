@@ -18,6 +18,7 @@ import ringpull.cluster.ring.Restriction;
 import ringpull.cluster.ring.wire.RingNode;
 import ringpull.core.limits.FoldedLog;
 import ringpull.core.limits.Periodic;
+import ringpull.core.limits.Wait;
 import ringpull.store.PinOwner;
 import ringpull.store.Pins;
 import ringpull.v1.CordonRequest;
@@ -30,7 +31,6 @@ import ringpull.v1.CordonRequest;
 public final class CordonPins implements AutoCloseable {
     private static final FoldedLog log = FoldedLog.of(CordonPins.class);
     private static final Duration PERIOD = Duration.ofSeconds(2);
-    private static final Duration CALL_TIMEOUT = Duration.ofSeconds(5);
 
     /** The cordoned member's id, and a random part. */
     private static final Pattern ID = Pattern.compile("[0-9a-f]{32}-[0-9a-f]{16}");
@@ -105,7 +105,7 @@ public final class CordonPins implements AutoCloseable {
         AtomicBoolean hasEnded = new AtomicBoolean();
         var _ = others.call(
                 member,
-                OtherMembers.after(CALL_TIMEOUT),
+                OtherMembers.after(ring.timeouts().of(Wait.CORDON_CALL)),
                 stub -> hasEnded.set(
                         !stub.cordon(CordonRequest.getDefaultInstance()).getId().equals(cordon)));
         return hasEnded.get();

@@ -19,6 +19,7 @@ import ringpull.cluster.ring.Member;
 import ringpull.cluster.ring.Membership;
 import ringpull.cluster.ring.wire.RingNode;
 import ringpull.core.limits.Tasks;
+import ringpull.core.limits.Wait;
 import ringpull.v1.MemberAdminGrpc;
 import ringpull.v1.MissedNode;
 import ringpull.v1.TakeRequest;
@@ -28,10 +29,6 @@ public final class OtherMembers {
     private static final int CALLS_AT_ONCE = 16;
     private static final int REPLY_BYTES_MAX = 8 << 20;
     private static final int DETAIL_CHARS_MAX = 300;
-    private static final Duration MEMBER_WAIT = Duration.ofSeconds(30);
-
-    /** Less than the command line waits for the daemon. */
-    private static final Duration ALL_WAIT = Duration.ofSeconds(100);
 
     private final RingNode ring;
     private final boolean isCertified;
@@ -74,24 +71,24 @@ public final class OtherMembers {
             }
         }
         live.removeIf(member -> member.id().equals(ring.self().id()));
-        missed.addAll(ask(live, ALL_WAIT, call, replies));
+        missed.addAll(ask(live, Wait.ADMIN_CALLS, call, replies));
         return missed.stream().sorted(Comparator.comparing(MissedNode::getNode)).toList();
     }
 
     /** Calls these members, and returns those that were missed. */
     <T> List<MissedNode> ask(
             List<Member> members,
-            Duration wait,
+            Wait wait,
             Function<MemberAdminGrpc.MemberAdminBlockingStub, T> call,
             BiConsumer<Member, T> replies)
             throws InterruptedException {
-        Deadline end = after(wait);
+        Deadline end = after(ring.timeouts().of(wait));
         Object lock = new Object();
         List<Future<Optional<MissedNode>>> outcomes = Tasks.inParallel(
                 "admin",
                 CALLS_AT_ONCE,
                 members,
-                member -> () -> call(member, end.minimum(after(MEMBER_WAIT)), stub -> {
+                member -> () -> call(member, end.minimum(after(ring.timeouts().of(Wait.ADMIN_CALL))), stub -> {
                     T reply = call.apply(stub);
                     synchronized (lock) {
                         replies.accept(member, reply);

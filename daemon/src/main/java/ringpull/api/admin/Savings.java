@@ -6,6 +6,7 @@ import java.util.List;
 import ringpull.cluster.ring.Member;
 import ringpull.cluster.ring.MemberVersion;
 import ringpull.cluster.ring.Membership;
+import ringpull.core.limits.Wait;
 import ringpull.core.metrics.Traffic;
 import ringpull.v1.Saved;
 import ringpull.v1.SavingsReply;
@@ -15,8 +16,6 @@ import ringpull.v1.SavingsRequest;
 public final class Savings {
     /** In a larger ring, a sample is asked. Otherwise a {@code status} on every node would connect every pair of nodes. */
     private static final int MEMBERS_MAX = 32;
-
-    private static final Duration WAIT = Duration.ofSeconds(1);
 
     /** No member's figure counts for more, so that sums cannot overflow. */
     private static final long BYTES_MAX = 1L << 56;
@@ -62,11 +61,12 @@ public final class Savings {
                 .setRing(own)
                 .setNodesCounted(1)
                 .setNodes(live.size());
-        var _ = others.ask(asked, WAIT, stub -> stub.savings(SavingsRequest.getDefaultInstance()), (_, saved) -> {
-            add(reply.getRingBuilder().getDayBuilder(), saved.getDay());
-            add(reply.getRingBuilder().getWeekBuilder(), saved.getWeek());
-            reply.setNodesCounted(reply.getNodesCounted() + 1);
-        });
+        var _ = others.ask(
+                asked, Wait.SAVINGS, stub -> stub.savings(SavingsRequest.getDefaultInstance()), (_, saved) -> {
+                    add(reply.getRingBuilder().getDayBuilder(), saved.getDay());
+                    add(reply.getRingBuilder().getWeekBuilder(), saved.getWeek());
+                    reply.setNodesCounted(reply.getNodesCounted() + 1);
+                });
         return reply.build();
     }
 

@@ -23,6 +23,12 @@ record ClientRequest(Exchange exchange, Protocol protocol, ConnectionSlot slot) 
 
     @Override
     public void run() {
+        try (var _ = exchange.context().meters().beginTask()) {
+            answerAndLog();
+        }
+    }
+
+    private void answerAndLog() {
         try {
             answer();
         } catch (ClientGone e) {

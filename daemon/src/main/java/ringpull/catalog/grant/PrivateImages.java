@@ -4,7 +4,6 @@ import java.nio.ByteBuffer;
 import java.util.HashSet;
 import java.util.Optional;
 import java.util.Set;
-import java.util.function.LongSupplier;
 import java.util.stream.Stream;
 import ringpull.catalog.image.ImageFailed;
 import ringpull.catalog.image.ManifestReader;
@@ -14,6 +13,7 @@ import ringpull.core.blob.Grant;
 import ringpull.core.blob.PrivateNames;
 import ringpull.core.blob.Repository;
 import ringpull.core.limits.FoldedLog;
+import ringpull.core.limits.Timeouts;
 import ringpull.core.manifest.ImagePart;
 import ringpull.core.manifest.MalformedManifest;
 import ringpull.core.manifest.ManifestJson;
@@ -32,16 +32,16 @@ public final class PrivateImages {
     private final AccessGrants grants;
     private final PrivateNames names;
     private final Blobs blobs;
-    private final LongSupplier nanoTime;
+    private final Timeouts timeouts;
     private final Set<Lookup> lookups = new HashSet<>();
 
     private record Lookup(Credential credential, Digest manifest) {}
 
-    public PrivateImages(AccessGrants grants, PrivateNames names, Blobs blobs, LongSupplier nanoTime) {
+    public PrivateImages(AccessGrants grants, PrivateNames names, Blobs blobs, Timeouts timeouts) {
         this.grants = grants;
         this.names = names;
         this.blobs = blobs;
-        this.nanoTime = nanoTime;
+        this.timeouts = timeouts;
     }
 
     public AccessGrants grants() {
@@ -102,7 +102,7 @@ public final class PrivateImages {
     private Stream<ImagePart> parts(Grant manifest) throws InterruptedException {
         Digest digest = manifest.digest();
         try (GrantedBlob granted = open(manifest)) {
-            byte[] json = new ManifestReader(granted, nanoTime).bytes(digest, manifest.from());
+            byte[] json = new ManifestReader(granted, timeouts).bytes(digest, manifest.from());
             return ManifestJson.parse(digest, ByteBuffer.wrap(json), "")
                             instanceof ManifestJson.Parsed.Manifest(ImagePart config, var layers)
                     ? Stream.concat(Stream.of(config), layers.stream())

@@ -26,6 +26,8 @@ import ringpull.core.blob.Repository;
 import ringpull.core.blob.Source;
 import ringpull.core.limits.Caches;
 import ringpull.core.limits.Tasks;
+import ringpull.core.limits.Timeouts;
+import ringpull.core.limits.Wait;
 import ringpull.core.manifest.ManifestType;
 import ringpull.fetch.BlobRequest;
 import ringpull.fetch.Blobs;
@@ -51,8 +53,6 @@ public final class PublicBlobs implements Blobs {
     /** Repositories that are asked about one blob. */
     private static final int CANDIDATES_MAX = 4;
 
-    private static final Duration WAIT = Duration.ofSeconds(2);
-
     /** Delay before retrying a probe that was inconclusive. */
     private static final Duration RETRY = Duration.ofSeconds(5);
 
@@ -73,6 +73,7 @@ public final class PublicBlobs implements Blobs {
     private static final String HUB_ANSWER = "application/vnd.ringpull.hub.answer.v1";
 
     private final Blobs blobs;
+    private final Timeouts timeouts;
     private final BlobStore store;
     private final Origin origin;
     private final RepositoryAccess access;
@@ -92,7 +93,9 @@ public final class PublicBlobs implements Blobs {
             Origin origin,
             RepositoryAccess access,
             Predicate<String> isConfigured,
-            InstantSource clock) {
+            InstantSource clock,
+            Timeouts timeouts) {
+        this.timeouts = timeouts;
         this.blobs = blobs;
         this.store = store;
         this.origin = origin;
@@ -277,7 +280,7 @@ public final class PublicBlobs implements Blobs {
 
     private boolean isElsewhere(List<Source> open, List<Source> recorded, ContentKind kind, Digest digest)
             throws InterruptedException {
-        long untilNanos = System.nanoTime() + WAIT.toNanos();
+        long untilNanos = System.nanoTime() + timeouts.nanos(Wait.ACCESS_CHECK);
         for (Source repository : open) {
             Place place = new Place(repository, kind, digest);
             Optional<Boolean> has = Optional.ofNullable(answers.get(place));

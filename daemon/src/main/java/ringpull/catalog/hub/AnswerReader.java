@@ -1,6 +1,5 @@
 package ringpull.catalog.hub;
 
-import java.time.Duration;
 import java.util.Optional;
 import ringpull.catalog.image.ImageFailed;
 import ringpull.catalog.image.ManifestReader;
@@ -10,6 +9,8 @@ import ringpull.core.blob.ImageName;
 import ringpull.core.blob.Reason;
 import ringpull.core.limits.FoldedLog;
 import ringpull.core.limits.MemoryBudget;
+import ringpull.core.limits.Timeouts;
+import ringpull.core.limits.Wait;
 import ringpull.core.manifest.ManifestJson;
 import ringpull.origin.hub.HubAnswer;
 import ringpull.origin.hub.HubPath;
@@ -21,12 +22,12 @@ final class AnswerReader {
     /** A document is copied twice between the network or the store and the parsed answer. */
     private static final long COPIES = 3;
 
-    private static final Duration MEMORY_TIMEOUT = Duration.ofSeconds(4);
-
     private final HomeAnswers homes;
+    private final Timeouts timeouts;
     private final ManifestReader documents;
 
-    AnswerReader(HomeAnswers homes, ManifestReader documents) {
+    AnswerReader(HomeAnswers homes, ManifestReader documents, Timeouts timeouts) {
+        this.timeouts = timeouts;
         this.homes = homes;
         this.documents = documents;
     }
@@ -54,7 +55,7 @@ final class AnswerReader {
     }
 
     /** Charges a client's request for a buffer until the request ends. Other callers parse a body at once. */
-    static void retain(long bytes) throws HubFailed, InterruptedException {
+    void retain(long bytes) throws HubFailed, InterruptedException {
         MemoryBudget budget = MemoryBudget.current();
         MemoryBudget.Reservation memory = reserve(Math.min(bytes, budget.limitBytes() / 2));
         if (budget.equals(MemoryBudget.PROCESS)) {
@@ -62,9 +63,9 @@ final class AnswerReader {
         }
     }
 
-    private static MemoryBudget.Reservation reserve(long bytes) throws HubFailed, InterruptedException {
+    private MemoryBudget.Reservation reserve(long bytes) throws HubFailed, InterruptedException {
         try {
-            return MemoryBudget.current().reserve(bytes, MEMORY_TIMEOUT);
+            return MemoryBudget.current().reserve(bytes, timeouts.of(Wait.HUB_MEMORY));
         } catch (MemoryBudget.Exhausted e) {
             throw new HubFailed(Reason.BUSY, String.valueOf(e.getMessage()));
         }

@@ -17,6 +17,8 @@ import ringpull.core.blob.ImageName;
 import ringpull.core.blob.Reason;
 import ringpull.core.limits.FoldedLog;
 import ringpull.core.limits.Tasks;
+import ringpull.core.limits.Timeouts;
+import ringpull.core.limits.Wait;
 import ringpull.origin.OriginException;
 import ringpull.origin.hub.CommitAnswers;
 import ringpull.origin.hub.CommitFiles;
@@ -40,15 +42,10 @@ public final class SharedHub implements Hub {
     /** The buffers of one relayed body, with those of its TLS connection. This also limits a client's connections to the hub. */
     private static final int RELAY_BYTES = 128 << 10;
 
-    /** After this time without an answer, the records are used. Loaders wait 10 s. */
-    private static final Duration HUB_TIMEOUT = Duration.ofSeconds(4);
-
-    /** The same for a branch while the hub is known to be failing, so that a loader does not wait long for each of its requests. */
-    private static final Duration OUTAGE_TIMEOUT = Duration.ofSeconds(1);
-
     private static final long OUTAGE_LASTS_NANOS = TimeUnit.SECONDS.toNanos(30);
 
     private final HubOrigin origin;
+    private final Timeouts timeouts;
     private final HubAccess access;
     private final Tags tags;
     private final HubRecords records;
@@ -69,13 +66,15 @@ public final class SharedHub implements Hub {
             HomeAnswers homes,
             ManifestReader documents,
             HubRecords records,
-            Predicate<Digest> isHeld) {
+            Predicate<Digest> isHeld,
+            Timeouts timeouts) {
+        this.timeouts = timeouts;
         this.origin = origin;
         this.access = access;
         this.tags = tags;
         this.records = records;
         this.isHeld = isHeld;
-        this.reader = new AnswerReader(homes, documents);
+        this.reader = new AnswerReader(homes, documents, timeouts);
         this.outage = new OutageAnswers(origin, access, records, reader);
     }
 
@@ -141,9 +140,9 @@ public final class SharedHub implements Hub {
         return new ImageName(path.source().orElseThrow(), HubOrigin.TAG);
     }
 
-    private static Response retained(Response response) throws HubFailed, InterruptedException {
+    private Response retained(Response response) throws HubFailed, InterruptedException {
         HubAnswer sent = response.answer().withoutContent();
-        AnswerReader.retain(sent.body().length);
+        reader.retain(sent.body().length);
         return new Response(sent, response.age());
     }
 
@@ -163,7 +162,8 @@ public final class SharedHub implements Hub {
         }
         Future<TagOutcome> asked = Tasks.start("hub", () -> resolve(path));
         Function<Throwable, RuntimeException> defect = e -> new IllegalStateException("resolving " + path, e);
-        Optional<TagOutcome> inTime = Tasks.within(isFailing ? OUTAGE_TIMEOUT : HUB_TIMEOUT, asked, defect);
+        Optional<TagOutcome> inTime =
+                Tasks.within(isFailing ? timeouts.of(Wait.HUB_IN_OUTAGE) : timeouts.of(Wait.HUB), asked, defect);
         if (inTime.isPresent()) {
             return answer(path, inTime.get());
         }
@@ -254,7 +254,7 @@ public final class SharedHub implements Hub {
     @Override
     public HubReply askFor(HubRead read) throws HubFailed, InterruptedException {
         if (!read.head()) {
-            AnswerReader.retain(RELAY_BYTES);
+            reader.retain(RELAY_BYTES);
         }
         try {
             HubReply reply = origin.relay(read);
@@ -269,7 +269,7 @@ public final class SharedHub implements Hub {
 
     @Override
     public HubReply write(HubWrite write) throws HubFailed, InterruptedException {
-        AnswerReader.retain(RELAY_BYTES);
+        reader.retain(RELAY_BYTES);
         try {
             return origin.write(write);
         } catch (OriginException e) {

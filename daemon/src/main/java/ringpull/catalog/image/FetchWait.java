@@ -1,25 +1,23 @@
 package ringpull.catalog.image;
 
-import java.time.Duration;
 import java.util.OptionalLong;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
-import java.util.function.LongSupplier;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.Reason;
+import ringpull.core.limits.Timeouts;
+import ringpull.core.limits.Wait;
 import ringpull.fetch.Fetch;
 
 /** Waits for a fetch, polls its progress, and gives up if it stalls. */
 final class FetchWait {
-    /** Timeout without progress. A cache may load a whole layer before it responds, and origins wait 15 minutes for that. */
-    static final Duration STALL_MAX = Duration.ofMinutes(16);
 
     private static final long TICK_MILLIS = 200;
 
-    private final LongSupplier nanoTime;
+    private final Timeouts timeouts;
 
-    FetchWait(LongSupplier nanoTime) {
-        this.nanoTime = nanoTime;
+    FetchWait(Timeouts timeouts) {
+        this.timeouts = timeouts;
     }
 
     /** Called five times a second while the fetch runs, and once when it has ended. */
@@ -33,18 +31,20 @@ final class FetchWait {
         try (Fetch.Subscription _ = fetch.onChange(() -> countDownIfEnded(fetch, ended))) {
             countDownIfEnded(fetch, ended);
             long received = fetch.receivedBytes();
-            long movedAt = nanoTime.getAsLong();
+            long movedAt = timeouts.clock().getAsLong();
             boolean over = false;
             while (!over) {
                 observer.at(fetch);
                 over = ended.await(TICK_MILLIS, TimeUnit.MILLISECONDS);
-                long now = nanoTime.getAsLong();
+                long now = timeouts.clock().getAsLong();
                 if (fetch.receivedBytes() != received) {
                     received = fetch.receivedBytes();
                     movedAt = now;
-                } else if (!over && now - movedAt > STALL_MAX.toNanos()) {
+                } else if (!over && now - movedAt > timeouts.nanos(Wait.FETCH_STALL)) {
                     throw ImageFailed.of(
-                            fetch.digest().toString(), Reason.STALLED, "no byte for " + STALL_MAX.toMinutes() + " min");
+                            fetch.digest().toString(),
+                            Reason.STALLED,
+                            "no byte for " + timeouts.of(Wait.FETCH_STALL).toMinutes() + " min");
                 }
             }
         }

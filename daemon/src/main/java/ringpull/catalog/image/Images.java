@@ -12,7 +12,6 @@ import java.util.Set;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import java.util.function.Function;
-import java.util.function.LongSupplier;
 import ringpull.catalog.tag.Tags;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.Grant;
@@ -21,6 +20,7 @@ import ringpull.core.blob.Reason;
 import ringpull.core.blob.Source;
 import ringpull.core.limits.Pools;
 import ringpull.core.limits.Tasks;
+import ringpull.core.limits.Timeouts;
 import ringpull.core.manifest.ImagePart;
 import ringpull.core.manifest.MalformedManifest;
 import ringpull.core.manifest.ManifestJson;
@@ -41,14 +41,13 @@ public final class Images {
 
     /**
      * @param privateName returns the internal name of a private blob
-     * @param nanoTime a monotonic clock in nanoseconds, used to detect stalled downloads
      */
-    public Images(Tags tags, Blobs blobs, Journal journal, Function<Grant, Digest> privateName, LongSupplier nanoTime) {
+    public Images(Tags tags, Blobs blobs, Journal journal, Function<Grant, Digest> privateName, Timeouts timeouts) {
         this.privateName = privateName;
         this.tags = tags;
         this.blobs = blobs;
         this.journal = journal;
-        this.wait = new FetchWait(nanoTime);
+        this.wait = new FetchWait(timeouts);
     }
 
     /** @param parts how each blob of the image ended, in the image's order */

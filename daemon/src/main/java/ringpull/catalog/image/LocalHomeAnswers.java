@@ -2,7 +2,6 @@ package ringpull.catalog.image;
 
 import java.time.Duration;
 import java.util.Optional;
-import java.util.function.LongSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import ringpull.catalog.tag.SharedTags;
@@ -16,6 +15,7 @@ import ringpull.core.blob.Digest;
 import ringpull.core.blob.ImageName;
 import ringpull.core.blob.Source;
 import ringpull.core.limits.RateLimiter;
+import ringpull.core.limits.Timeouts;
 import ringpull.core.metrics.Meters;
 import ringpull.fetch.Blobs;
 import ringpull.store.BlobStore;
@@ -41,9 +41,9 @@ public final class LocalHomeAnswers implements HomeAnswers {
             BlobStore store,
             Meters meters,
             RateLimiter upload,
-            LongSupplier nanoTime) {
+            Timeouts timeouts) {
         this.tags = tags;
-        this.manifests = new ManifestReader(blobs, nanoTime);
+        this.manifests = new ManifestReader(blobs, timeouts);
         this.blobs = blobs;
         this.smallBlobs = smallBlobs;
         this.store = store;

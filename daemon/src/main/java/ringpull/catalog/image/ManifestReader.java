@@ -2,7 +2,6 @@ package ringpull.catalog.image;
 
 import java.io.IOException;
 import java.nio.ByteBuffer;
-import java.util.function.LongSupplier;
 import ringpull.core.blob.BlobFile;
 import ringpull.core.blob.ContentKind;
 import ringpull.core.blob.Digest;
@@ -11,6 +10,7 @@ import ringpull.core.blob.Reason;
 import ringpull.core.blob.Source;
 import ringpull.core.blob.Verification;
 import ringpull.core.files.FileProblem;
+import ringpull.core.limits.Timeouts;
 import ringpull.core.manifest.ManifestJson;
 import ringpull.fetch.BlobRequest;
 import ringpull.fetch.Blobs;
@@ -24,8 +24,8 @@ public final class ManifestReader {
     private final FetchWait wait;
     private final int bytesMax;
 
-    public ManifestReader(Blobs blobs, LongSupplier nanoTime) {
-        this(blobs, new FetchWait(nanoTime));
+    public ManifestReader(Blobs blobs, Timeouts timeouts) {
+        this(blobs, new FetchWait(timeouts));
     }
 
     ManifestReader(Blobs blobs, FetchWait wait) {

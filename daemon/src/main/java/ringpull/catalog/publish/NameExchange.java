@@ -26,6 +26,8 @@ import ringpull.cluster.swarm.wire.SwarmEncoder;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.ImageName;
 import ringpull.core.limits.FoldedLog;
+import ringpull.core.limits.Timeouts;
+import ringpull.core.limits.Wait;
 import ringpull.v1.MemberNamesGrpc;
 import ringpull.v1.NameQuery;
 import ringpull.v1.NameState;
@@ -43,7 +45,6 @@ final class NameExchange implements AutoCloseable {
     /** How long a member holds a query that waits. */
     static final Duration HELD = Duration.ofSeconds(10);
 
-    private static final Duration TIMEOUT = Duration.ofSeconds(3);
     private static final Duration RETRY_PAUSE = Duration.ofMillis(200);
     private static final int KEEPERS = 5;
     private static final int USERS = 4;
@@ -55,6 +56,7 @@ final class NameExchange implements AutoCloseable {
     private static final int WATCHES_MAX = 16;
 
     private final RingNode ring;
+    private final Timeouts timeouts;
     private final String cluster;
     private final Predicate<MemberId> isTrusted;
     private final NameRecords records;
@@ -70,6 +72,7 @@ final class NameExchange implements AutoCloseable {
     private record Answer(Member member, long stamp) {}
 
     NameExchange(PublishedNames.Parts parts, NameRecords records) {
+        this.timeouts = parts.ring().timeouts();
         this.ring = parts.ring();
         this.cluster = parts.cluster();
         this.isTrusted = parts.isTrusted();
@@ -80,7 +83,7 @@ final class NameExchange implements AutoCloseable {
 
     /** Brings this node's record up to date. False if no other member has answered, unless this node is the whole ring. */
     boolean refresh(String name) throws InterruptedException {
-        long endNanos = System.nanoTime() + TIMEOUT.toNanos();
+        long endNanos = System.nanoTime() + timeouts.nanos(Wait.NAME_CALL);
         List<Member> members = members(name);
         List<Answer> answers = callAll(members, member -> get(member, name, false));
         // The others refuse a node that has just started, until they have heard of it.
@@ -170,7 +173,11 @@ final class NameExchange implements AutoCloseable {
                 .setStamp(records.find(name).getStamp())
                 .setWait(waits)
                 .build();
-        return call(member, name, waits ? HELD.plus(TIMEOUT) : TIMEOUT, stub -> stub.get(query));
+        return call(
+                member,
+                name,
+                waits ? HELD.plus(timeouts.of(Wait.NAME_CALL)) : timeouts.of(Wait.NAME_CALL),
+                stub -> stub.get(query));
     }
 
     private Optional<Answer> put(Member member, PublishedVersion version) {
@@ -179,7 +186,7 @@ final class NameExchange implements AutoCloseable {
                 .setSender(SwarmEncoder.bytes(ring.self().id()))
                 .setVersion(version)
                 .build();
-        return call(member, version.getName(), TIMEOUT, stub -> stub.put(update));
+        return call(member, version.getName(), timeouts.of(Wait.NAME_CALL), stub -> stub.put(update));
     }
 
     private Optional<Answer> call(

@@ -29,6 +29,7 @@ import ringpull.core.blob.Source;
 import ringpull.core.hash.HashThreads;
 import ringpull.core.limits.Caches;
 import ringpull.core.limits.FoldedLog;
+import ringpull.core.limits.Wait;
 import ringpull.core.text.Problem;
 import ringpull.fetch.Recipes;
 import ringpull.store.FileBlobStore;
@@ -40,9 +41,6 @@ import ringpull.v1.WrittenFiles;
 /** Resolves {@code ring://} names to their newest version. Blocks on other members. Thread-safe. */
 public final class PublishedNames implements Tags, AutoCloseable {
     private static final FoldedLog log = FoldedLog.of(PublishedNames.class);
-
-    /** A new record is faster than the announcement of its blobs, which is awaited this long at most. */
-    private static final Duration ANNOUNCEMENT = Duration.ofSeconds(10);
 
     private static final Duration NEW = Duration.ofMinutes(1);
     private static final long ANNOUNCEMENT_POLL_MILLIS = 10;
@@ -256,7 +254,8 @@ public final class PublishedNames implements Tags, AutoCloseable {
     }
 
     private void awaitAnnouncement(PublishedVersion version) throws InterruptedException {
-        long end = firstSeen.computeIfAbsent(version.getStamp(), _ -> System.nanoTime()) + ANNOUNCEMENT.toNanos();
+        long end = firstSeen.computeIfAbsent(version.getStamp(), _ -> System.nanoTime())
+                + parts.ring().timeouts().nanos(Wait.NAME_HOLDERS);
         Digest root = Digest.parse(version.getRoot());
         List<Digest> needed = new ArrayList<>(List.of(root));
         // The deltas of an old version may have been evicted.
@@ -273,7 +272,7 @@ public final class PublishedNames implements Tags, AutoCloseable {
 
     /** Waits some seconds until members announce these blobs. A message about new blobs can be faster than their announcement. */
     public void awaitHolders(Collection<Digest> blobs) throws InterruptedException {
-        awaitHolders(blobs, System.nanoTime() + ANNOUNCEMENT.toNanos());
+        awaitHolders(blobs, System.nanoTime() + parts.ring().timeouts().nanos(Wait.NAME_HOLDERS));
     }
 
     private void awaitHolders(Collection<Digest> blobs, long endNanos) throws InterruptedException {

@@ -19,6 +19,8 @@ import ringpull.core.blob.Repository;
 import ringpull.core.config.Policy;
 import ringpull.core.limits.FoldedLog;
 import ringpull.core.limits.Tasks;
+import ringpull.core.limits.Timeouts;
+import ringpull.core.limits.Wait;
 import ringpull.core.manifest.Platform;
 import ringpull.core.signature.SignatureInvalid;
 import ringpull.core.signature.StrictJson;
@@ -29,21 +31,11 @@ public final class ImageSignatures {
     private static final FoldedLog log = FoldedLog.of(ImageSignatures.class);
     private static final int RESULTS_MAX = 1_024;
 
-    /** containerd waits 10 s for its verifier, which waits 9 s for the daemon. */
-    private static final Duration RUNTIME_WAIT = Duration.ofSeconds(7);
-
-    /** A policy that only warns delays a pull by no more than this. */
-    private static final Duration WARN_WAIT = Duration.ofSeconds(1);
-
-    /** The longest delay of a manifest while the registry is asked whether its signatures are private. */
-    private static final Duration ACCESS_WAIT = Duration.ofSeconds(2);
-
-    private static final Duration COMMAND_WAIT = Duration.ofSeconds(90);
-
     /** The type of the manifests that {@code ringpull add} writes. */
     private static final String ADDED = "application/vnd.unknown.artifact.v1";
 
     private final Rules rules;
+    private final Timeouts timeouts;
     private final SignatureSources sources;
     private final VerdictLog verdicts;
     private final InstantSource clock;
@@ -69,7 +61,13 @@ public final class ImageSignatures {
     private record Result(boolean refuses, Future<SignatureVerdict> all) {}
 
     ImageSignatures(
-            Rules rules, SignatureSources sources, VerdictLog verdicts, VerifierWatch watch, InstantSource clock) {
+            Rules rules,
+            SignatureSources sources,
+            VerdictLog verdicts,
+            VerifierWatch watch,
+            InstantSource clock,
+            Timeouts timeouts) {
+        this.timeouts = timeouts;
         this.rules = rules;
         this.sources = sources;
         this.verdicts = verdicts;
@@ -114,7 +112,9 @@ public final class ImageSignatures {
     public boolean needsCredentials(Repository repository, Digest root) throws InterruptedException {
         try {
             return Rule.enforce(rules.of(repository))
-                    && await(denied.get(repository, () -> sources.isDenied(repository, root)), ACCESS_WAIT);
+                    && await(
+                            denied.get(repository, () -> sources.isDenied(repository, root)),
+                            timeouts.of(Wait.ACCESS_CHECK));
         } catch (Unfinished e) {
             return false;
         }
@@ -155,7 +155,8 @@ public final class ImageSignatures {
         }
         Future<Result> check = granted.find(key.get(), VerifierWatch.VERIFIER_FOLLOWS)
                 .orElseGet(() -> begin(key.get(), Optional.empty()));
-        return Optional.of(await(key.get(), check, RUNTIME_WAIT, WARN_WAIT));
+        return Optional.of(
+                await(key.get(), check, timeouts.of(Wait.SIGNATURE_FOR_RUNTIME), timeouts.of(Wait.SIGNATURE_WARNING)));
     }
 
     /** No pattern can be compared with such a name, so any of them might apply. */
@@ -177,7 +178,11 @@ public final class ImageSignatures {
         if (Grant.origin(name.source()) instanceof Repository repository) {
             Optional<Key> key = key(repository, root, platform);
             if (key.isPresent()) {
-                verdict = Optional.of(await(key.get(), begin(key.get(), authorization), COMMAND_WAIT, WARN_WAIT));
+                verdict = Optional.of(await(
+                        key.get(),
+                        begin(key.get(), authorization),
+                        timeouts.of(Wait.SIGNATURE_FOR_COMMAND),
+                        timeouts.of(Wait.SIGNATURE_WARNING)));
             }
         } else if (rules.any(Policy::enforcesImages) && !isAdded(root)) {
             verdict = unclear("a digest alone does not show which policy applies: write registry/repository@" + root);
@@ -207,8 +212,8 @@ public final class ImageSignatures {
                 : Optional.of(await(
                         key.get(),
                         open.start(key.get(), () -> check(key.get(), Optional.empty(), true)),
-                        COMMAND_WAIT,
-                        COMMAND_WAIT));
+                        timeouts.of(Wait.SIGNATURE_FOR_COMMAND),
+                        timeouts.of(Wait.SIGNATURE_FOR_COMMAND)));
     }
 
     public boolean covers(Repository repository) {

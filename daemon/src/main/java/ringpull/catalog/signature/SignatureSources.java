@@ -18,6 +18,7 @@ import ringpull.core.blob.ImageName;
 import ringpull.core.blob.Reason;
 import ringpull.core.blob.Repository;
 import ringpull.core.blob.Source;
+import ringpull.core.limits.Timeouts;
 import ringpull.origin.SignatureTags;
 
 /** The ways to read an image's signatures. Thread-safe. */
@@ -29,6 +30,7 @@ public final class SignatureSources {
     private static final Duration RECHECK = Duration.ofMinutes(15);
 
     private final SharedTags tags;
+    private final Timeouts timeouts;
     private final PublicBlobs blobs;
     private final ManifestReader reader;
     private final PrivateImages privateImages;
@@ -39,10 +41,16 @@ public final class SignatureSources {
         TagOutcome resolve(ImageName tag) throws InterruptedException;
     }
 
-    public SignatureSources(SharedTags tags, PublicBlobs blobs, PrivateImages privateImages, BooleanSupplier hasPeers) {
+    public SignatureSources(
+            SharedTags tags,
+            PublicBlobs blobs,
+            PrivateImages privateImages,
+            BooleanSupplier hasPeers,
+            Timeouts timeouts) {
+        this.timeouts = timeouts;
         this.tags = tags;
         this.blobs = blobs;
-        this.reader = new ManifestReader(blobs, System::nanoTime);
+        this.reader = new ManifestReader(blobs, timeouts);
         this.privateImages = privateImages;
         this.hasPeers = hasPeers;
     }
@@ -127,7 +135,7 @@ public final class SignatureSources {
                 Grant grant = grant(kind, digest.toString())
                         .orElseThrow(() -> new ImageFailed(Reason.NOT_FOUND, "the registry does not have " + digest));
                 try (GrantedBlob blob = privateImages.open(grant)) {
-                    return bytes(new ManifestReader(blob, System::nanoTime), kind, digest, repository);
+                    return bytes(new ManifestReader(blob, timeouts), kind, digest, repository);
                 }
             }
 

@@ -17,6 +17,7 @@ import ringpull.core.blob.Reference;
 import ringpull.core.blob.Repository;
 import ringpull.core.blob.Source;
 import ringpull.core.config.Policy;
+import ringpull.core.limits.Timeouts;
 import ringpull.core.metrics.Meters;
 import ringpull.core.text.Problem;
 import ringpull.core.trace.Journal;
@@ -47,10 +48,11 @@ public final class Signatures {
             VerifierWatch watch,
             Journal journal,
             Meters meters,
-            InstantSource clock) {
+            InstantSource clock,
+            Timeouts timeouts) {
         rules = new Rules(policies);
         verdicts = new VerdictLog(journal, meters);
-        images = new ImageSignatures(rules, sources, verdicts, watch, clock);
+        images = new ImageSignatures(rules, sources, verdicts, watch, clock, timeouts);
         models = new ModelSignatures(rules, hub, check, verdicts);
         this.hubEndpoints = hubEndpoints;
     }

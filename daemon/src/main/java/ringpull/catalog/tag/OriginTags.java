@@ -15,6 +15,8 @@ import ringpull.core.blob.Repository;
 import ringpull.core.blob.Source;
 import ringpull.core.limits.FoldedLog;
 import ringpull.core.limits.Tasks;
+import ringpull.core.limits.Timeouts;
+import ringpull.core.limits.Wait;
 import ringpull.origin.Origin;
 import ringpull.origin.OriginException;
 import ringpull.store.TagRecords;
@@ -26,10 +28,8 @@ import ringpull.store.TagRecords;
 public final class OriginTags implements Tags, AutoCloseable {
     private static final FoldedLog log = FoldedLog.of(OriginTags.class);
 
-    /** The origin's timeout. Clients must get their response headers within 10 s. */
-    static final Duration ANSWER_MAX = Duration.ofSeconds(8);
-
     private final Origin origin;
+    private final Timeouts timeouts;
     private final RepositoryAccess access;
     private final Verdicts verdicts;
     private final Predicate<ImageName> isImported;
@@ -37,7 +37,13 @@ public final class OriginTags implements Tags, AutoCloseable {
     private final ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor();
 
     /** @param isImported whether a member has imported an image of this name from a file; no registry can withdraw that */
-    public OriginTags(Origin origin, RepositoryAccess access, Predicate<ImageName> isImported, Duration staleMax) {
+    public OriginTags(
+            Origin origin,
+            RepositoryAccess access,
+            Predicate<ImageName> isImported,
+            Duration staleMax,
+            Timeouts timeouts) {
+        this.timeouts = timeouts;
         this.origin = origin;
         this.access = access;
         this.verdicts = access.verdicts();
@@ -55,12 +61,12 @@ public final class OriginTags implements Tags, AutoCloseable {
 
     @Override
     public TagOutcome resolve(ImageName tag) throws InterruptedException {
-        return despiteLimit(tag, ask(tag, ANSWER_MAX));
+        return despiteLimit(tag, ask(tag, timeouts.of(Wait.TAG)));
     }
 
     @Override
     public TagOutcome current(ImageName tag) throws InterruptedException {
-        return ask(tag, ANSWER_MAX);
+        return ask(tag, timeouts.of(Wait.TAG));
     }
 
     /** Replaces a rate-limit response with the recorded answer, if there is one. */

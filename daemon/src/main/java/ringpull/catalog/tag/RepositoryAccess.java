@@ -23,6 +23,8 @@ import ringpull.core.blob.Repository;
 import ringpull.core.blob.Source;
 import ringpull.core.limits.Caches;
 import ringpull.core.limits.FoldedLog;
+import ringpull.core.limits.Timeouts;
+import ringpull.core.limits.Wait;
 import ringpull.origin.OriginException;
 import ringpull.store.TagRecords;
 import ringpull.store.TagRecords.TagRecord;
@@ -42,9 +44,6 @@ public final class RepositoryAccess {
     /** Delay before retrying a recheck that was inconclusive. */
     static final Duration RETRY = Duration.ofMinutes(1);
 
-    /** Clients wait this long for a recheck. Then the last answer counts, and the recheck continues without them. */
-    private static final Duration WAIT = Duration.ofSeconds(2);
-
     /** An answer that came through a tag's home may be this old. A repeated answer is stored no more often. */
     private static final Duration RECENT = Duration.ofMillis(1_500);
 
@@ -52,6 +51,7 @@ public final class RepositoryAccess {
     private static final FoldedLog log = FoldedLog.of(RepositoryAccess.class);
 
     private final Verdicts verdicts;
+    private final Timeouts timeouts;
     private final Consumer<Repository> forgetTokens;
 
     /** Its monitor guards the values. */
@@ -104,7 +104,8 @@ public final class RepositoryAccess {
     }
 
     /** @param forgetTokens called when a member reports a refusal, which a token from before must not end. Must not block */
-    public RepositoryAccess(Verdicts verdicts, Consumer<Repository> forgetTokens) {
+    public RepositoryAccess(Verdicts verdicts, Consumer<Repository> forgetTokens, Timeouts timeouts) {
+        this.timeouts = timeouts;
         this.verdicts = verdicts;
         this.forgetTokens = forgetTokens;
     }
@@ -323,7 +324,7 @@ public final class RepositoryAccess {
         state.isSuspect = false;
         state.lastTry = verdicts.now();
         boolean waits = !state.unreachable || status.isRefusal();
-        state.recheck = new Recheck(done, System.nanoTime() + (waits ? WAIT.toNanos() : 0));
+        state.recheck = new Recheck(done, System.nanoTime() + (waits ? timeouts.nanos(Wait.ACCESS_CHECK) : 0));
         Thread.ofVirtual().name("recheck").start(() -> {
             try {
                 if (hasPeers) {

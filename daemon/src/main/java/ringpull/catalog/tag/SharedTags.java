@@ -20,6 +20,8 @@ import ringpull.core.blob.Reason;
 import ringpull.core.blob.Repository;
 import ringpull.core.limits.FoldedLog;
 import ringpull.core.limits.Tasks;
+import ringpull.core.limits.Timeouts;
+import ringpull.core.limits.Wait;
 
 /**
  * Resolves tags together with the other members: the tag's home asks the origin once for all requests within a second. A node
@@ -35,15 +37,10 @@ public final class SharedTags implements Tags {
     private static final long FRESH_NANOS = TimeUnit.SECONDS.toNanos(1);
     private static final int REMEMBERED_MAX = 4_096;
 
-    /** The time reserved for asking other members after the origin has timed out. */
-    private static final Duration RECALL = Duration.ofSeconds(1);
-
-    /** The origin's minimum timeout, however long the tag's home took. */
-    private static final Duration LEAST = Duration.ofSeconds(2);
-
     private static final FoldedLog log = FoldedLog.of(SharedTags.class);
 
     private final OriginTags origin;
+    private final Timeouts timeouts;
     private final HomeAnswers homes;
     private final BooleanSupplier hasPeers;
     private final boolean mutualTls;
@@ -67,7 +64,13 @@ public final class SharedTags implements Tags {
      * @param mutualTls whether members are authenticated, so that records may be exchanged with them
      */
     public SharedTags(
-            OriginTags origin, HomeAnswers homes, BooleanSupplier hasPeers, boolean mutualTls, LongSupplier nanoTime) {
+            OriginTags origin,
+            HomeAnswers homes,
+            BooleanSupplier hasPeers,
+            boolean mutualTls,
+            LongSupplier nanoTime,
+            Timeouts timeouts) {
+        this.timeouts = timeouts;
         this.origin = origin;
         this.homes = homes;
         this.hasPeers = hasPeers;
@@ -110,7 +113,8 @@ public final class SharedTags implements Tags {
             return origin.current(tag);
         }
         long start = nanoTime.getAsLong();
-        HomeAnswers.TagResolution resolution = homes.tag(tag, OriginTags.ANSWER_MAX.minus(RECALL));
+        HomeAnswers.TagResolution resolution =
+                homes.tag(tag, timeouts.of(Wait.TAG).minus(timeouts.of(Wait.HOME_RECALL)));
         Duration took = Duration.ofNanos(nanoTime.getAsLong() - start);
         return switch (resolution) {
             case HomeAnswers.Tag fromHome -> origin.adopt(tag, fromHome);
@@ -125,8 +129,11 @@ public final class SharedTags implements Tags {
                         Reason.NOT_FOUND, tag.source().noun() + " reported to another node that there is no such tag");
             }
             case HomeAnswers.NoDigest.UNKNOWN -> {
-                Duration left = OriginTags.ANSWER_MAX.minus(RECALL).minus(took);
-                Duration within = left.compareTo(LEAST) < 0 ? LEAST : left;
+                Duration left = timeouts.of(Wait.TAG)
+                        .minus(timeouts.of(Wait.HOME_RECALL))
+                        .minus(took);
+                Duration within =
+                        left.compareTo(timeouts.of(Wait.TAG_ORIGIN_MIN)) < 0 ? timeouts.of(Wait.TAG_ORIGIN_MIN) : left;
                 yield answer(tag, within).orElseGet(() -> origin.late(tag, within));
             }
         };
@@ -234,7 +241,7 @@ public final class SharedTags implements Tags {
 
     private void ask(ImageName tag, Shared mine) {
         try {
-            TagOutcome outcome = origin.ask(tag, OriginTags.ANSWER_MAX);
+            TagOutcome outcome = origin.ask(tag, timeouts.of(Wait.TAG));
             mine.answeredAt = nanoTime.getAsLong();
             if (origin.outage(tag, outcome).isPresent()) {
                 asked.remove(tag, mine); // an outage is not cached

@@ -15,6 +15,8 @@ import ringpull.core.blob.ImageName;
 import ringpull.core.blob.Repository;
 import ringpull.core.blob.Source;
 import ringpull.core.limits.RateLimiter;
+import ringpull.core.limits.Timeouts;
+import ringpull.core.limits.Wait;
 import ringpull.origin.Origin;
 import ringpull.origin.OriginException;
 import ringpull.origin.OriginStream;
@@ -25,15 +27,20 @@ import ringpull.v1.GatewayRequest;
 /** Runs one member's request at the origin, and sends the response no faster than that member reads it. */
 final class GatewayCall {
     private static final int CONTENT_BYTES = 256 << 10;
-    private static final long STALL_SECONDS = 60;
 
     private final ServerCallStreamObserver<GatewayReply> responses;
+    private final Timeouts timeouts;
     private final RateLimiter upload;
     private final LongConsumer sentBytes;
     private final Semaphore ready = new Semaphore(0);
 
     /** Must be created before the gRPC handler returns. */
-    GatewayCall(ServerCallStreamObserver<GatewayReply> responses, RateLimiter upload, LongConsumer sentBytes) {
+    GatewayCall(
+            ServerCallStreamObserver<GatewayReply> responses,
+            RateLimiter upload,
+            LongConsumer sentBytes,
+            Timeouts timeouts) {
+        this.timeouts = timeouts;
         this.responses = responses;
         this.upload = upload;
         this.sentBytes = sentBytes;
@@ -104,14 +111,14 @@ final class GatewayCall {
             int length = bytes.remaining();
             upload.take(length, () -> {});
             while (!responses.isReady()) {
-                if (!ready.tryAcquire(STALL_SECONDS, TimeUnit.SECONDS)) {
+                if (!ready.tryAcquire(timeouts.nanos(Wait.GATEWAY_READER_STALL), TimeUnit.NANOSECONDS)) {
                     throw new IOException("the member has stopped reading");
                 }
             }
+            sentBytes.accept(length);
             responses.onNext(GatewayReply.newBuilder()
                     .setContent(ByteString.copyFrom(bytes))
                     .build());
-            sentBytes.accept(length);
         }
 
         @Override

@@ -6,10 +6,13 @@ import java.util.Optional;
 import ringpull.cluster.ring.Member;
 import ringpull.cluster.ring.MemberId;
 import ringpull.core.blob.Digest;
+import ringpull.core.limits.Timeouts;
 
 /** What gateways need of the ring. Thread-safe. */
 public interface GatewayRing {
     Member self();
+
+    Timeouts timeouts();
 
     /** The member, if it is live and not quarantined. */
     Optional<Member> trusted(MemberId id);

@@ -27,6 +27,7 @@ import ringpull.core.blob.Source;
 import ringpull.core.limits.Caches;
 import ringpull.core.limits.Hedge;
 import ringpull.core.limits.SingleFlight;
+import ringpull.core.limits.Wait;
 import ringpull.v1.GatewayGrpc;
 import ringpull.v1.GatewayOffers;
 import ringpull.v1.GatewayQuestion;
@@ -47,10 +48,6 @@ public final class GatewaySearch {
     private static final int FIRST_WAVE = 8;
 
     private static final int WAVE_MAX = 256;
-    private static final long WAVE_MILLIS = 500;
-
-    private static final long OFFER_SECONDS = 5;
-    private static final long SEARCH_SECONDS = 60;
 
     /** How long a result is reused: this, and without a gateway also the time below for each member that was asked. */
     private static final Duration LASTS = Duration.ofSeconds(2);
@@ -116,17 +113,17 @@ public final class GatewaySearch {
         ring.order(key(source.wireHost()), HOMES_TRIED).stream()
                 .takeWhile(home -> !home.id().equals(ring.self().id()))
                 .filter(home -> ring.trusted(home.id()).isPresent())
-                .forEach(home -> attempts.add(
-                        Hedge.Attempt.pinged(() -> Ping.isAnswered(ring.channel(home)), () -> searchAt(home, source))));
+                .forEach(home -> attempts.add(Hedge.Attempt.pinged(
+                        () -> Ping.isAnswered(ring.channel(home), ring.timeouts()), () -> searchAt(home, source))));
         attempts.add(() -> Optional.of(search(source)));
-        return Hedge.first(attempts).orElseThrow();
+        return Hedge.first(attempts, ring.timeouts()).orElseThrow();
     }
 
     private Optional<GatewayOffers> searchAt(Member home, Source source) {
         Channel channel = ring.channel(home);
         try {
             return Optional.of(GatewayGrpc.newBlockingStub(channel)
-                    .withDeadlineAfter(SEARCH_SECONDS, TimeUnit.SECONDS)
+                    .withDeadlineAfter(ring.timeouts().of(Wait.GATEWAY_SEARCH))
                     .search(question(source)));
         } catch (StatusRuntimeException e) {
             failed(channel, e); // it may also run an earlier release
@@ -138,7 +135,7 @@ public final class GatewaySearch {
     boolean confirms(Member gateway, Source source) {
         try {
             GatewayOffers offer = GatewayGrpc.newBlockingStub(ring.channel(gateway))
-                    .withDeadlineAfter(OFFER_SECONDS, TimeUnit.SECONDS)
+                    .withDeadlineAfter(ring.timeouts().of(Wait.GATEWAY_OFFER))
                     .offer(question(source).toBuilder().setWaiting(true).build());
             return offer.getMembersCount() > 0;
         } catch (StatusRuntimeException e) {
@@ -193,7 +190,7 @@ public final class GatewaySearch {
             for (int end = Math.min(members.size(), asked + wave); asked < end; asked++, open++) {
                 ask(members.get(asked), source, result, answers);
             }
-            if (answers.tryAcquire(open, WAVE_MILLIS, TimeUnit.MILLISECONDS)) {
+            if (answers.tryAcquire(open, ring.timeouts().nanos(Wait.GATEWAY_WAVE), TimeUnit.NANOSECONDS)) {
                 open = 0;
             }
         }
@@ -206,7 +203,7 @@ public final class GatewaySearch {
     private void ask(Member member, Source source, Result result, Semaphore answers) {
         Channel channel = ring.channel(member);
         GatewayGrpc.newStub(channel)
-                .withDeadlineAfter(OFFER_SECONDS, TimeUnit.SECONDS)
+                .withDeadlineAfter(ring.timeouts().of(Wait.GATEWAY_OFFER))
                 .offer(question(source), new StreamObserver<>() {
                     @Override
                     public void onNext(GatewayOffers offer) {

@@ -20,8 +20,8 @@ import ringpull.cluster.swarm.wire.SwarmEncoder;
 import ringpull.core.blob.ImageName;
 import ringpull.core.blob.Repository;
 import ringpull.core.blob.Source;
-import ringpull.core.limits.Hedge;
 import ringpull.core.limits.RateLimiter;
+import ringpull.core.limits.Wait;
 import ringpull.origin.OriginException;
 import ringpull.v1.GatewayGrpc;
 import ringpull.v1.GatewayOffers;
@@ -43,8 +43,6 @@ public final class GatewayService extends GatewayGrpc.GatewayImplBase {
 
     /** The limit for bodies that are sent at the same time. Each has a thread, a connection to the origin and buffers. */
     private static final int STREAMS_MAX = 64;
-
-    private static final long STREAM_WAIT_SECONDS = 5;
 
     private final GatewayRing ring;
     private final GatewaySearch search;
@@ -86,7 +84,8 @@ public final class GatewayService extends GatewayGrpc.GatewayImplBase {
 
     @Override
     public void fetch(GatewayRequest request, StreamObserver<GatewayReply> responses) {
-        GatewayCall call = new GatewayCall((ServerCallStreamObserver<GatewayReply>) responses, upload, sentBytes);
+        GatewayCall call =
+                new GatewayCall((ServerCallStreamObserver<GatewayReply>) responses, upload, sentBytes, ring.timeouts());
         Runnable whenBusy = () -> {
             responses.onNext(GatewayCodec.encode(overloaded()));
             responses.onCompleted();
@@ -131,7 +130,7 @@ public final class GatewayService extends GatewayGrpc.GatewayImplBase {
             case OPEN, OPEN_RUN -> request.getManifest() ? 0 : 1;
             default -> 0;
         };
-        if (slots > 0 && !streams.tryAcquire(STREAM_WAIT_SECONDS, TimeUnit.SECONDS)) {
+        if (slots > 0 && !streams.tryAcquire(ring.timeouts().nanos(Wait.GATEWAY_TURN), TimeUnit.NANOSECONDS)) {
             throw overloaded();
         }
         try {
@@ -142,7 +141,8 @@ public final class GatewayService extends GatewayGrpc.GatewayImplBase {
     }
 
     private boolean reaches(Source source) throws InterruptedException {
-        return Routes.reaches(policy.origin(source), source, Hedge.SILENCE, () -> {});
+        return Routes.reaches(
+                policy.origin(source), source, ring.timeouts(), ring.timeouts().of(Wait.SILENCE), () -> {});
     }
 
     private static Source source(GatewayQuestion question) {

@@ -17,6 +17,7 @@ import java.util.regex.Pattern;
 import ringpull.cluster.ring.Member;
 import ringpull.core.blob.Chunk;
 import ringpull.core.blob.Digest;
+import ringpull.core.limits.Wait;
 import ringpull.origin.Origin;
 import ringpull.origin.OriginException;
 import ringpull.origin.OriginStream;
@@ -26,8 +27,6 @@ import ringpull.v1.GatewayRequest;
 
 /** One request to a gateway, and its response. */
 final class GatewayStream implements OriginStream {
-    /** Longer than the gateway's own timeout for its origin, so that its explanation arrives first. */
-    private static final Duration SILENCE_MAX = Duration.ofSeconds(30);
 
     private static final Pattern PRINTABLE = Pattern.compile("[ -~]{0,200}");
 
@@ -175,7 +174,9 @@ final class GatewayStream implements OriginStream {
         }
         if (!content.hasRemaining()) {
             try {
-                content = next(SILENCE_MAX).getContent().asReadOnlyByteBuffer();
+                content = next(ring.timeouts().of(Wait.GATEWAY_STALL))
+                        .getContent()
+                        .asReadOnlyByteBuffer();
             } catch (InterruptedException e) {
                 Thread.currentThread().interrupt();
                 throw new InterruptedIOException("interrupted while reading from " + gateway.name());

@@ -1,6 +1,5 @@
 package ringpull.cluster.gateway;
 
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -24,6 +23,7 @@ import ringpull.core.blob.Source;
 import ringpull.core.limits.Caches;
 import ringpull.core.limits.Hedge;
 import ringpull.core.limits.Tasks;
+import ringpull.core.limits.Wait;
 import ringpull.origin.Origin;
 import ringpull.origin.OriginException;
 import ringpull.origin.OriginStream;
@@ -35,14 +35,6 @@ import ringpull.v1.GatewayRequest.Operation;
  * one is tried too. A route is not silent while it confirms that the origin responds to other requests. Thread-safe.
  */
 public final class RoutedOrigin implements Origin {
-    /** How long a request that has failed waits for a search. Later requests use a later result. */
-    private static final Duration SEARCH_WAIT = Duration.ofSeconds(6);
-
-    /** Timeouts for a gateway's response. A cache may download a whole blob before it sends the first byte. */
-    private static final Duration ANSWER_WAIT = Duration.ofMinutes(1);
-
-    private static final Duration CONTENT_WAIT = Duration.ofMinutes(16);
-    private static final Duration MARK_SUSPECT_TIMEOUT = Duration.ofSeconds(2);
 
     private static final int SIZES_MAX = 16_384;
 
@@ -66,7 +58,7 @@ public final class RoutedOrigin implements Origin {
         this.ring = ring;
         this.settings = settings;
         this.search = search;
-        this.routes = new Routes(direct, search, nanoTime);
+        this.routes = new Routes(direct, search, nanoTime, ring.timeouts());
     }
 
     /** See {@link GatewayPolicy#hasLostRoute}. */
@@ -143,8 +135,8 @@ public final class RoutedOrigin implements Origin {
         }
         GatewayRequest request =
                 request(Operation.DOUBT, source, ContentKind.BLOB, digest).build();
-        try (GatewayStream answer =
-                GatewayStream.open(ring, gateways.getFirst(), false, request, MARK_SUSPECT_TIMEOUT)) {
+        try (GatewayStream answer = GatewayStream.open(
+                ring, gateways.getFirst(), false, request, ring.timeouts().of(Wait.GATEWAY_NOTICE))) {
             return answer.goOn();
         } catch (GatewayStream.Unavailable e) {
             return true; // the next attempt finds another gateway
@@ -200,7 +192,7 @@ public final class RoutedOrigin implements Origin {
             List<Hedge.Attempt<T, OriginException>> attempts = through(route.gateways(call.source));
             attempts.add(Hedge.Attempt.pinged(this::isOwnRouteOpen, this::own));
             attempts.add(this::throughFound);
-            Optional<T> answer = Hedge.first(attempts, OriginException.class, RoutedOrigin::discard);
+            Optional<T> answer = Hedge.first(attempts, OriginException.class, RoutedOrigin::discard, ring.timeouts());
             if (answer.isPresent()) {
                 return answer.get();
             }
@@ -233,7 +225,7 @@ public final class RoutedOrigin implements Origin {
                 refusal = found.refusal();
                 fresh = notAsked(found.gateways());
             }
-            return Hedge.first(through(fresh), OriginException.class, RoutedOrigin::discard);
+            return Hedge.first(through(fresh), OriginException.class, RoutedOrigin::discard, ring.timeouts());
         }
 
         private List<Member> notAsked(List<Member> gateways) {
@@ -246,7 +238,7 @@ public final class RoutedOrigin implements Origin {
         private Found await(CompletableFuture<Found> check) throws InterruptedException {
             while (true) {
                 boolean isLast = ownFailure != null;
-                Optional<Found> found = Tasks.tryWithin(SEARCH_WAIT, check);
+                Optional<Found> found = Tasks.tryWithin(ring.timeouts().of(Wait.GATEWAY_FOUND), check);
                 if (found.isPresent() || isLast || check.isDone()) {
                     return found.orElse(new Found(List.of(), ""));
                 }
@@ -277,7 +269,13 @@ public final class RoutedOrigin implements Origin {
                     Member live = ring.trusted(gateway.id())
                             .orElseThrow(() -> new GatewayStream.Unavailable(gateway, "has left the ring"));
                     return Optional.of(call.result.apply(GatewayStream.open(
-                            ring, live, settings.trusted, request, isContent ? CONTENT_WAIT : ANSWER_WAIT)));
+                            ring,
+                            live,
+                            settings.trusted,
+                            request,
+                            isContent
+                                    ? ring.timeouts().of(Wait.GATEWAY_CONTENT)
+                                    : ring.timeouts().of(Wait.GATEWAY_ANSWER))));
                 } catch (GatewayStream.Unavailable e) {
                     route.drop(gateway);
                     failures.add(String.valueOf(e.getMessage()));

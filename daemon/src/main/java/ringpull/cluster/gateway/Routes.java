@@ -16,6 +16,8 @@ import ringpull.core.blob.Repository;
 import ringpull.core.blob.Source;
 import ringpull.core.limits.Caches;
 import ringpull.core.limits.Hedge;
+import ringpull.core.limits.Timeouts;
+import ringpull.core.limits.Wait;
 import ringpull.origin.Origin;
 
 /** Knows for each origin whether this node reaches it, and otherwise through which gateways. Thread-safe. */
@@ -23,20 +25,19 @@ final class Routes {
     private static final Logger log = LoggerFactory.getLogger(Routes.class);
     private static final int HOSTS_MAX = 256;
 
-    /** The timeout for checking this node's own route. A request has already waited for the other half of the silence. */
-    private static final Duration OWN_CHECK = Hedge.SILENCE.dividedBy(2);
-
     /** Gateways that are in use are checked after this time, and so is this node's own route. */
     private static final Duration RECHECK = Duration.ofSeconds(30);
 
     private static final Found NONE = new Found(List.of(), "");
 
     private final Origin direct;
+    private final Timeouts timeouts;
     private final GatewaySearch search;
     private final LongSupplier nanoTime;
     private final Map<String, Route> routes = Caches.map(HOSTS_MAX);
 
-    Routes(Origin direct, GatewaySearch search, LongSupplier nanoTime) {
+    Routes(Origin direct, GatewaySearch search, LongSupplier nanoTime, Timeouts timeouts) {
+        this.timeouts = timeouts;
         this.direct = direct;
         this.search = search;
         this.nanoTime = nanoTime;
@@ -105,7 +106,9 @@ final class Routes {
 
         private Found find(Source source) {
             try {
-                boolean reaches = reaches(direct, source, OWN_CHECK, () -> open(true));
+                // A request has already waited for the other half of the silence.
+                Duration timeout = timeouts.of(Wait.SILENCE).dividedBy(2);
+                boolean reaches = reaches(direct, source, timeouts, timeout, () -> open(true));
                 return reaches ? NONE : found(source, search.find(source));
             } catch (InterruptedException e) {
                 Thread.currentThread().interrupt();
@@ -133,10 +136,10 @@ final class Routes {
      *
      * @param onAnswer runs when it answers, also later
      */
-    static boolean reaches(Origin origin, Source source, Duration timeout, Runnable onAnswer)
+    static boolean reaches(Origin origin, Source source, Timeouts timeouts, Duration timeout, Runnable onAnswer)
             throws InterruptedException {
         // The hedge is not closed, so that a late answer is still noticed.
-        Hedge<Source, RuntimeException> probe = new Hedge<>(RuntimeException.class, _ -> {});
+        Hedge<Source, RuntimeException> probe = new Hedge<>(RuntimeException.class, _ -> {}, timeouts);
         probe.add(() -> {
             if (!origin.isReachable(source)) {
                 return Optional.empty();

@@ -2,7 +2,6 @@ package ringpull.cluster.home;
 
 import java.util.LinkedHashMap;
 import java.util.SequencedMap;
-import java.util.concurrent.TimeUnit;
 import ringpull.cluster.ring.MemberId;
 import ringpull.core.blob.ImageName;
 
@@ -11,23 +10,28 @@ import ringpull.core.blob.ImageName;
  * Thread-safe.
  */
 final class FirstReaders {
-    /**
-     * Timeout after which a reader that has stopped calling {@link #ask} is assumed to have finished or died. It leaves
-     * time for a finished download to be announced to the ring.
-     */
-    static final long SILENCE_NANOS = TimeUnit.SECONDS.toNanos(10);
 
     static final int NAMES_MAX = 4_096;
 
     /** The readers, ordered from least to most recently active. */
     private final SequencedMap<ImageName, Reader> readers = new LinkedHashMap<>();
 
+    private final long silenceNanos;
+
     private record Reader(MemberId member, long heardAtNanos) {}
+
+    /**
+     * @param silenceNanos after this time, a reader that has stopped calling {@link #ask} is assumed to have finished or died.
+     *     It must leave time for a finished download to be announced to the ring
+     */
+    FirstReaders(long silenceNanos) {
+        this.silenceNanos = silenceNanos;
+    }
 
     /** Returns the active reader of the name. If there is no other, {@code asker} becomes or remains the reader. */
     synchronized MemberId ask(ImageName name, MemberId asker, long nowNanos) {
         Reader reader = readers.get(name);
-        if (reader != null && !reader.member.equals(asker) && nowNanos - reader.heardAtNanos < SILENCE_NANOS) {
+        if (reader != null && !reader.member.equals(asker) && nowNanos - reader.heardAtNanos < silenceNanos) {
             return reader.member;
         }
         readers.putLast(name, new Reader(asker, nowNanos));

@@ -8,7 +8,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
-import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -21,6 +20,7 @@ import ringpull.cluster.swarm.wire.Ping;
 import ringpull.core.limits.Caches;
 import ringpull.core.limits.Hedge;
 import ringpull.core.limits.RunningTime;
+import ringpull.core.limits.Wait;
 import ringpull.v1.SwarmGrpc;
 
 /**
@@ -73,7 +73,7 @@ final class HomeCalls {
             attempts.add(new Asked<>(new Home(member, !attempts.isEmpty()), request));
         }
         attempts.add(() -> Optional.of(Optional.empty()));
-        return Hedge.first(attempts).flatMap(answer -> answer);
+        return Hedge.first(attempts, ring.timeouts()).flatMap(answer -> answer);
     }
 
     /**
@@ -81,8 +81,8 @@ final class HomeCalls {
      *
      * @param prompt whether a healthy member always answers in time. If so, a timeout suspends calls to the member for a while
      */
-    <T> Optional<T> ask(Member member, long waitMillis, boolean prompt, Call<T> call) throws InterruptedException {
-        return new Home(member, false).ask(waitMillis, prompt, call);
+    <T> Optional<T> ask(Member member, Wait wait, boolean prompt, Call<T> call) throws InterruptedException {
+        return new Home(member, false).ask(wait, prompt, call);
     }
 
     /** One member during one request. */
@@ -103,14 +103,14 @@ final class HomeCalls {
         }
 
         /** As {@link HomeCalls#ask}. A call that has timed out because this node was delayed is repeated once. */
-        <T> Optional<T> ask(long waitMillis, boolean prompt, Call<T> call) throws InterruptedException {
+        <T> Optional<T> ask(Wait wait, boolean prompt, Call<T> call) throws InterruptedException {
             Address port = new Address(member.addresses().getFirst(), member.controlPort());
             for (boolean isRetry = false; !timedOut.contains(port); isRetry = true) {
                 Channel channel = ring.channel(member);
-                RunningTime.Stopwatch watch = RunningTime.PROCESS.start();
+                RunningTime.Stopwatch watch = ring.timeouts().clock().start();
                 try {
-                    T answer = call.on(
-                            SwarmGrpc.newBlockingStub(channel).withDeadlineAfter(waitMillis, TimeUnit.MILLISECONDS));
+                    T answer = call.on(SwarmGrpc.newBlockingStub(channel)
+                            .withDeadlineAfter(ring.timeouts().of(wait)));
                     responded();
                     return Optional.of(answer);
                 } catch (IllegalArgumentException e) {
@@ -171,7 +171,7 @@ final class HomeCalls {
 
         @Override
         public boolean ping() {
-            boolean isAnswered = Ping.isAnswered(ring.channel(home.member));
+            boolean isAnswered = Ping.isAnswered(ring.channel(home.member), ring.timeouts());
             if (isAnswered) {
                 home.responded();
             }

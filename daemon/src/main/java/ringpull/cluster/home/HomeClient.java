@@ -29,6 +29,7 @@ import ringpull.core.blob.ImageName;
 import ringpull.core.blob.NameMark;
 import ringpull.core.blob.Source;
 import ringpull.core.limits.Tasks;
+import ringpull.core.limits.Wait;
 import ringpull.v1.SwarmBytes;
 import ringpull.v1.SwarmNotice;
 import ringpull.v1.SwarmPiece;
@@ -39,11 +40,6 @@ import ringpull.v1.SwarmWish;
 
 /** Calls the homes of tags and blobs. Returns no answer if this node is the home, or no home responds. */
 public final class HomeClient implements HomeAnswers, AutoCloseable {
-    private static final long WAIT_MILLIS = 5_000;
-    private static final long RECALL_MILLIS = 1_000;
-
-    /** Short, because clients that read ranges time out soon, and the origin must be tried before that. */
-    private static final long PIECE_MILLIS = 2_000;
 
     /**
      * The maximum number of polls, normally two seconds each. Bounds the calls to a home that always answers at once that it is
@@ -65,11 +61,12 @@ public final class HomeClient implements HomeAnswers, AutoCloseable {
     private volatile Predicate<MemberId> trusted = member -> true;
     private final HomeCalls homeCalls;
     private final Notices notices;
-    private final FirstReaders firstReaders = new FirstReaders();
+    private final FirstReaders firstReaders;
     private final LongSupplier nanoClock;
 
     public HomeClient(RingNode ring, SwarmNode swarm, String cluster, LongSupplier nanoClock) {
         this.ring = ring;
+        this.firstReaders = new FirstReaders(ring.timeouts().nanos(Wait.FIRST_READER));
         this.members = swarm.members();
         this.cluster = cluster;
         this.homeCalls = new HomeCalls(ring, nanoClock);
@@ -97,7 +94,7 @@ public final class HomeClient implements HomeAnswers, AutoCloseable {
                     TagResolution meaning = inTurns(
                             within.minusNanos(nanoClock.getAsLong() - startNanos),
                             nanoClock,
-                            () -> home.ask(WAIT_MILLIS, true, on -> meaning(on.resolve(question)))
+                            () -> home.ask(Wait.HOME_CALL, true, on -> meaning(on.resolve(question)))
                                     .orElse(NoDigest.UNKNOWN));
                     return Optional.of(meaning).filter(response -> response != NoDigest.UNKNOWN);
                 })
@@ -188,7 +185,7 @@ public final class HomeClient implements HomeAnswers, AutoCloseable {
                 "recall",
                 asked.size(),
                 asked,
-                member -> () -> ask(member, RECALL_MILLIS, true, on -> recalled(member, on.recall(question))));
+                member -> () -> ask(member, Wait.HOME_RECALL, true, on -> recalled(member, on.recall(question))));
         return Tasks.results(answers, e -> new IllegalStateException("resolving " + question.getTag(), e)).stream()
                 .flatMap(Optional::stream)
                 .min(Comparator.comparing(Recalled::age));
@@ -224,7 +221,8 @@ public final class HomeClient implements HomeAnswers, AutoCloseable {
     private boolean send(MemberId id, Notice notice, long sinceNanos) throws InterruptedException {
         Optional<Member> member = members.find(id);
         Call<Boolean> call = on -> Notices.announce(on, encode(notice, sinceNanos));
-        return member.isPresent() && ask(member.get(), WAIT_MILLIS, false, call).isPresent();
+        return member.isPresent()
+                && ask(member.get(), Wait.HOME_CALL, false, call).isPresent();
     }
 
     /** Stops repeating notices. */
@@ -265,14 +263,14 @@ public final class HomeClient implements HomeAnswers, AutoCloseable {
         Call<Inline> ofHome = on -> bytes(isManifest ? on.inline(request) : on.small(request));
         Call<Inline> ofSubstitute = on -> bytes(on.substitute(request));
         return homeCalls.askInOrder(
-                homes(digest), home -> home.ask(WAIT_MILLIS, false, home.isSubstitute() ? ofSubstitute : ofHome));
+                homes(digest), home -> home.ask(Wait.HOME_CALL, false, home.isSubstitute() ? ofSubstitute : ofHome));
     }
 
     @Override
     public Optional<Inline> meaning(ImageName tag, Digest digest) throws InterruptedException {
         SwarmWish request = request(digest, tag.source());
         List<Member> others = homes(tag).stream().takeWhile(this::isOther).toList();
-        return homeCalls.askInOrder(others, home -> home.ask(WAIT_MILLIS, false, on -> bytes(on.inline(request))));
+        return homeCalls.askInOrder(others, home -> home.ask(Wait.HOME_CALL, false, on -> bytes(on.inline(request))));
     }
 
     /** A home that runs an earlier release does not implement this call. */
@@ -292,7 +290,7 @@ public final class HomeClient implements HomeAnswers, AutoCloseable {
             SwarmPiece fromHome = home.piece(request);
             return new Piece(fromHome.getContent().toByteArray(), fromHome.getSizeBytes());
         };
-        return homeCalls.askInOrder(homes(digest), home -> home.ask(PIECE_MILLIS, false, read));
+        return homeCalls.askInOrder(homes(digest), home -> home.ask(Wait.HOME_PIECE, false, read));
     }
 
     /** @param other the name of the member that builds; empty if it is this node */
@@ -306,7 +304,7 @@ public final class HomeClient implements HomeAnswers, AutoCloseable {
                 on -> SwarmDecoder.member(on.firstReader(question(name)).getMember());
         Optional<MemberId> reader = order.isEmpty() || order.getFirst().equals(self)
                 ? Optional.of(firstReaderHere(name, self))
-                : homeCalls.askInOrder(homes(order), home -> home.ask(WAIT_MILLIS, true, offer));
+                : homeCalls.askInOrder(homes(order), home -> home.ask(Wait.HOME_CALL, true, offer));
         return reader.equals(Optional.of(self))
                 ? Optional.of(new Builder(Optional.empty()))
                 : reader.filter(trusted).map(this::otherBuilder);
@@ -319,7 +317,7 @@ public final class HomeClient implements HomeAnswers, AutoCloseable {
 
     /** Chooses the first reader, as the name's home. */
     MemberId firstReaderHere(ImageName name, MemberId asker) {
-        return firstReaders.ask(name, asker, nanoClock.getAsLong());
+        return firstReaders.ask(name, asker, ring.timeouts().clock().getAsLong());
     }
 
     private SwarmWish request(Digest digest, Source source) {
@@ -373,8 +371,7 @@ public final class HomeClient implements HomeAnswers, AutoCloseable {
         return !member.id().equals(ring.self().id());
     }
 
-    private <T> Optional<T> ask(Member member, long waitMillis, boolean prompt, Call<T> call)
-            throws InterruptedException {
-        return homeCalls.ask(member, waitMillis, prompt, call);
+    private <T> Optional<T> ask(Member member, Wait wait, boolean prompt, Call<T> call) throws InterruptedException {
+        return homeCalls.ask(member, wait, prompt, call);
     }
 }

@@ -24,6 +24,8 @@ import ringpull.core.blob.Digest;
 import ringpull.core.blob.ImageName;
 import ringpull.core.blob.Source;
 import ringpull.core.limits.Caches;
+import ringpull.core.limits.Timeouts;
+import ringpull.core.limits.Wait;
 import ringpull.v1.SwarmBytes;
 import ringpull.v1.SwarmGrpc;
 import ringpull.v1.SwarmHeard;
@@ -50,10 +52,8 @@ public final class HomeService extends SwarmGrpc.SwarmImplBase {
     /** The limit for ranges that are being sent to members, in KiB. */
     private static final int PIECES_KIB_MAX = 32 << 10;
 
-    /** A request for a tag is always answered within this time, so that the caller knows that this member is alive. */
-    private static final Duration ANSWER_WITHIN = Duration.ofSeconds(2);
-
     private final String cluster;
+    private final Timeouts timeouts;
     private final Semaphore openQuestions = new Semaphore(QUESTIONS_MAX);
     private final Semaphore pieces = new Semaphore(PIECES_KIB_MAX);
     private final SmallBlobBudget smallBlobs = new SmallBlobBudget();
@@ -78,7 +78,9 @@ public final class HomeService extends SwarmGrpc.SwarmImplBase {
             HomeClient homes,
             StatementFilter filter,
             HomeAnswers answers,
-            LongSupplier nanoClock) {
+            LongSupplier nanoClock,
+            Timeouts timeouts) {
+        this.timeouts = timeouts;
         this.cluster = cluster;
         this.node = node;
         this.filter = filter;
@@ -96,7 +98,7 @@ public final class HomeService extends SwarmGrpc.SwarmImplBase {
     @Override
     public void resolve(SwarmTag question, StreamObserver<SwarmTagAnswer> responses) {
         answer(question.getCluster(), question.getSender(), responses, () -> switch (answers.tag(
-                tag(question), ANSWER_WITHIN)) {
+                tag(question), timeouts.of(Wait.HOME_ANSWER))) {
             case HomeAnswers.Tag found -> {
                 meanings.add(found.digest());
                 yield Optional.of(answer(found).build());

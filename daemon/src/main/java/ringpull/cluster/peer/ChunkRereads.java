@@ -4,7 +4,6 @@ import com.google.protobuf.ByteString;
 import io.grpc.Channel;
 import io.grpc.StatusRuntimeException;
 import java.util.Optional;
-import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import ringpull.cluster.blame.ChunkRereader;
@@ -12,6 +11,7 @@ import ringpull.cluster.ring.Member;
 import ringpull.cluster.ring.wire.RingNode;
 import ringpull.core.blob.Chunk;
 import ringpull.core.blob.Digest;
+import ringpull.core.limits.Wait;
 import ringpull.v1.ChunkReply;
 import ringpull.v1.ChunkRequest;
 import ringpull.v1.ChunksGrpc;
@@ -19,7 +19,6 @@ import ringpull.v1.ChunksGrpc;
 /** Reads chunks again over a member's control port, which uses TLS, when its data port does not. Thread-safe. */
 public final class ChunkRereads implements ChunkRereader {
     private static final Logger log = LoggerFactory.getLogger(ChunkRereads.class);
-    private static final long ANSWER_MILLIS_MAX = 5_000;
 
     private final RingNode ring;
     private final boolean tls;
@@ -43,7 +42,7 @@ public final class ChunkRereads implements ChunkRereader {
         Channel channel = ring.channel(member);
         try {
             ChunkReply reply = ChunksGrpc.newBlockingStub(channel)
-                    .withDeadlineAfter(ANSWER_MILLIS_MAX, TimeUnit.MILLISECONDS)
+                    .withDeadlineAfter(ring.timeouts().of(Wait.REREAD))
                     .read(ChunkRequest.newBuilder()
                             .setDigest(ByteString.copyFrom(digest.readName().bytes()))
                             .setChunk(chunk)

@@ -6,7 +6,6 @@ import io.grpc.stub.StreamObserver;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.net.SocketAddress;
-import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Semaphore;
@@ -16,6 +15,8 @@ import ringpull.core.blob.Chunk;
 import ringpull.core.blob.Digest;
 import ringpull.core.limits.FoldedLog;
 import ringpull.core.limits.Tasks;
+import ringpull.core.limits.Timeouts;
+import ringpull.core.limits.Wait;
 import ringpull.transport.ChunkSource;
 import ringpull.v1.ChunkReply;
 import ringpull.v1.ChunkRequest;
@@ -28,21 +29,20 @@ public final class ChunkService extends ChunksGrpc.ChunksImplBase {
     /** Maximum number of concurrent chunk reads. */
     private static final int READS_MAX = 4;
 
-    /** How long a request waits for its turn among the readers of blobs that are still downloading. */
-    private static final long TURN_SECONDS = 2;
-
     /** A placeholder address, so that all requests to this service count as one reader. */
     private static final SocketAddress REREADERS = new SocketAddress() {
         private static final long serialVersionUID = 1;
     };
 
     private final ChunkSource source;
+    private final Timeouts timeouts;
     private final Semaphore reads = new Semaphore(READS_MAX);
 
     /**
      * @param source provides complete blobs, and the ranges of downloads that this node vouches for
      */
-    public ChunkService(ChunkSource source) {
+    public ChunkService(ChunkSource source, Timeouts timeouts) {
+        this.timeouts = timeouts;
         this.source = source;
     }
 
@@ -101,10 +101,10 @@ public final class ChunkService extends ChunksGrpc.ChunksImplBase {
         }
     }
 
-    private static Optional<ChunkSource.Serving> await(CompletableFuture<Optional<ChunkSource.Serving>> serving)
+    private Optional<ChunkSource.Serving> await(CompletableFuture<Optional<ChunkSource.Serving>> serving)
             throws IOException {
         try {
-            return Tasks.within(Duration.ofSeconds(TURN_SECONDS), serving, Tasks::asIOException)
+            return Tasks.within(timeouts.of(Wait.REREAD_TURN), serving, Tasks::asIOException)
                     .orElseThrow(() -> {
                         giveBack(serving);
                         return new ChunkSource.Busy("too many readers of blobs that this node is still downloading");

@@ -24,7 +24,7 @@ import ringpull.cluster.ring.Membership.MemberState;
 import ringpull.core.blob.ByteRange;
 import ringpull.core.blob.Digest;
 import ringpull.core.limits.Caches;
-import ringpull.core.limits.RunningTime;
+import ringpull.core.limits.Timeouts;
 import ringpull.core.text.Problem;
 import ringpull.host.os.Ports;
 import ringpull.transport.ReadSink;
@@ -46,6 +46,7 @@ public final class DataPaths implements Transport {
     private static final Duration PROBE_OUTWEIGHS = Duration.ofMinutes(1);
 
     private final Transport tcp;
+    private final Timeouts timeouts;
     private final Membership ring;
     private final Function<Member, Address> choice;
     private final LongSupplier nanoTime;
@@ -62,7 +63,13 @@ public final class DataPaths implements Transport {
     private record Members(Map<InetSocketAddress, MemberState> byPort, long atNanos) {}
 
     /** @param choice returns the best address of a member's control port */
-    public DataPaths(Transport tcp, Membership ring, Function<Member, Address> choice, LongSupplier nanoTime) {
+    public DataPaths(
+            Transport tcp,
+            Membership ring,
+            Function<Member, Address> choice,
+            LongSupplier nanoTime,
+            Timeouts timeouts) {
+        this.timeouts = timeouts;
         this.tcp = tcp;
         this.ring = ring;
         this.choice = choice;
@@ -170,8 +177,7 @@ public final class DataPaths implements Transport {
         InetSocketAddress holder = member.dataAddress();
         boolean isMember =
                 find(holder).filter(state -> state.member().equals(member)).isPresent();
-        Finding finding =
-                isMember ? PathProbe.of(port(member), member.controlPort(), RunningTime.PROCESS) : Finding.NOTHING;
+        Finding finding = isMember ? new PathProbe(timeouts).of(port(member), member.controlPort()) : Finding.NOTHING;
         if (finding == Finding.UNKNOWN) {
             probeAfter(PROBE_PAUSE, member);
         } else if (finding == Finding.NOTHING) {

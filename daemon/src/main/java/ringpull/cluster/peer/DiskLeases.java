@@ -11,10 +11,10 @@ import java.time.Duration;
 import java.util.HexFormat;
 import java.util.Optional;
 import java.util.UUID;
-import java.util.concurrent.TimeUnit;
 import ringpull.cluster.ring.Member;
 import ringpull.cluster.ring.wire.RingNode;
 import ringpull.core.blob.Digest;
+import ringpull.core.limits.Wait;
 import ringpull.host.helper.NvmeofEndpoint;
 import ringpull.transport.ChunkSource;
 import ringpull.transport.nvmeof.BusyHolders;
@@ -29,7 +29,6 @@ import ringpull.v1.NvmeofReleaseRequest;
 
 /** Requests leases on blobs as NVMe-oF disks from other members, over their control ports. */
 public final class DiskLeases implements DiskLeasing, BusyHolders.Asking {
-    private static final long WAIT_MILLIS = 4_000;
     static final int UUID_BYTES = 16;
 
     private final RingNode ring;
@@ -53,7 +52,7 @@ public final class DiskLeases implements DiskLeasing, BusyHolders.Asking {
         }
         try {
             return NvmeofGrpc.newBlockingStub(ring.channel(member.get()))
-                    .withDeadlineAfter(WAIT_MILLIS, TimeUnit.MILLISECONDS)
+                    .withDeadlineAfter(ring.timeouts().of(Wait.DISK_LEASE))
                     .load(NvmeofLoadRequest.getDefaultInstance())
                     .getCpuShort();
         } catch (StatusRuntimeException e) {
@@ -74,7 +73,7 @@ public final class DiskLeases implements DiskLeasing, BusyHolders.Asking {
         NvmeofLease answer;
         try {
             answer = NvmeofGrpc.newBlockingStub(channel)
-                    .withDeadlineAfter(WAIT_MILLIS, TimeUnit.MILLISECONDS)
+                    .withDeadlineAfter(ring.timeouts().of(Wait.DISK_LEASE))
                     .lease(NvmeofLeaseRequest.newBuilder()
                             .setDigest(ByteString.copyFrom(digest.bytes()))
                             .setSession(ByteString.copyFrom(HexFormat.of().parseHex(session.id())))
@@ -130,7 +129,7 @@ public final class DiskLeases implements DiskLeasing, BusyHolders.Asking {
             return;
         }
         var _ = NvmeofGrpc.newFutureStub(ring.channel(member.get()))
-                .withDeadlineAfter(WAIT_MILLIS, TimeUnit.MILLISECONDS)
+                .withDeadlineAfter(ring.timeouts().of(Wait.DISK_LEASE))
                 .release(NvmeofReleaseRequest.newBuilder()
                         .setSession(ByteString.copyFrom(HexFormat.of().parseHex(session.id())))
                         .setNamespace(bytes(namespace))

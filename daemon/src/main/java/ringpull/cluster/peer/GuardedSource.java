@@ -9,6 +9,8 @@ import java.util.function.Predicate;
 import ringpull.core.blob.BlobFile;
 import ringpull.core.blob.ByteRange;
 import ringpull.core.blob.Digest;
+import ringpull.core.limits.Timeouts;
+import ringpull.core.limits.Wait;
 import ringpull.transport.ChunkSource;
 
 /**
@@ -16,12 +18,13 @@ import ringpull.transport.ChunkSource;
  * The ports open before the rule is known, so the first reads wait for it. Thread-safe.
  */
 public final class GuardedSource implements ChunkSource {
-    private static final long STARTUP_SECONDS = 5;
 
     private final ChunkSource source;
+    private final Timeouts timeouts;
     private final CompletableFuture<Predicate<Digest>> rule = new CompletableFuture<>();
 
-    public GuardedSource(ChunkSource source) {
+    public GuardedSource(ChunkSource source, Timeouts timeouts) {
+        this.timeouts = timeouts;
         this.source = source;
     }
 
@@ -32,7 +35,7 @@ public final class GuardedSource implements ChunkSource {
 
     private boolean isWithheld(Digest digest) {
         return rule.copy()
-                .completeOnTimeout(_ -> true, STARTUP_SECONDS, TimeUnit.SECONDS)
+                .completeOnTimeout(_ -> true, timeouts.nanos(Wait.HOLDER_STARTUP), TimeUnit.NANOSECONDS)
                 .join()
                 .test(digest);
     }

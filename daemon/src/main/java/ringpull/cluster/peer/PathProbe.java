@@ -5,26 +5,20 @@ import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.net.SocketTimeoutException;
 import java.nio.charset.StandardCharsets;
-import java.time.Duration;
 import ringpull.core.limits.RunningTime;
+import ringpull.core.limits.Timeouts;
+import ringpull.core.limits.Wait;
 
 /**
  * Finds out why a member's data port does not work. The port closes a connection at once if it receives anything but a
  * request, with or without TLS. So silence shows that the bytes have not arrived, or that the member is stopped.
  */
-final class PathProbe {
-    private static final int CONNECT_MILLIS = 2_000;
-
-    /** Timeout for each of the two waits for an answer. Together they allow for three retransmissions in a local network. */
-    private static final int ANSWER_MILLIS = 800;
+record PathProbe(Timeouts timeouts) {
 
     private static final int SMALL_BYTES = 64;
 
     /** Fills the largest usual frame, and exceeds the port's limit for a request line. */
     private static final int LARGE_BYTES = 16 << 10;
-
-    /** A member that takes longer to answer a small message is overloaded, which explains its silence too. */
-    private static final Duration PROMPT = Duration.ofMillis(500);
 
     enum Finding {
         /** This node was delayed during the probe, so the timeouts show nothing. */
@@ -43,11 +37,9 @@ final class PathProbe {
         ANSWER
     }
 
-    private PathProbe() {}
-
     /** Blocks for some seconds if the port does not work. */
-    static Finding of(InetSocketAddress data, int controlPort, RunningTime clock) {
-        RunningTime.Stopwatch watch = clock.start();
+    Finding of(InetSocketAddress data, int controlPort) {
+        RunningTime.Stopwatch watch = timeouts.clock().start();
         Finding finding;
         try (Socket large = new Socket()) {
             finding = switch (send(large, data, LARGE_BYTES)) {
@@ -56,7 +48,7 @@ final class PathProbe {
                     accepts(new InetSocketAddress(data.getAddress(), controlPort)) ? Finding.CLOSED : Finding.NOTHING;
                 // A member that was only busy also answers the earlier, large message once it answers a small one.
                 case SILENCE ->
-                    answersPromptly(data, clock) && await(large) == Reaction.SILENCE && answersPromptly(data, clock)
+                    answersPromptly(data) && await(large) == Reaction.SILENCE && answersPromptly(data)
                             ? Finding.DROPS_LARGE_PACKETS
                             : Finding.NOTHING;
             };
@@ -66,26 +58,26 @@ final class PathProbe {
         return finding != Finding.NOTHING && watch.wasDelayed() ? Finding.UNKNOWN : finding;
     }
 
-    private static boolean answersPromptly(InetSocketAddress data, RunningTime clock) throws IOException {
-        RunningTime.Stopwatch watch = clock.start();
+    private boolean answersPromptly(InetSocketAddress data) throws IOException {
+        RunningTime.Stopwatch watch = timeouts.clock().start();
         try (Socket small = new Socket()) {
             return send(small, data, SMALL_BYTES) == Reaction.ANSWER
-                    && watch.elapsed().compareTo(PROMPT) < 0;
+                    && watch.elapsed().compareTo(timeouts.of(Wait.PATH_PROMPT)) < 0;
         }
     }
 
-    private static boolean accepts(InetSocketAddress port) {
+    private boolean accepts(InetSocketAddress port) {
         try (Socket socket = new Socket()) {
-            socket.connect(port, CONNECT_MILLIS);
+            socket.connect(port, timeouts.millis(Wait.PEER_CONNECT));
             return true;
         } catch (IOException e) {
             return false;
         }
     }
 
-    private static Reaction send(Socket socket, InetSocketAddress port, int bytes) {
+    private Reaction send(Socket socket, InetSocketAddress port, int bytes) {
         try {
-            socket.connect(port, CONNECT_MILLIS);
+            socket.connect(port, timeouts.millis(Wait.PEER_CONNECT));
         } catch (IOException e) {
             return Reaction.NO_CONNECTION;
         }
@@ -97,9 +89,9 @@ final class PathProbe {
         return await(socket);
     }
 
-    private static Reaction await(Socket socket) {
+    private Reaction await(Socket socket) {
         try {
-            socket.setSoTimeout(ANSWER_MILLIS);
+            socket.setSoTimeout(timeouts.millis(Wait.PATH_ANSWER));
             var _ = socket.getInputStream().read();
             return Reaction.ANSWER;
         } catch (IOException e) {

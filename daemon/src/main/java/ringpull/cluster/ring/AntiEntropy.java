@@ -2,6 +2,7 @@ package ringpull.cluster.ring;
 
 import java.util.List;
 import java.util.random.RandomGenerator;
+import ringpull.core.limits.Wait;
 
 /**
  * Repairs state that gossip failed to deliver. At each interval this node picks a peer, and the two compare their state
@@ -76,8 +77,8 @@ final class AntiEntropy {
             return;
         }
         boolean hasJoined = progress.hasJoined();
-        long joiningNanos = (differences.isLarge() ? 2 : 1) * time.timeouts().joiningIntervalNanos();
-        long intervalNanos = hasJoined ? time.timeouts().syncIntervalNanos() : joiningNanos;
+        long joiningNanos = (differences.isLarge() ? 2 : 1) * time.joiningIntervalNanos();
+        long intervalNanos = hasJoined ? time.timeouts().nanos(Wait.SYNC_INTERVAL) : joiningNanos;
         progress.nextRoundIn(intervalNanos * 9 / 10 + random.nextLong(intervalNanos / 5));
         int partner = progress.rounds() >= (hasJoined ? ROUNDS_AT_ONCE : 1) ? MemberNumbers.NONE : partner();
         if (partner != MemberNumbers.NONE) {
@@ -135,6 +136,6 @@ final class AntiEntropy {
 
     /** Starts a round with the member at these addresses. */
     void start(List<Address> to, AntiEntropyRound.Outcome outcome) {
-        new AntiEntropyRound(to, outcome, peers, exchanges, differences, progress, random).begin();
+        new AntiEntropyRound(to, outcome, peers, exchanges, differences, progress, random, time.timeouts()).begin();
     }
 }

@@ -5,18 +5,20 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.random.RandomGenerator;
+import ringpull.core.limits.Timeouts;
+import ringpull.core.limits.Wait;
 
 /**
  * The initiating side of one anti-entropy round. Compares this node's state with a peer's, from the roots of their
  * {@link HashTrees} down to the entries that differ. Each side then sends the entries that the other lacks.
  */
 final class AntiEntropyRound implements Exchanges.Reply {
-    private static final long TIMEOUT_NANOS = 5 * Time.SECONDS;
     private static final int QUESTIONS_MAX = 64;
     private static final int BUCKETS_PER_QUESTION = 512;
     private static final String NO_ANSWER = "sent a response that does not match the request";
 
     private final List<Address> to;
+    private final Timeouts timeouts;
     private final Outcome outcome;
     private final Peers peers;
     private final Exchanges exchanges;
@@ -68,7 +70,9 @@ final class AntiEntropyRound implements Exchanges.Reply {
             Exchanges exchanges,
             Differences differences,
             SyncProgress progress,
-            RandomGenerator random) {
+            RandomGenerator random,
+            Timeouts timeouts) {
+        this.timeouts = timeouts;
         this.to = to;
         this.outcome = outcome;
         this.peers = peers;
@@ -90,7 +94,7 @@ final class AntiEntropyRound implements Exchanges.Reply {
 
     private void ask(MessageBody body, Bundle bundle) {
         questions++;
-        exchanges.ask(to, body, bundle, TIMEOUT_NANOS, this);
+        exchanges.ask(to, body, bundle, timeouts.nanos(Wait.SYNC), this);
     }
 
     @Override
@@ -235,7 +239,7 @@ final class AntiEntropyRound implements Exchanges.Reply {
         if (!bundle.isEmpty()) {
             // Send a Repair, not a Ping: the receiver treats the contents of a Ping as news and gossips them further.
             MessageBody.Repair gift = new MessageBody.Repair(List.of(), List.of(), 0);
-            exchanges.ask(to, gift, bundle, TIMEOUT_NANOS, Exchanges.IGNORED);
+            exchanges.ask(to, gift, bundle, timeouts.nanos(Wait.SYNC), Exchanges.IGNORED);
         }
         // A large inventory arrives in parts. Request the rest now, because the next round's peer may have less of it.
         askedInventories = differences.unfinished(askedInventories);

@@ -5,6 +5,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Stream;
+import ringpull.core.limits.Wait;
 import ringpull.core.text.Problem;
 
 /**
@@ -19,8 +20,6 @@ final class DialBacks {
 
     /** Maximum number of members that this node dials back concurrently. */
     static final int DIALS_AT_ONCE = 16;
-
-    private static final long TIMEOUT_NANOS = 10 * Time.SECONDS;
 
     private final Map<Long, Dial> dials = new HashMap<>();
     private final Time time;
@@ -105,24 +104,29 @@ final class DialBacks {
     private void check() {
         isChecking = true;
         dueAtNanos = time.nowNanos() + RETRY_NANOS;
-        exchanges.ask(checker, new MessageBody.Check(), Bundle.empty(), TIMEOUT_NANOS, new Exchanges.Reply() {
-            @Override
-            public void answered(GossipMessage message) {
-                if (message.body() instanceof MessageBody.Checked checked) {
-                    problem = relevant(checked.problem(), peers.self().member());
-                    dueAtNanos = problem.isEmpty() ? Time.NEVER : dueAtNanos;
-                    ended(Optional.of(problem));
-                } else {
-                    ended(Optional.empty());
-                }
-            }
+        exchanges.ask(
+                checker,
+                new MessageBody.Check(),
+                Bundle.empty(),
+                time.timeouts().nanos(Wait.DIAL_BACK_RESULT),
+                new Exchanges.Reply() {
+                    @Override
+                    public void answered(GossipMessage message) {
+                        if (message.body() instanceof MessageBody.Checked checked) {
+                            problem = relevant(checked.problem(), peers.self().member());
+                            dueAtNanos = problem.isEmpty() ? Time.NEVER : dueAtNanos;
+                            ended(Optional.of(problem));
+                        } else {
+                            ended(Optional.empty());
+                        }
+                    }
 
-            @Override
-            public void failed(String reason) {
-                pickChecker(); // the checking member may be gone
-                ended(Optional.empty());
-            }
-        });
+                    @Override
+                    public void failed(String reason) {
+                        pickChecker(); // the checking member may be gone
+                        ended(Optional.empty());
+                    }
+                });
     }
 
     /**
@@ -155,7 +159,9 @@ final class DialBacks {
             return;
         }
         long dial = ++lastDialId;
-        dials.put(dial, new Dial(exchange, asker, time.nowNanos() + TIMEOUT_NANOS));
+        dials.put(
+                dial,
+                new Dial(exchange, asker, time.nowNanos() + time.timeouts().nanos(Wait.DIAL_BACK_RESULT)));
         GossipMessage ping = exchanges.message(new MessageBody.Ping(), Bundle.empty());
         outbox.add(new RingEffect.DialBack(dial, asker.member(), ping));
     }

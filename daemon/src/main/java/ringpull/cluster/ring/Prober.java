@@ -5,6 +5,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import ringpull.cluster.ring.Membership.Status;
+import ringpull.core.limits.Wait;
 
 /**
  * SWIM's failure detector. Probes one member per interval, first directly and then through other members, and suspects
@@ -12,8 +13,6 @@ import ringpull.cluster.ring.Membership.Status;
  * member. The interval and the probe timeouts scale with the local health.
  */
 final class Prober {
-    /** How long to wait for the direct probe before starting indirect probes. */
-    static final long DIRECT_TIMEOUT_NANOS = 500 * Time.MILLIS;
 
     /** Number of members asked to probe indirectly. */
     static final int HELPERS = 5;
@@ -32,8 +31,6 @@ final class Prober {
     static final int ACCUSATIONS_PER_SECOND = 1;
 
     static final int ACCUSATIONS_AT_ONCE = 8;
-
-    private static final long HELP_TIMEOUT_NANOS = Time.SECONDS;
 
     /** Time after startup from which this node accuses members even if it is still joining. */
     private static final long ACCUSES_AFTER_NANOS = 10 * Time.SECONDS;
@@ -66,9 +63,10 @@ final class Prober {
         private final int target;
         private final Rumor targetBefore;
         private final boolean accuses = mayAccuse();
-        private final long indirectAtNanos = time.nowNanos() + peers.health().stretch(DIRECT_TIMEOUT_NANOS);
+        private final long indirectAtNanos =
+                time.nowNanos() + peers.health().stretch(time.timeouts().nanos(Wait.PROBE_DIRECT));
         private final long timeoutAtNanos =
-                time.nowNanos() + peers.health().stretch(time.timeouts().probeTimeoutNanos());
+                time.nowNanos() + peers.health().stretch(time.timeouts().nanos(Wait.PROBE));
         private boolean hasAskedOthers;
         private int helpers;
         private int nacks;
@@ -222,7 +220,7 @@ final class Prober {
             urgent.remove();
         }
         if (time.nowNanos() >= dueAtNanos) {
-            long intervalNanos = peers.health().stretch(time.timeouts().probeIntervalNanos());
+            long intervalNanos = peers.health().stretch(time.timeouts().nanos(Wait.PROBE_INTERVAL));
             dueAtNanos = Math.max(dueAtNanos, time.nowNanos() - intervalNanos) + intervalNanos;
             start(next());
         }
@@ -251,7 +249,7 @@ final class Prober {
         exchanges.ask(
                 member,
                 new MessageBody.Ping(),
-                peers.health().stretch(time.timeouts().probeTimeoutNanos()),
+                peers.health().stretch(time.timeouts().nanos(Wait.PROBE)),
                 probe);
     }
 
@@ -264,19 +262,20 @@ final class Prober {
             exchanges.answer(exchange, asker, new MessageBody.Probed(peers.isSelf(id), false));
             return;
         }
-        exchanges.ask(target, new MessageBody.Ping(), HELP_TIMEOUT_NANOS, new Exchanges.Reply() {
-            @Override
-            public void answered(GossipMessage message) {
-                exchanges.answer(
-                        exchange,
-                        asker,
-                        new MessageBody.Probed(message.sender().id().equals(id), false));
-            }
+        exchanges.ask(
+                target, new MessageBody.Ping(), time.timeouts().nanos(Wait.PROBE_FOR_OTHER), new Exchanges.Reply() {
+                    @Override
+                    public void answered(GossipMessage message) {
+                        exchanges.answer(
+                                exchange,
+                                asker,
+                                new MessageBody.Probed(message.sender().id().equals(id), false));
+                    }
 
-            @Override
-            public void failed(String reason) {
-                exchanges.answer(exchange, asker, new MessageBody.Probed(false, true));
-            }
-        });
+                    @Override
+                    public void failed(String reason) {
+                        exchanges.answer(exchange, asker, new MessageBody.Probed(false, true));
+                    }
+                });
     }
 }

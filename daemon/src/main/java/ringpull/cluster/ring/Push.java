@@ -1,5 +1,7 @@
 package ringpull.cluster.ring;
 
+import ringpull.core.limits.Wait;
+
 /** Sends pending gossip promptly, instead of waiting for the next probe to carry it. */
 final class Push {
     /** Number of members that each push goes to. */
@@ -37,8 +39,8 @@ final class Push {
             dueAtNanos = Time.NEVER;
         } else if (dueAtNanos == Time.NEVER) {
             dueAtNanos = Math.max(
-                    time.nowNanos() + time.timeouts().pushDelayNanos(),
-                    pushedAtNanos + time.timeouts().pushIntervalNanos());
+                    time.nowNanos() + time.pushDelayNanos(),
+                    pushedAtNanos + time.timeouts().nanos(Wait.PUSH_INTERVAL));
         }
     }
 
@@ -52,7 +54,7 @@ final class Push {
                         && peers.table().isKnown(member)
                         && peers.table().counts(member)) {
                     exchanges.ask(
-                            member, new MessageBody.Ping(), time.timeouts().probeTimeoutNanos(), pushTo(member));
+                            member, new MessageBody.Ping(), time.timeouts().nanos(Wait.PROBE), pushTo(member));
                 }
             }
         }

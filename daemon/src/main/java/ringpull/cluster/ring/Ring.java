@@ -6,6 +6,8 @@ import java.util.random.RandomGenerator;
 import java.util.stream.Stream;
 import ringpull.cluster.ring.Membership.Status;
 import ringpull.core.blob.Digest;
+import ringpull.core.limits.Timeouts;
+import ringpull.core.limits.Wait;
 import ringpull.core.text.Problem;
 
 /**
@@ -53,7 +55,7 @@ public final class Ring implements Membership, Holders, Rendezvous {
      * @throws IllegalArgumentException if the ring's name violates the {@link RingLimits}
      */
     public Ring(String cluster, Member self, List<String> seeds, RandomGenerator random) {
-        this(cluster, self, seeds, random, Announce.CLUSTER, new MemberNumbers(), RingTimeouts.STANDARD);
+        this(cluster, self, seeds, random, Announce.CLUSTER, new MemberNumbers(), Timeouts.STANDARD);
     }
 
     /**
@@ -67,7 +69,7 @@ public final class Ring implements Membership, Holders, Rendezvous {
             RandomGenerator random,
             Announce announce,
             MemberNumbers numbers,
-            RingTimeouts timeouts) {
+            Timeouts timeouts) {
         RingLimits.name(cluster, 1, RingLimits.NAME_CHARS, "ring's name");
         this.cluster = cluster;
         time = new Time(timeouts);
@@ -222,14 +224,12 @@ public final class Ring implements Membership, Holders, Rendezvous {
 
     /** Returns when to check next whether this node can become eligible. */
     private long eligibleDueAtNanos() {
-        return Math.max(
-                time.timeouts().eligibleAfterNanos(),
-                time.nowNanos() + time.timeouts().joiningIntervalNanos());
+        return Math.max(time.timeouts().nanos(Wait.ELIGIBLE_AFTER), time.nowNanos() + time.joiningIntervalNanos());
     }
 
     /** Makes this node eligible once it knows the whole ring, or if it has found no other members. */
     private void becomeEligible() {
-        long afterNanos = time.timeouts().eligibleAfterNanos();
+        long afterNanos = time.timeouts().nanos(Wait.ELIGIBLE_AFTER);
         if (hasJoined || time.nowNanos() < afterNanos || antiEntropy.lacksMany()) {
             return;
         }

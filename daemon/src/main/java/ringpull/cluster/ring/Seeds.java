@@ -6,6 +6,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.random.RandomGenerator;
+import ringpull.core.limits.Wait;
 
 /**
  * Joins and rejoins the ring through the configured seeds. Each seed is retried indefinitely, but rarely once its
@@ -25,14 +26,10 @@ final class Seeds {
     /** Maximum number of a seed's addresses tried per attempt. They are tried in turn until one responds. */
     static final int ADDRESSES_PER_SEED = 16;
 
-    /** If an address has not responded after this time, the next one is tried in parallel. */
-    static final long ANSWER_WAIT_NANOS = Time.SECONDS;
-
     /** While this node is alone, it calls a load balancer this many times in quick succession. */
     static final int QUICK_CALLS = 10;
 
     private static final long QUICK_WAIT_NANOS = 200 * Time.MILLIS;
-    private static final long BALANCER_TIMEOUT_NANOS = 3 * Time.SECONDS;
 
     private final List<Seed> seeds = new ArrayList<>();
     private final Set<Address> ownAddresses = new HashSet<>();
@@ -96,7 +93,9 @@ final class Seeds {
     long wakeAtNanos() {
         long wakeAtNanos = Time.NEVER;
         for (Seed seed : seeds) {
-            long dueAtNanos = seed.untried.isEmpty() ? Time.NEVER : seed.contactedAtNanos + ANSWER_WAIT_NANOS;
+            long dueAtNanos = seed.untried.isEmpty()
+                    ? Time.NEVER
+                    : seed.contactedAtNanos + time.timeouts().nanos(Wait.SEED_ADDRESS);
             wakeAtNanos = Math.min(wakeAtNanos, seed.openCalls == 0 ? seed.dueAtNanos : dueAtNanos);
         }
         return wakeAtNanos;
@@ -112,7 +111,9 @@ final class Seeds {
             if (time.nowNanos() >= seed.dueAtNanos && seed.openCalls == 0) {
                 seed.dueAtNanos = time.nowNanos() + WAIT_MAX_NANOS; // in case no result is ever reported
                 outbox.add(new RingEffect.Resolve(seed.name));
-            } else if (seed.openCalls > 0 && time.nowNanos() >= seed.contactedAtNanos + ANSWER_WAIT_NANOS) {
+            } else if (seed.openCalls > 0
+                    && time.nowNanos()
+                            >= seed.contactedAtNanos + time.timeouts().nanos(Wait.SEED_ADDRESS)) {
                 contactNext(seed);
             }
         }
@@ -135,24 +136,30 @@ final class Seeds {
     /** Finds out which member a load balancer chooses this time, and contacts it at its own addresses. */
     private void askBalancer(Seed seed, List<Address> balancer) {
         seed.openCalls++;
-        exchanges.ask(balancer, new MessageBody.Ping(), Bundle.empty(), BALANCER_TIMEOUT_NANOS, new Exchanges.Reply() {
-            @Override
-            public void answered(GossipMessage message) {
-                seed.openCalls--;
-                seed.reached = peers.isSelf(message.sender().id());
-                contact(
-                        seed,
-                        seed.reached
-                                ? List.of()
-                                : Rumor.controlAddresses(message.sender().member()));
-            }
+        exchanges.ask(
+                balancer,
+                new MessageBody.Ping(),
+                Bundle.empty(),
+                time.timeouts().nanos(Wait.SEED_BALANCER),
+                new Exchanges.Reply() {
+                    @Override
+                    public void answered(GossipMessage message) {
+                        seed.openCalls--;
+                        seed.reached = peers.isSelf(message.sender().id());
+                        contact(
+                                seed,
+                                seed.reached
+                                        ? List.of()
+                                        : Rumor.controlAddresses(
+                                                message.sender().member()));
+                    }
 
-            @Override
-            public void failed(String reason) {
-                seed.problem = reason;
-                ended(seed);
-            }
-        });
+                    @Override
+                    public void failed(String reason) {
+                        seed.problem = reason;
+                        ended(seed);
+                    }
+                });
     }
 
     /** Returns a random sample of the seed's addresses that belong neither to a live member nor to this node. */

@@ -4,6 +4,8 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
+import ringpull.core.limits.Timeouts;
+import ringpull.core.limits.Wait;
 
 /**
  * Tracks suspects and their deadlines to refute. As in Lifeguard, the timeout starts at a maximum and falls towards a
@@ -11,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class Suspicions {
     /**
-     * The minimum time from suspicion to death grows by this fraction of {@link RingTimeouts#suspicionMinNanos} for each
+     * The minimum time from suspicion to death grows by this fraction of {@link Wait#SUSPICION_MIN} for each
      * tenfold ring size, because gossip takes longer to spread.
      */
     private static final double TIMEOUT_PER_DECADE = 0.75;
@@ -44,8 +46,8 @@ final class Suspicions {
     private int count;
     private long wakeAtNanos = Time.NEVER;
 
-    Suspicions(RingTimeouts timeouts) {
-        timeoutMinNanos = timeouts.suspicionMinNanos();
+    Suspicions(Timeouts timeouts) {
+        timeoutMinNanos = timeouts.nanos(Wait.SUSPICION_MIN);
     }
 
     private static final class Suspicion {

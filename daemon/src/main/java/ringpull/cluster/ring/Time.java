@@ -1,5 +1,8 @@
 package ringpull.cluster.ring;
 
+import ringpull.core.limits.Timeouts;
+import ringpull.core.limits.Wait;
+
 /**
  * The ring's own clock. It follows the monotonic clock but never jumps ahead, so that after the process has been
  * paused, queued responses are handled before any member is suspected.
@@ -14,18 +17,28 @@ final class Time {
     /** Maximum amount by which one step may advance the clock past the scheduled wake-up time. */
     static final long LATE_MAX_NANOS = 500 * MILLIS;
 
-    private final RingTimeouts timeouts;
+    private final Timeouts timeouts;
     private long driverNanos;
     private boolean started;
     private long wakeAtNanos;
     private volatile long nowNanos;
 
-    Time(RingTimeouts timeouts) {
+    Time(Timeouts timeouts) {
         this.timeouts = timeouts;
     }
 
-    RingTimeouts timeouts() {
+    Timeouts timeouts() {
         return timeouts;
+    }
+
+    /** Time between anti-entropy rounds while a member is joining. */
+    long joiningIntervalNanos() {
+        return timeouts.nanos(Wait.SYNC_INTERVAL) / 4;
+    }
+
+    /** How long gossip waits for more before it is pushed. */
+    long pushDelayNanos() {
+        return timeouts.nanos(Wait.PUSH_INTERVAL) / 5;
     }
 
     long nowNanos() {

@@ -7,6 +7,7 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import ringpull.cluster.ring.MemberId;
 import ringpull.core.blob.Digest;
+import ringpull.core.limits.Wait;
 
 /**
  * Tracks which chunks of a blob this node has, and exchanges that information with its neighbours. A chunk is
@@ -14,7 +15,6 @@ import ringpull.core.blob.Digest;
  * or belongs to a verified blob. Only held chunks are announced and served.
  */
 final class ChunkExchange {
-    private static final long SILENCE_NANOS = 15 * SwarmLimits.SECONDS;
 
     private final SwarmContext context;
     private final Digest digest;
@@ -283,7 +283,10 @@ final class ChunkExchange {
     List<MemberId> silent() {
         List<MemberId> silent = new ArrayList<>();
         for (Neighbour neighbour : mesh.neighbours()) {
-            if (!neighbour.has.full() && !held.full() && context.nowNanos() - neighbour.activeAtNanos > SILENCE_NANOS) {
+            if (!neighbour.has.full()
+                    && !held.full()
+                    && context.nowNanos() - neighbour.activeAtNanos
+                            > context.timeouts().nanos(Wait.NEIGHBOUR_SILENCE)) {
                 silent.add(neighbour.id);
             }
         }

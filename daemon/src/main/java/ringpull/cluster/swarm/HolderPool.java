@@ -9,6 +9,7 @@ import java.util.Set;
 import java.util.function.ToIntFunction;
 import org.jspecify.annotations.Nullable;
 import ringpull.cluster.ring.MemberId;
+import ringpull.core.limits.Wait;
 
 /**
  * The holders that a puller can use, and which of them gets the next read. A holder that fails repeatedly is not used
@@ -185,7 +186,9 @@ final class HolderPool {
     /** Removes a member that the ring has declared dead, unless it is still delivering. */
     void down(MemberId member) {
         Holder holder = known.get(member);
-        if (holder != null && context.nowNanos() - holder.deliveredAtNanos > SwarmLimits.READ_STALL_NANOS) {
+        if (holder != null
+                && context.nowNanos() - holder.deliveredAtNanos
+                        > context.timeouts().nanos(Wait.READ_STALL)) {
             remove(member);
         }
     }

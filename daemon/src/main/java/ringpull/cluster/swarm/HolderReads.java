@@ -8,6 +8,7 @@ import java.util.function.Predicate;
 import java.util.stream.Stream;
 import ringpull.cluster.ring.MemberId;
 import ringpull.core.blob.Digest;
+import ringpull.core.limits.Wait;
 
 /**
  * Schedules reads from holders, in long runs. While the holders are enough for all pullers, this node reads the whole
@@ -40,9 +41,6 @@ final class HolderReads {
     /** Number of reads, from all pullers together, that keep a holder's link busy. */
     private static final int READS_TO_FILL_LINK = 6;
 
-    /** Minimum time without data from the swarm before a puller reads from a holder without a lease. */
-    private static final long STARVED_MIN_NANOS = 2 * SwarmLimits.SECONDS;
-
     /** A random part of this time is added per puller, so that the pullers of a large swarm do not all read at once. */
     private static final long STARVED_PER_PULLER_NANOS = 250 * SwarmLimits.MILLIS;
 
@@ -54,7 +52,6 @@ final class HolderReads {
     /** The swarm counts as delivering nothing when its rate is below this share of its best one. */
     private static final double STARVED_RATE_SHARE = 0.25;
 
-    private static final long GRACE_MIN_NANOS = 500 * SwarmLimits.MILLIS;
     private static final int GRACE_GROWTH = 4;
 
     private final SwarmContext context;
@@ -219,7 +216,7 @@ final class HolderReads {
      * from the holders. The first read is one random chunk, and each further one is twice as long.
      */
     void readIfStarved(int pullers) {
-        long waitNanos = STARVED_MIN_NANOS
+        long waitNanos = context.timeouts().nanos(Wait.STARVED_MIN)
                 + (long) (starvedShare * Math.min(pullers * STARVED_PER_PULLER_NANOS, STARVED_SPREAD_MAX_NANOS));
         waitNanos = context.shared(waitNanos);
         if (context.nowNanos() - fedAtNanos < (hasStarved ? waitNanos / STARVED_AGAIN_DIVISOR : waitNanos)) {
@@ -287,7 +284,7 @@ final class HolderReads {
         long graceNanos = starvedReadsOf(first)
                 .mapToLong(before -> GRACE_GROWTH * before.graceNanos)
                 .max()
-                .orElse(GRACE_MIN_NANOS);
+                .orElse(context.timeouts().nanos(Wait.STARVED_GRACE));
         Read read = new Read(context.random().nextLong(), from, run, purpose, context.nowNanos(), graceNanos);
         reads.put(read.id, read);
         from.readBegan(context.nowNanos());

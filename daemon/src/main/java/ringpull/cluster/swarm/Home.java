@@ -4,6 +4,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 import ringpull.cluster.ring.MemberId;
 import ringpull.core.blob.Digest;
+import ringpull.core.limits.Wait;
 
 /**
  * Coordinates the pullers of one blob, like a BitTorrent tracker, for either the whole ring or one rack. It replies to
@@ -183,10 +184,14 @@ final class Home {
 
     private void dropSilentPullers() {
         for (PullerRecord puller : List.copyOf(blob.pullers())) {
-            long maxWaitNanos =
-                    grants.reportIntervalNanos(puller) + 2 * grants.reportIntervalNanos() + SwarmLimits.SECONDS;
+            long maxWaitNanos = grants.reportIntervalNanos(puller)
+                    + 2 * grants.reportIntervalNanos()
+                    + context.timeouts().nanos(Wait.GRANT);
             long silentNanos = context.nowNanos() - (puller.isAsked() ? puller.askedAtNanos : puller.reportedAtNanos);
-            if (silentNanos > (puller.leases.isEmpty() ? maxWaitNanos : SwarmLimits.LEASEHOLDER_SILENCE_NANOS)) {
+            if (silentNanos
+                    > (puller.leases.isEmpty()
+                            ? maxWaitNanos
+                            : context.timeouts().nanos(Wait.LEASEHOLDER_SILENCE))) {
                 down(puller.id);
             }
         }
@@ -200,7 +205,7 @@ final class Home {
             isAnyWaiting = false;
             askThoseWhoAreDone(book, nowNanos);
         }
-        for (GrantedLease stalled : book.stalled(nowNanos)) {
+        for (GrantedLease stalled : book.stalled(nowNanos, context.timeouts())) {
             book.end(stalled, nowNanos);
             grants.send(stalled.puller);
         }

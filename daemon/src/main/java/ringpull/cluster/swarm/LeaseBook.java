@@ -8,6 +8,8 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import ringpull.core.blob.Chunk;
 import ringpull.core.limits.StreamCount;
+import ringpull.core.limits.Timeouts;
+import ringpull.core.limits.Wait;
 
 /**
  * A home's record of which chunks the pullers have (<em>covered</em>), which are leased, and which are free. Leases are
@@ -303,13 +305,13 @@ final class LeaseBook {
         return shortened;
     }
 
-    List<GrantedLease> stalled(long nowNanos) {
+    List<GrantedLease> stalled(long nowNanos, Timeouts timeouts) {
         List<GrantedLease> stalled = new ArrayList<>();
         for (GrantedLease g : leases.values()) {
             if (nowNanos - g.progressedAtNanos
                     > (g.kind == RunLease.Kind.CROSS_RACK
-                            ? SwarmLimits.CROSS_RACK_STALL_NANOS
-                            : SwarmLimits.LEASE_STALL_NANOS)) {
+                            ? timeouts.nanos(Wait.CROSS_RACK_STALL)
+                            : timeouts.nanos(Wait.LEASE_STALL))) {
                 stalled.add(g);
             }
         }

@@ -2,6 +2,7 @@ package ringpull.cluster.swarm;
 
 import java.util.List;
 import org.jspecify.annotations.Nullable;
+import ringpull.core.limits.Wait;
 
 /** Decides which puller downloads which run from the holders or the origin and, at a rack's home, from other racks. */
 final class LeaseGranter {
@@ -279,7 +280,9 @@ final class LeaseGranter {
 
     void tick() {
         GrantedLease first = firstLease;
-        if (first != null && context.nowNanos() - first.progressedAtNanos > SwarmLimits.LEASE_STALL_NANOS) {
+        if (first != null
+                && context.nowNanos() - first.progressedAtNanos
+                        > context.timeouts().nanos(Wait.LEASE_STALL)) {
             endFirstLease(first);
         }
     }

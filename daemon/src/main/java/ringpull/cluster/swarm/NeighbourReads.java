@@ -8,6 +8,7 @@ import java.util.function.IntPredicate;
 import org.jspecify.annotations.Nullable;
 import ringpull.cluster.ring.MemberId;
 import ringpull.core.blob.Digest;
+import ringpull.core.limits.Wait;
 
 /**
  * Schedules chunk reads from neighbours. Each read goes to the neighbour with the fewest chunks in flight and requests
@@ -98,7 +99,7 @@ final class NeighbourReads {
         this.exchange = exchange;
         this.mesh = exchange.mesh();
         this.mayCrossRacks = mayCrossRacks;
-        window = new ReadWindow(exchange.rate());
+        window = new ReadWindow(exchange.rate(), context.timeouts());
     }
 
     /** Starts reads until the window is full or nothing more can be requested. */
@@ -349,8 +350,8 @@ final class NeighbourReads {
         for (Read read : new ArrayList<>(reads.values())) {
             long stalledNanos = context.nowNanos() - read.progressedAtNanos;
             long stallMaxNanos = read.from.crossRack
-                    ? SwarmLimits.CROSS_RACK_STALL_NANOS
-                    : Math.max(SwarmLimits.READ_STALL_NANOS, 4 * window.delayMeanNanos());
+                    ? context.timeouts().nanos(Wait.CROSS_RACK_STALL)
+                    : Math.max(context.timeouts().nanos(Wait.READ_STALL), 4 * window.delayMeanNanos());
             if (exchange.here().nextClear(read.first) >= read.end) {
                 // All chunks are here. If this read delivered them, it is about to end, and letting it finish keeps its
                 // connection open.

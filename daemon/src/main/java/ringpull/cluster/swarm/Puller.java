@@ -8,17 +8,13 @@ import org.jspecify.annotations.Nullable;
 import ringpull.cluster.ring.MemberId;
 import ringpull.core.blob.Chunk;
 import ringpull.core.blob.Digest;
+import ringpull.core.limits.Wait;
 
 /**
  * The state of one blob that this member is pulling, or has pulled and still serves to its neighbours. It chooses among
  * the blob's sources: holders, other pullers, and the origin.
  */
 final class Puller {
-    /** How long direct reads from holders wait for the home, which knows whether there are too many pullers for that. */
-    private static final long HOME_WAIT_NANOS = 100 * SwarmLimits.MILLIS;
-
-    /** How long a puller that has neither holders nor an origin waits for data from its neighbours. */
-    private static final long NEIGHBOURS_WAIT_NANOS = 5 * SwarmLimits.SECONDS;
 
     private final SwarmContext context;
     private final Digest digest;
@@ -293,11 +289,13 @@ final class Puller {
             transfers.holders.readIfStarved(pullers.downloading());
         }
         transfers.neighbours.readMore();
-        boolean isNew = context.nowNanos() - startedAtNanos < context.shared(HOME_WAIT_NANOS);
+        boolean isNew = context.nowNanos() - startedAtNanos
+                < context.shared(context.timeouts().nanos(Wait.FIRST_GRANT));
         if (mode == Mode.DIRECT && !(isShared && pullers == null && isNew)) {
             transfers.holders.readDirectly(wantedChunk);
         }
-        boolean isFed = hasNeighbours() && transfers.holders.silentNanos() < NEIGHBOURS_WAIT_NANOS;
+        boolean isFed = hasNeighbours()
+                && transfers.holders.silentNanos() < context.timeouts().nanos(Wait.NEIGHBOUR_DATA);
         if (!isShared || (source.isEmpty() && !isFed)) {
             goAlone("no node that has the blob is left");
         }

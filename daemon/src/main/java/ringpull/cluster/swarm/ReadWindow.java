@@ -1,5 +1,8 @@
 package ringpull.cluster.swarm;
 
+import ringpull.core.limits.Timeouts;
+import ringpull.core.limits.Wait;
+
 /** Sizes the unit of exchange and the window of chunks in flight from the measured throughput and latency. */
 final class ReadWindow {
     private static final int UNITS_MIN = 12;
@@ -28,19 +31,15 @@ final class ReadWindow {
 
     private static final int CHUNKS_MAX = 256;
 
-    /** Minimum time that a read must stall before its chunk is also requested from another neighbour. */
-    private static final long HEDGE_DELAY_MIN_NANOS = 300 * SwarmLimits.MILLIS;
-
-    /** The same before any read has shown how long a chunk takes. */
-    private static final long HEDGE_DELAY_INITIAL_NANOS = 1_500 * SwarmLimits.MILLIS;
-
     private final ChunkRate rate = new ChunkRate();
+    private final Timeouts timeouts;
     private final RecentRate recent;
     private long delayMinNanos = SwarmLimits.NEVER;
     private long delayMeanNanos;
 
     /** @param recent the rate from all sources */
-    ReadWindow(RecentRate recent) {
+    ReadWindow(RecentRate recent, Timeouts timeouts) {
+        this.timeouts = timeouts;
         this.recent = recent;
     }
 
@@ -94,7 +93,7 @@ final class ReadWindow {
 
     long maxWaitNanos() {
         return delayMinNanos == SwarmLimits.NEVER
-                ? HEDGE_DELAY_INITIAL_NANOS
-                : Math.max(HEDGE_DELAY_MIN_NANOS, 3 * delayMeanNanos);
+                ? timeouts.nanos(Wait.READ_HEDGE_INITIAL)
+                : Math.max(timeouts.nanos(Wait.READ_HEDGE_MIN), 3 * delayMeanNanos);
     }
 }

@@ -7,6 +7,7 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import ringpull.cluster.ring.MemberId;
 import ringpull.core.blob.Digest;
+import ringpull.core.limits.Wait;
 
 /**
  * Decides when a puller reports and to which home: the highest-ranked member, or the next one if that member does not
@@ -75,7 +76,8 @@ final class Registration {
 
     /** Returns whether a grant is overdue by {@link SwarmLimits#HOME_SEARCH_NANOS}, in addition to the jitter for a new home. */
     boolean isHomeless() {
-        return context.nowNanos() - homelessSinceNanos > SwarmLimits.HOME_SEARCH_NANOS + jitterRangeNanos();
+        return context.nowNanos() - homelessSinceNanos
+                > context.timeouts().nanos(Wait.HOME_SEARCH) + jitterRangeNanos();
     }
 
     private long jitterRangeNanos() {
@@ -98,7 +100,8 @@ final class Registration {
 
     /** Returns the home to report to now, or empty if no report is due or there is no home. */
     Optional<MemberId> tick() {
-        if (attempts > 0 && context.nowNanos() - reportedAtNanos > SwarmLimits.ANSWER_WAIT_NANOS) {
+        if (attempts > 0
+                && context.nowNanos() - reportedAtNanos > context.timeouts().nanos(Wait.GRANT)) {
             if (attempts >= ATTEMPTS_PER_HOME) {
                 giveUp();
             }

@@ -10,6 +10,7 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 import ringpull.cluster.ring.MemberId;
 import ringpull.core.blob.Digest;
+import ringpull.core.limits.Timeouts;
 
 /**
  * This member's state in the swarms of all blobs: as a puller, as a neighbour that serves chunks, and as a home. It is
@@ -23,7 +24,11 @@ public final class Swarm {
     private final Map<Digest, Puller> pullers = new LinkedHashMap<>();
 
     public Swarm(MemberId self, Ranking ranking, RandomGenerator random) {
-        context = new SwarmContext(self, ranking, random);
+        this(self, ranking, random, Timeouts.STANDARD);
+    }
+
+    public Swarm(MemberId self, Ranking ranking, RandomGenerator random, Timeouts timeouts) {
+        context = new SwarmContext(self, ranking, random, timeouts);
         homes = new Homes(context);
     }
 

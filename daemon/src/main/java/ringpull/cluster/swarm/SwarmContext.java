@@ -8,6 +8,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.random.RandomGenerator;
 import ringpull.cluster.ring.MemberId;
+import ringpull.core.limits.Timeouts;
 
 /** State shared by the components of a swarm: this member's identity, the current time and the pending effects. */
 final class SwarmContext {
@@ -18,6 +19,8 @@ final class SwarmContext {
     /** Number of active reads per serving member, across all blobs. */
     private final Map<MemberId, Integer> reads = new HashMap<>();
 
+    private final Timeouts timeouts;
+
     private final MemberId self;
     private final Ranking ranking;
     private final RandomGenerator random;
@@ -27,10 +30,15 @@ final class SwarmContext {
     private int downloads;
     private long tickNanos = TICK_MAX_NANOS;
 
-    SwarmContext(MemberId self, Ranking ranking, RandomGenerator random) {
+    SwarmContext(MemberId self, Ranking ranking, RandomGenerator random, Timeouts timeouts) {
+        this.timeouts = timeouts;
         this.self = self;
         this.ranking = ranking;
         this.random = random;
+    }
+
+    Timeouts timeouts() {
+        return timeouts;
     }
 
     MemberId self() {

@@ -61,37 +61,13 @@ public final class SwarmLimits {
     static final long SECONDS = TimeUnit.SECONDS.toNanos(1);
     static final long NEVER = Long.MAX_VALUE / 2;
 
-    /** Timeout for the response to a report. */
-    static final long ANSWER_WAIT_NANOS = 1_000 * MILLIS;
-
     /** Bounds of the report interval. Pullers with leases report at the minimum interval. */
     static final long REPORT_INTERVAL_MIN_NANOS = 500 * MILLIS;
 
     static final long REPORT_INTERVAL_MAX_NANOS = 10 * SECONDS;
 
-    /** Time without progress after which a lease is revoked. */
-    static final long LEASE_STALL_NANOS = 4 * SECONDS;
-
-    /** Time without a report after which a puller with leases is dropped. */
-    static final long LEASEHOLDER_SILENCE_NANOS = 6 * SECONDS;
-
-    /** Minimum time without progress after which a read from a neighbour is cancelled. */
-    static final long READ_STALL_NANOS = 3 * SECONDS;
-
-    /** Stall timeout for a cross-rack read and its lease. It is longer because a restart is expensive there. */
-    static final long CROSS_RACK_STALL_NANOS = 12 * SECONDS;
-
     /** How long a member stays in the swarm after verifying the blob, and how long a home outlives its last report. */
     static final long LINGER_NANOS = 30 * SECONDS;
-
-    /** How long a puller searches for a home before it continues without the swarm. */
-    static final long HOME_SEARCH_NANOS = 4 * SECONDS;
-
-    /** Timeout for probing an unresponsive home. */
-    static final long PROBE_TIMEOUT_NANOS = 1_000 * MILLIS;
-
-    /** Additional probe time while only the member that would take over reports the home as unresponsive. */
-    static final long WITNESS_WAIT_NANOS = 6 * SECONDS;
 
     /** How long a home is considered dead after this member's own probes failed. */
     static final long TAKEOVER_NANOS = 15 * SECONDS;

@@ -5,6 +5,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import ringpull.cluster.ring.MemberId;
+import ringpull.core.limits.Wait;
 
 /**
  * Determines whether a home that was reported as unresponsive is dead, by probing it directly and through two other
@@ -51,7 +52,9 @@ final class Takeover {
             if (probes.size() >= PROBES_MAX) {
                 return;
             }
-            probe = new HomeProbe(context.random().nextLong(), context.nowNanos() + SwarmLimits.PROBE_TIMEOUT_NANOS);
+            probe = new HomeProbe(
+                    context.random().nextLong(),
+                    context.nowNanos() + context.timeouts().nanos(Wait.HOME_PROBE));
             probes.put(member, probe);
             PullMessage.Probe question = new PullMessage.Probe(member, context.self(), probe.nonce);
             context.send(member, question);
@@ -75,7 +78,7 @@ final class Takeover {
         return own != null
                 && probe.reports.size() == 1
                 && own.neighbourCount() > 1
-                && context.nowNanos() < probe.untilNanos + SwarmLimits.WITNESS_WAIT_NANOS;
+                && context.nowNanos() < probe.untilNanos + context.timeouts().nanos(Wait.HOME_WITNESS);
     }
 
     /**

@@ -21,10 +21,6 @@ import org.jspecify.annotations.Nullable;
  * @param <E> a failure that is final, so that no other source is waited for
  */
 public final class Hedge<T, E extends Exception> implements AutoCloseable {
-    /** How long a source may be silent before the next one is asked too. */
-    public static final Duration SILENCE = Duration.ofSeconds(2);
-
-    private static final long PING_AFTER_NANOS = SILENCE.toNanos() / 2;
 
     /** A source that stays busy is pinged less often, down to once in about this time. */
     private static final long PING_PAUSE_NANOS_MAX = TimeUnit.SECONDS.toNanos(10);
@@ -34,6 +30,7 @@ public final class Hedge<T, E extends Exception> implements AutoCloseable {
     private final Class<E> failureType;
     private final Consumer<? super T> release;
     private final RunningTime clock;
+    private final long silenceNanos;
     private final Queue<Attempt<T, E>> waiting = new ArrayDeque<>();
     private final List<Running> running = new ArrayList<>();
     private final List<Thread> pings = new ArrayList<>();
@@ -47,7 +44,7 @@ public final class Hedge<T, E extends Exception> implements AutoCloseable {
         /** Runs on its own virtual thread. Returns empty if the next source should be asked. */
         Optional<T> call() throws E, InterruptedException;
 
-        /** Asks a source that has not answered for a second whether it is working. If so, it is not silent. May block. */
+        /** Asks a source that has not answered for half of {@link Wait#SILENCE} whether it is working. If so, it is not silent. May block. */
         default boolean ping() throws InterruptedException {
             return false;
         }
@@ -55,7 +52,7 @@ public final class Hedge<T, E extends Exception> implements AutoCloseable {
         /**
          * Whether the next source should be asked too. Must not block.
          *
-         * @param timedOut whether neither the call nor a ping was answered for {@link #SILENCE}
+         * @param timedOut whether neither the call nor a ping was answered for {@link Wait#SILENCE}
          */
         default boolean isSilent(boolean timedOut) {
             return timedOut;
@@ -99,33 +96,33 @@ public final class Hedge<T, E extends Exception> implements AutoCloseable {
     }
 
     /** @param release disposes of an answer that is not used; must not throw */
-    public Hedge(Class<E> failureType, Consumer<? super T> release) {
-        this(failureType, release, RunningTime.PROCESS);
-    }
-
-    Hedge(Class<E> failureType, Consumer<? super T> release, RunningTime clock) {
+    public Hedge(Class<E> failureType, Consumer<? super T> release, Timeouts timeouts) {
         this.failureType = failureType;
         this.release = release;
-        this.clock = clock;
+        this.clock = timeouts.clock();
+        this.silenceNanos = timeouts.nanos(Wait.SILENCE);
     }
 
     /** Returns the first answer of these sources; empty if none has one. A single source is asked on the calling thread. */
     public static <T, E extends Exception> Optional<T> first(
-            List<? extends Attempt<T, E>> attempts, Class<E> failureType, Consumer<? super T> release)
+            List<? extends Attempt<T, E>> attempts,
+            Class<E> failureType,
+            Consumer<? super T> release,
+            Timeouts timeouts)
             throws E, InterruptedException {
         if (attempts.size() == 1) {
             return attempts.getFirst().call();
         }
-        try (Hedge<T, E> hedge = new Hedge<>(failureType, release)) {
+        try (Hedge<T, E> hedge = new Hedge<>(failureType, release, timeouts)) {
             attempts.forEach(hedge::add);
             return hedge.take();
         }
     }
 
     /** The same, for answers that hold no resources and attempts that report no failures. */
-    public static <T> Optional<T> first(List<? extends Attempt<T, RuntimeException>> attempts)
+    public static <T> Optional<T> first(List<? extends Attempt<T, RuntimeException>> attempts, Timeouts timeouts)
             throws InterruptedException {
-        return first(attempts, RuntimeException.class, _ -> {});
+        return first(attempts, RuntimeException.class, _ -> {}, timeouts);
     }
 
     /** Appends a source. Attempts are started only during {@link #await} and {@link #take}. */
@@ -237,14 +234,13 @@ public final class Hedge<T, E extends Exception> implements AutoCloseable {
 
         /** A source has had 100 ms to answer before it can count as silent. */
         boolean isSilent(long nowNanos) {
-            return nowNanos - startNanos >= POLL_NANOS
-                    && attempt.isSilent(nowNanos - quietSinceNanos >= SILENCE.toNanos());
+            return nowNanos - startNanos >= POLL_NANOS && attempt.isSilent(nowNanos - quietSinceNanos >= silenceNanos);
         }
 
         /** Sends one ping for each period of silence, unless there is no other source to ask. */
         void pingIfDue(long nowNanos) {
             long sinceNanos = quietSinceNanos;
-            if (!waiting.isEmpty() && pingedForNanos != sinceNanos && nowNanos - sinceNanos >= PING_AFTER_NANOS) {
+            if (!waiting.isEmpty() && pingedForNanos != sinceNanos && nowNanos - sinceNanos >= silenceNanos / 2) {
                 pingedForNanos = sinceNanos;
                 pings.removeIf(ping -> !ping.isAlive());
                 pings.add(Thread.ofVirtual().name("hedge-ping").start(this::ping));

@@ -33,6 +33,7 @@ public final class RunningTime implements LongSupplier {
 
     private final LongSupplier nanoTime;
     private final Executor afterBeat;
+    private final LongSupplier skippedNanos;
     private final AtomicReference<State> state = new AtomicReference<>(new State(0, 0, false));
     private volatile int idleBeats;
 
@@ -44,14 +45,29 @@ public final class RunningTime implements LongSupplier {
 
     /** @param afterBeat runs a task after one {@link #BEAT} */
     public RunningTime(LongSupplier nanoTime, Executor afterBeat) {
+        this(nanoTime, afterBeat, () -> 0);
+    }
+
+    private RunningTime(LongSupplier nanoTime, Executor afterBeat, LongSupplier skippedNanos) {
         this.nanoTime = nanoTime;
         this.afterBeat = afterBeat;
+        this.skippedNanos = skippedNanos;
+    }
+
+    /** Returns a clock whose heartbeat runs on other threads, so that it stops while those are blocked. */
+    public RunningTime beatingOn(Executor afterOtherBeat) {
+        return new RunningTime(nanoTime, afterOtherBeat, skippedNanos);
+    }
+
+    /** Returns a clock that the caller can advance. The skipped time counts as running, and must not decrease. */
+    RunningTime skipping(LongSupplier nanos) {
+        return new RunningTime(nanoTime, afterBeat, nanos);
     }
 
     @Override
     public long getAsLong() {
         long nowNanos = nanoTime.getAsLong();
-        return nowNanos - lostNanos(nowNanos);
+        return nowNanos - lostNanos(nowNanos) + skippedNanos.getAsLong();
     }
 
     private long lostNanos(long nowNanos) {
@@ -85,12 +101,13 @@ public final class RunningTime implements LongSupplier {
     public final class Stopwatch {
         private final long startNanos = nanoTime.getAsLong();
         private final long lostBeforeNanos = lostNanos(startNanos);
+        private final long skippedBeforeNanos = skippedNanos.getAsLong();
 
         private Stopwatch() {}
 
         /** The time since the start during which this process was running. */
         public Duration elapsed() {
-            return Duration.ofNanos(getAsLong() - (startNanos - lostBeforeNanos));
+            return Duration.ofNanos(getAsLong() - (startNanos - lostBeforeNanos + skippedBeforeNanos));
         }
 
         /** Whether this process has lost more than a fifth of the time, so that a timeout is no evidence against the peer. */

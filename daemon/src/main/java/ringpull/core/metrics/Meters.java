@@ -15,6 +15,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.ToDoubleFunction;
 import ringpull.core.limits.Caches;
 
@@ -29,6 +30,7 @@ public final class Meters {
     private final Traffic traffic = new Traffic(InstantSource.system());
     private final Deliveries deliveries = new Deliveries(this::delivered);
     private final ProblemList problems = new ProblemList();
+    private final AtomicInteger tasks = new AtomicInteger();
 
     /** A cache, because registry lookups are slow and some counters are incremented for every piece of a blob. */
     private final Map<Labelled, Counter> counters = new ConcurrentHashMap<>();
@@ -51,6 +53,22 @@ public final class Meters {
     /** Counts what clients, commands and mounts receive. */
     public Deliveries deliveries() {
         return deliveries;
+    }
+
+    /** Work that is counted in {@link Metric#TASKS_RUNNING} until it is closed, which must happen exactly once. */
+    public interface Task extends AutoCloseable {
+        @Override
+        void close();
+    }
+
+    /** Must be called before the task that causes this one ends, so that the count does not drop to zero between them. */
+    public Task beginTask() {
+        tasks.incrementAndGet();
+        return tasks::decrementAndGet;
+    }
+
+    public int runningTasks() {
+        return tasks.get();
     }
 
     /** Measures image download times. */

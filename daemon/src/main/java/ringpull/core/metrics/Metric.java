@@ -235,6 +235,12 @@ enum Metric {
             "ringpull.tags.waiting",
             "requests",
             "Requests from this node and other nodes that are waiting for a registry to resolve a tag."),
+    TASKS_RUNNING(
+            Kind.GAUGE,
+            "ringpull.tasks.running",
+            "tasks",
+            "Responses to clients, responses on the data port, and downloads that have not ended. At 0, their blobs"
+                    + " are stored and their bytes are counted."),
     CERTIFICATE_EXPIRY(
             Kind.GAUGE,
             "ringpull.certificate.expiry.timestamp.seconds",

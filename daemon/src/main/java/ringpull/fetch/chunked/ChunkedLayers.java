@@ -18,6 +18,7 @@ import ringpull.core.blob.Repository;
 import ringpull.core.limits.Caches;
 import ringpull.core.limits.ClientShare;
 import ringpull.core.limits.FoldedLog;
+import ringpull.core.limits.Timeouts;
 import ringpull.core.trace.BlobTrace;
 import ringpull.fetch.BlobRequest;
 import ringpull.fetch.ChunkedLayer;
@@ -66,7 +67,8 @@ public final class ChunkedLayers implements Recipes {
             SharedRecords records,
             PrivateNames privateNames,
 
-            LongSupplier nanoTime) {}
+            LongSupplier nanoTime,
+            Timeouts timeouts) {}
 
     /** A layer that is added to its repository's list when it is stored. */
     private record Arriving(LayerList list, BlobTrace trace) {}
@@ -113,7 +115,8 @@ public final class ChunkedLayers implements Recipes {
                                 layer.sizeBytes(),
                                 trace,
                                 node.nanoTime(),
-                                () -> limiting.add(repository.wireHost())),
+                                () -> limiting.add(repository.wireHost()),
+                                node.timeouts()),
                         layer.sizeBytes(),
                         bases,
                         turns,

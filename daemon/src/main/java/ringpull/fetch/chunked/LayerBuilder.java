@@ -1,12 +1,12 @@
 package ringpull.fetch.chunked;
 
-import java.time.Duration;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import ringpull.cluster.records.BuildTurn;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.ImageName;
 import ringpull.core.blob.Source;
+import ringpull.core.limits.Wait;
 import ringpull.core.trace.BlobTrace;
 
 /**
@@ -14,10 +14,6 @@ import ringpull.core.trace.BlobTrace;
  * from there. If the member gives up, it announces a marker, and all download the layer together.
  */
 final class LayerBuilder implements BuildTurn.Waiter, AutoCloseable {
-    private static final Duration WAIT_MIN = Duration.ofSeconds(20);
-
-    /** Shorter than the time after which a pull without progress fails. */
-    static final Duration WAIT_MAX = Duration.ofMinutes(12);
 
     /** A member that is slower than this is not waited for. */
     private static final long BYTES_PER_SECOND_MIN = 2 << 20;
@@ -37,8 +33,12 @@ final class LayerBuilder implements BuildTurn.Waiter, AutoCloseable {
 
     /** Returns true if this node is to rebuild the layer, and false when it should be downloaded. */
     boolean becomeOrAwait(long sizeBytes) throws InterruptedException {
-        long waitNanos =
-                Math.min(WAIT_MIN.plusSeconds(sizeBytes / BYTES_PER_SECOND_MIN).toNanos(), WAIT_MAX.toNanos());
+        long waitNanos = Math.min(
+                node.timeouts()
+                        .of(Wait.REBUILD_ELSEWHERE_MIN)
+                        .plusSeconds(sizeBytes / BYTES_PER_SECOND_MIN)
+                        .toNanos(),
+                node.timeouts().nanos(Wait.REBUILD_ELSEWHERE_MAX));
         deadlineNanos = node.nanoTime().getAsLong() + waitNanos;
         BuildTurn given = node.records().buildOnce(name, true, this).orElse(null);
         if (given != null && !given.isConfirmed()) {

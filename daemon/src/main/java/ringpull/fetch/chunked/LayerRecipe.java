@@ -20,16 +20,13 @@ import ringpull.core.blob.ByteRange;
 import ringpull.core.blob.Chunk;
 import ringpull.core.blob.Digest;
 import ringpull.core.hash.HashThreads;
+import ringpull.core.limits.Wait;
 import ringpull.core.trace.BlobTrace;
 import ringpull.fetch.Recipe;
 import ringpull.fetch.chunked.Plan.Step;
 
 /** Rebuilds one zstd:chunked layer, unless another member does or a download is faster. Used by the download thread. */
 final class LayerRecipe implements Recipe {
-    /** A rebuild is given up when reading the bases has taken this much longer than a download would, because a member is slow. */
-    private static final int LATE_SECONDS = 10;
-
-    private static final int TURN_WAIT_SECONDS = 10;
 
     /** The first read from a member may include a handshake, or pass a rate limit as a burst. The fastest of the others counts. */
     private static final int SAMPLE_CHUNKS = 4;
@@ -70,7 +67,7 @@ final class LayerRecipe implements Recipe {
         if (!builder.becomeOrAwait(sizeBytes)) {
             return Optional.empty();
         }
-        if (!turns.tryAcquire(TURN_WAIT_SECONDS, TimeUnit.SECONDS)) {
+        if (!turns.tryAcquire(node.timeouts().nanos(Wait.REBUILD_TURN), TimeUnit.NANOSECONDS)) {
             return skipped("this node is busy rebuilding other layers");
         }
         try (registry) {
@@ -118,7 +115,8 @@ final class LayerRecipe implements Recipe {
                     link.requestSeconds() * 1e3));
         }
         double savedSeconds = registry.wholeSeconds() * reuse(steps.get()).bytes() / sizeBytes;
-        if (registry.wholeSeconds() - savedSeconds > LayerBuilder.WAIT_MAX.toSeconds()) {
+        if (registry.wholeSeconds() - savedSeconds
+                > node.timeouts().of(Wait.REBUILD_ELSEWHERE_MAX).toSeconds()) {
             return skipped("it would take longer than other nodes wait");
         }
         return isPassedOnWithin(savedSeconds)
@@ -198,7 +196,9 @@ final class LayerRecipe implements Recipe {
             long start = node.nanoTime().getAsLong();
             byte[] bytes = opened.get(step.base()).read(part);
             baseNanos += node.nanoTime().getAsLong() - start;
-            if (baseNanos / 1e9 > registry.wholeSeconds() + LATE_SECONDS) {
+            if (baseNanos / 1e9
+                    > registry.wholeSeconds()
+                            + node.timeouts().of(Wait.REBUILD_LATE).toSeconds()) {
                 throw new IOException("reading " + opened.get(step.base()) + " is slower than a download");
             }
             out.write(ByteBuffer.wrap(bytes));

@@ -16,6 +16,8 @@ import ringpull.core.blob.ByteRange;
 import ringpull.core.blob.Source;
 import ringpull.core.limits.Retry;
 import ringpull.core.limits.Tasks;
+import ringpull.core.limits.Timeouts;
+import ringpull.core.limits.Wait;
 import ringpull.core.metrics.Meters;
 import ringpull.core.trace.BlobTrace;
 import ringpull.origin.Origin;
@@ -25,13 +27,11 @@ import ringpull.origin.StreamThreads;
 
 /** Reads ranges of the new layer from the registry, and measures what they cost. Used by one thread. */
 final class RegistryRanges implements AutoCloseable {
-    /** A rebuild is given up after so long without a byte. A download has more patience, for example with a cache that loads the layer first. */
-    private static final Duration STALL = Duration.ofSeconds(20);
 
     private static final Duration PAUSE_MIN = Duration.ofSeconds(1);
     private static final Duration PAUSE_MAX = Duration.ofSeconds(5);
 
-    /** Only a rate limit causes a pause. {@link #STALL} limits the time. */
+    /** Only a rate limit causes a pause. {@link Wait#REBUILD_STALL} limits the time. */
     private static final Retry RETRY = new Retry(3, Duration.ofDays(1), Duration.ZERO, 1, Duration.ZERO);
 
     /** The size of the first read, which is the end of the layer. Usually it includes the table of contents. */
@@ -47,6 +47,7 @@ final class RegistryRanges implements AutoCloseable {
     private static final int SLOW_START_FACTOR = 4;
 
     private final Origin origin;
+    private final Timeouts timeouts;
     private final Source source;
     private final long sizeBytes;
     private final BlobTrace trace;
@@ -65,7 +66,14 @@ final class RegistryRanges implements AutoCloseable {
 
     /** @param limited called if the registry limits requests */
     RegistryRanges(
-            Origin origin, Source source, long sizeBytes, BlobTrace trace, LongSupplier nanoTime, Runnable limited) {
+            Origin origin,
+            Source source,
+            long sizeBytes,
+            BlobTrace trace,
+            LongSupplier nanoTime,
+            Runnable limited,
+            Timeouts timeouts) {
+        this.timeouts = timeouts;
         this.limited = limited;
         this.origin = origin;
         this.source = source;
@@ -123,12 +131,14 @@ final class RegistryRanges implements AutoCloseable {
     byte[] await(Future<byte[]> range) throws IOException, InterruptedException {
         while (true) {
             long before = receivedBytes.get();
-            Optional<byte[]> bytes = Tasks.within(STALL, range, e -> new IOException(e.getMessage(), e));
+            Optional<byte[]> bytes =
+                    Tasks.within(timeouts.of(Wait.REBUILD_STALL), range, e -> new IOException(e.getMessage(), e));
             if (bytes.isPresent()) {
                 return bytes.get();
             }
             if (receivedBytes.get() == before) {
-                throw new IOException("the registry sent no range for " + STALL.toSeconds() + " s");
+                throw new IOException("the registry sent no range for "
+                        + timeouts.of(Wait.REBUILD_STALL).toSeconds() + " s");
             }
         }
     }

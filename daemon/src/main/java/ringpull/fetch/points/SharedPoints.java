@@ -5,7 +5,6 @@ import java.lang.foreign.Arena;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.Optional;
@@ -20,6 +19,8 @@ import ringpull.core.blob.ImageName;
 import ringpull.core.blob.PrivateNames;
 import ringpull.core.layer.RestartPoint;
 import ringpull.core.limits.FoldedLog;
+import ringpull.core.limits.Timeouts;
+import ringpull.core.limits.Wait;
 import ringpull.fetch.BlobRequest;
 import ringpull.fetch.Delivery;
 import ringpull.fetch.Fetch;
@@ -41,15 +42,15 @@ public final class SharedPoints {
     /** The hash of the layer's stored name, which nobody can guess for a private layer, and the digest of the points. */
     private static final int POINTER_BYTES = 2 * Digest.SIZE_BYTES;
 
-    /** The wait for each of the two blobs. */
-    private static final Duration TIMEOUT = Duration.ofSeconds(3);
-
     private final Fetcher fetcher;
+    private final Timeouts timeouts;
     private final BlobStore store;
     private final SharedRecords records;
     private final PrivateNames privateNames;
 
-    public SharedPoints(Fetcher fetcher, BlobStore store, SharedRecords records, PrivateNames privateNames) {
+    public SharedPoints(
+            Fetcher fetcher, BlobStore store, SharedRecords records, PrivateNames privateNames, Timeouts timeouts) {
+        this.timeouts = timeouts;
         this.fetcher = fetcher;
         this.store = store;
         this.records = records;
@@ -107,8 +108,8 @@ public final class SharedPoints {
         return store.find(name);
     }
 
-    private static void await(Fetch fetch) throws InterruptedException {
-        long deadline = System.nanoTime() + TIMEOUT.toNanos();
+    private void await(Fetch fetch) throws InterruptedException {
+        long deadline = System.nanoTime() + timeouts.nanos(Wait.POINTS);
         Semaphore changes = new Semaphore(0);
         try (var _ = fetch.onChange(changes::release)) {
             boolean isInTime = true;

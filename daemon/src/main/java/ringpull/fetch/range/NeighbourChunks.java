@@ -2,7 +2,6 @@ package ringpull.fetch.range;
 
 import java.io.IOException;
 import java.nio.ByteBuffer;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashSet;
@@ -25,6 +24,8 @@ import ringpull.core.limits.Hedge;
 import ringpull.core.limits.RateLimiter;
 import ringpull.core.limits.RunningTime;
 import ringpull.core.limits.Tasks;
+import ringpull.core.limits.Timeouts;
+import ringpull.core.limits.Wait;
 import ringpull.core.metrics.Meters;
 import ringpull.core.trace.BlobTrace;
 import ringpull.transport.TransferException;
@@ -38,10 +39,8 @@ final class NeighbourChunks {
     /** Maximum number of holders to ask for a ladder, nearest first. */
     private static final int ASKED_MAX = 4;
 
-    /** Timeout for a ladder request, in {@link RunningTime}. Holders that miss it are skipped. */
-    private static final Duration LADDER_TIMEOUT = Duration.ofMillis(500);
-
     private final Ladders ladders;
+    private final Timeouts timeouts;
     private final Transport transport;
     private final RateLimiter download;
     private final Suspects suspects;
@@ -55,7 +54,9 @@ final class NeighbourChunks {
             RateLimiter download,
             Suspects suspects,
             HashThreads hashing,
-            ExecutorService threads) {
+            ExecutorService threads,
+            Timeouts timeouts) {
+        this.timeouts = timeouts;
         this.ladders = ladders;
         this.transport = transport;
         this.download = download;
@@ -78,14 +79,14 @@ final class NeighbourChunks {
                 && known.asked().containsAll(ids)) {
             return;
         }
-        RunningTime.Stopwatch watch = RunningTime.PROCESS.start();
+        RunningTime.Stopwatch watch = timeouts.clock().start();
         List<Future<Optional<Claims.Claim>>> answers = holders.stream()
                 .map(holder -> threads.submit(() -> claim(holder.member(), wanted.digest(), sizeBytes)))
                 .toList();
         List<Claims.Claim> claims = new ArrayList<>();
         try {
             for (Future<Optional<Claims.Claim>> answer : answers) {
-                while (!answer.isDone() && watch.elapsed().compareTo(LADDER_TIMEOUT) < 0) {
+                while (!answer.isDone() && watch.elapsed().compareTo(timeouts.of(Wait.RANGE_LADDER)) < 0) {
                     var _ = Tasks.tryWithin(RunningTime.BEAT, answer);
                 }
                 if (answer.state() == Future.State.SUCCESS) {

@@ -2,7 +2,6 @@ package ringpull.fetch.range;
 
 import java.io.IOException;
 import java.nio.ByteBuffer;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
@@ -13,7 +12,6 @@ import java.util.OptionalLong;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Semaphore;
-import java.util.concurrent.TimeUnit;
 import ringpull.cluster.blame.Suspects;
 import ringpull.cluster.home.HomeAnswers;
 import ringpull.cluster.ring.Ladders;
@@ -26,6 +24,8 @@ import ringpull.core.limits.FoldedLog;
 import ringpull.core.limits.Hedge;
 import ringpull.core.limits.MemoryBudget;
 import ringpull.core.limits.RateLimiter;
+import ringpull.core.limits.Timeouts;
+import ringpull.core.limits.Wait;
 import ringpull.core.trace.BlobTrace;
 import ringpull.origin.Origin;
 import ringpull.origin.OriginException;
@@ -50,13 +50,11 @@ public final class Parts implements AutoCloseable {
 
     private static final int BLOBS_MAX = 1024;
 
-    /** If no source has started to respond within this time, the whole blob is downloaded. */
-    private static final long BEGIN_NANOS_MAX = TimeUnit.SECONDS.toNanos(4);
-
     /** A read is retried if the blob's size changes, or the data is evicted before it is used. */
     private static final int ATTEMPTS_MAX = 4;
 
     private final OriginParts origin;
+    private final Timeouts timeouts;
     private final HomePieces home;
     private final NeighbourChunks neighbours;
     private final HashThreads hashing = new HashThreads("part");
@@ -80,10 +78,12 @@ public final class Parts implements AutoCloseable {
             Ladders ladders,
             Transport transport,
             RateLimiter download,
-            Suspects suspects) {
+            Suspects suspects,
+            Timeouts timeouts) {
+        this.timeouts = timeouts;
         this.origin = new OriginParts(origin);
         this.home = new HomePieces(homes, download);
-        this.neighbours = new NeighbourChunks(ladders, transport, download, suspects, hashing, threads);
+        this.neighbours = new NeighbourChunks(ladders, transport, download, suspects, hashing, threads, timeouts);
     }
 
     /** Returns a range from the cache, or empty if it is not fully cached. The caller closes the stream. */
@@ -111,7 +111,7 @@ public final class Parts implements AutoCloseable {
         }
         MemoryBudget.Reservation room;
         try {
-            room = MemoryBudget.current().reserve(heldBytes(wanted.part()), Duration.ofNanos(BEGIN_NANOS_MAX));
+            room = MemoryBudget.current().reserve(heldBytes(wanted.part()), timeouts.of(Wait.RANGE_BEGIN));
         } catch (MemoryBudget.Exhausted e) {
             return Optional.empty();
         }
@@ -210,7 +210,7 @@ public final class Parts implements AutoCloseable {
         begun.forEach(run -> threads.execute(() -> read(cache, wanted, run, trace)));
         boolean here = true;
         for (Run run : runs) {
-            here = here && run.await(BEGIN_NANOS_MAX);
+            here = here && run.await(timeouts.nanos(Wait.RANGE_BEGIN));
         }
         trim(cache);
         return here;
@@ -234,7 +234,7 @@ public final class Parts implements AutoCloseable {
                 sources.add(Hedge.Attempt.silentIf(() -> false, () -> home.read(cache, wanted, run, trace)));
             }
             wanted.source().ifPresent(source -> sources.add(() -> readOrigin(cache, source, run, trace)));
-            Optional<byte[]> bytes = Hedge.first(sources, IOException.class, _ -> {});
+            Optional<byte[]> bytes = Hedge.first(sources, IOException.class, _ -> {}, timeouts);
             if (bytes.isPresent()) {
                 cache.arrived(run, bytes.get());
                 return;

@@ -16,8 +16,8 @@ import ringpull.cluster.ring.Member;
 import ringpull.cluster.ring.MemberId;
 import ringpull.cluster.swarm.HolderSet;
 import ringpull.cluster.swarm.SwarmEvent;
-import ringpull.core.limits.Hedge;
 import ringpull.core.limits.RunningTime;
+import ringpull.core.limits.Wait;
 import ringpull.fetch.verify.LadderVerifier;
 import ringpull.store.PartialBlob;
 
@@ -91,9 +91,10 @@ final class HolderWatch {
 
     /** Requests the ladder from the holders with which the download starts. Blocks. */
     void findFirstLadder(PartialBlob partial, List<Holder> holders) throws IOException, InterruptedException {
-        RunningTime.Stopwatch watch = RunningTime.PROCESS.start();
+        RunningTime.Stopwatch watch = engine.timeouts().clock().start();
         arrival.findLadder(partial, holders.stream().map(Holder::member).toList(), false);
-        if (arrival.ladder().isEmpty() && watch.elapsed().compareTo(Hedge.SILENCE) >= 0) {
+        if (arrival.ladder().isEmpty()
+                && watch.elapsed().compareTo(engine.timeouts().of(Wait.SILENCE)) >= 0) {
             silentAtStart = Set.of(holders.getFirst().member().id());
         }
     }

@@ -2,7 +2,6 @@ package ringpull.fetch.swarm;
 
 import java.io.IOException;
 import java.nio.ByteBuffer;
-import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Future;
@@ -14,6 +13,8 @@ import ringpull.core.blob.Digest;
 import ringpull.core.blob.Source;
 import ringpull.core.limits.RateLimiter;
 import ringpull.core.limits.Tasks;
+import ringpull.core.limits.Timeouts;
+import ringpull.core.limits.Wait;
 import ringpull.origin.Origin;
 import ringpull.origin.OriginException;
 import ringpull.origin.OriginStream;
@@ -41,23 +42,6 @@ final class SlowMembers {
     /** How many times faster than the members the origin must be. */
     private static final int TIMES_QUICKER = 4;
 
-    /**
-     * Initial interval between checks. It doubles after each check that finds the origin slow too, except the first,
-     * because a new connection may be slow in itself.
-     */
-    private static final long POLL_NANOS = TimeUnit.SECONDS.toNanos(4);
-
-    /**
-     * Delay before a second check confirms that members are slow. On a node with busy CPUs, all sources are slow at
-     * first.
-     */
-    private static final long RECHECK_NANOS = TimeUnit.SECONDS.toNanos(2);
-
-    /** How long a blob may wait for its turn while members deliver other blobs quickly enough. */
-    private static final long TURN_WAIT_NANOS = TimeUnit.SECONDS.toNanos(20);
-
-    private static final long ORIGIN_WAIT_NANOS = TimeUnit.SECONDS.toNanos(2);
-
     /** The size of the probe that measures the origin's speed. */
     private static final int PIECE_BYTES = 256 << 10;
 
@@ -82,6 +66,7 @@ final class SlowMembers {
     }
 
     private final Digest digest;
+    private final Timeouts timeouts;
     private final Supplier<Optional<Source>> repository;
     private final Origin origin;
     private final RateLimiter download;
@@ -93,7 +78,13 @@ final class SlowMembers {
     private long polledAtNanos;
     private long downloadedBytes;
     private long allBlobsBytes = -1;
-    private long untilNextNanos = POLL_NANOS;
+
+    /**
+     * The interval between checks. It doubles after each check that finds the origin slow too, except the first, because a
+     * new connection may be slow in itself.
+     */
+    private long untilNextNanos;
+
     private boolean seemSlow;
     private boolean wasOriginSlow;
 
@@ -108,15 +99,17 @@ final class SlowMembers {
             Origin origin,
             RateLimiter download,
             ExecutorService threads,
-            LongSupplier nanoTime,
+            Timeouts timeouts,
             OwnReads own) {
+        this.timeouts = timeouts;
         this.digest = digest;
         this.repository = repository;
         this.origin = origin;
         this.download = download;
         this.threads = threads;
-        this.nanoTime = nanoTime;
+        this.nanoTime = timeouts.clock();
         this.own = own;
+        this.untilNextNanos = timeouts.nanos(Wait.SLOW_CHECK);
         this.beganAtNanos = nanoTime.getAsLong();
         this.polledAtNanos = beganAtNanos;
     }
@@ -134,12 +127,13 @@ final class SlowMembers {
             allBlobsBytes = allBytes;
         }
         long tookNanos = nanoTime.getAsLong() - polledAtNanos;
-        if (tookNanos < (seemSlow ? RECHECK_NANOS : untilNextNanos) || download.piece(AMPLE_BYTES) < AMPLE_BYTES) {
+        if (tookNanos < (seemSlow ? timeouts.nanos(Wait.SLOW_RECHECK) : untilNextNanos)
+                || download.piece(AMPLE_BYTES) < AMPLE_BYTES) {
             return false;
         }
         long bytes = delivered.getAsLong();
         double perSecond = perSecond(bytes - downloadedBytes, tookNanos) * Math.max(1, downloads);
-        if (nanoTime.getAsLong() - beganAtNanos < TURN_WAIT_NANOS) {
+        if (nanoTime.getAsLong() - beganAtNanos < timeouts.nanos(Wait.SLOW_TURN)) {
             perSecond = Math.max(perSecond, perSecond(allBytes - allBlobsBytes, tookNanos));
         }
         allBlobsBytes = allBytes;
@@ -186,7 +180,7 @@ final class SlowMembers {
         Future<Integer> piece = threads.submit(() -> read(from.get()));
         try {
             int bytes =
-                    Tasks.tryWithin(Duration.ofNanos(ORIGIN_WAIT_NANOS), piece).orElse(0);
+                    Tasks.tryWithin(timeouts.of(Wait.SLOW_ORIGIN_PROBE), piece).orElse(0);
             return perSecond(bytes, nanoTime.getAsLong() - start);
         } finally {
             piece.cancel(true);

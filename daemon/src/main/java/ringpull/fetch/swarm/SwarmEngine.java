@@ -1,10 +1,10 @@
 package ringpull.fetch.swarm;
 
 import java.util.concurrent.ExecutorService;
-import java.util.function.LongSupplier;
 import ringpull.cluster.blame.Reputation;
 import ringpull.cluster.ring.Holders;
 import ringpull.core.limits.RateLimiter;
+import ringpull.core.limits.Timeouts;
 import ringpull.fetch.verify.LadderVerifier;
 import ringpull.origin.Origin;
 import ringpull.transport.Transport;
@@ -25,7 +25,7 @@ public record SwarmEngine(
         RateLimiter download,
         Reputation reputation,
         ExecutorService threads,
-        LongSupplier nanoTime) {
+        Timeouts timeouts) {
     /** Whether chunks may be passed on because they match this ladder. A ring that signs passes on only what is signed. */
     boolean mayRelayBy(LadderVerifier ladder) {
         return ladder.isAccountable() || !client.statements().areSigned();

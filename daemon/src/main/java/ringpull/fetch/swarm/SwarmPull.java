@@ -26,6 +26,7 @@ import ringpull.core.blob.Chunk;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.Source;
 import ringpull.core.limits.FoldedLog;
+import ringpull.core.limits.Wait;
 import ringpull.core.trace.BlobTrace;
 import ringpull.fetch.verify.LadderSearch;
 import ringpull.store.PartialBlob;
@@ -37,11 +38,6 @@ import ringpull.store.StoreFull;
  */
 public final class SwarmPull {
     private static final FoldedLog log = FoldedLog.of(SwarmPull.class);
-
-    /**
-     * Stall timeout. After this long without progress the swarm is abandoned, because the origin alone may be faster.
-     */
-    private static final long STILL_NANOS = TimeUnit.SECONDS.toNanos(20);
 
     private static final long POLL_MILLIS = 500;
 
@@ -75,7 +71,7 @@ public final class SwarmPull {
         this.evidence = evidence;
         this.trace = trace;
         digest = trace.digest();
-        events = new PullEvents(digest, engine.client(), engine.nanoTime());
+        events = new PullEvents(digest, engine.client(), engine.timeouts().clock());
         chunks = new ArrivingChunks(arrival, evidence);
         check = new ChunkCheck(engine, chunks, events, evidence, trace);
         members = new MemberRun(engine, chunks, check, events, trace);
@@ -90,7 +86,7 @@ public final class SwarmPull {
                 engine.origin(),
                 engine.download(),
                 engine.threads(),
-                engine.nanoTime(),
+                engine.timeouts(),
                 origin.isPresent() ? origin.get() : SlowMembers.OwnReads.NONE);
         long sizeBytes =
                 plan.holders().isEmpty() ? -1 : plan.holders().getFirst().sizeBytes();
@@ -196,10 +192,10 @@ public final class SwarmPull {
             }
             return aloneBecause("the origin is faster than the swarm");
         }
-        return events.stillNanos() <= STILL_NANOS
+        return events.stillNanos() <= engine.timeouts().nanos(Wait.SWARM_STALL)
                 || !members.holdersInUse().isEmpty()
-                || aloneBecause(
-                        "the swarm delivered no data for " + TimeUnit.NANOSECONDS.toSeconds(STILL_NANOS) + " s");
+                || aloneBecause("the swarm delivered no data for "
+                        + engine.timeouts().of(Wait.SWARM_STALL).toSeconds() + " s");
     }
 
     private void watchHolders() throws IOException, InterruptedException {

@@ -13,6 +13,7 @@ import ringpull.core.blob.Digest;
 import ringpull.core.blob.Repository;
 import ringpull.core.limits.Caches;
 import ringpull.core.limits.Tasks;
+import ringpull.core.limits.Wait;
 import ringpull.core.manifest.ManifestJson;
 import ringpull.fetch.BlobRequest;
 import ringpull.fetch.Blobs;
@@ -23,11 +24,6 @@ import ringpull.host.unpack.UnpackerClient;
  * their layers. The request for a config names no manifest, so the manifests that clients get are recorded first. Thread-safe.
  */
 public final class HeldPulls {
-    /** With the time to notice it, the config is released within 10 s. */
-    private static final Duration STALL_MAX = Duration.ofSeconds(9);
-
-    /** The mirror is about to send the same blob, so it is stored unless the store is full. */
-    private static final Duration READ_MAX = Duration.ofSeconds(5);
 
     private static final Duration CONFIG_FOLLOWS = Duration.ofMinutes(10);
     private static final int IMAGES_MAX = 64;
@@ -102,14 +98,15 @@ public final class HeldPulls {
                         configs.put(new Place(place.repository, image.config().digest()), image));
     }
 
-    private static ManifestReader reader(Blobs blobs) {
-        return new ManifestReader(blobs, System::nanoTime);
+    private ManifestReader reader(Blobs blobs) {
+        return new ManifestReader(blobs, services.timeouts());
     }
 
     /** Any failure only means that the image is not unpacked. */
-    private static <T> Optional<T> read(Callable<Optional<T>> reading) throws InterruptedException {
+    private <T> Optional<T> read(Callable<Optional<T>> reading) throws InterruptedException {
         try {
-            return Tasks.inTime("unpack-read", reading, _ -> {}, READ_MAX.toNanos())
+            return Tasks.inTime(
+                            "unpack-read", reading, _ -> {}, services.timeouts().nanos(Wait.UNPACK_READ))
                     .flatMap(found -> found);
         } catch (IllegalStateException e) {
             return Optional.empty();
@@ -138,7 +135,13 @@ public final class HeldPulls {
                 if (diffIds.isEmpty() || !holds.tryAcquire()) {
                     return true;
                 }
-                run = new ImageRun(services, report, image, diffIds.get(), authorization, STALL_MAX)
+                run = new ImageRun(
+                                services,
+                                report,
+                                image,
+                                diffIds.get(),
+                                authorization,
+                                services.timeouts().of(Wait.UNPACK_HELD_STALL))
                         .start(new UnpackerClient.Purpose.Pull(config));
             }
             return run.await(timeout).isPresent();

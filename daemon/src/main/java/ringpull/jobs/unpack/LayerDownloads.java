@@ -13,6 +13,7 @@ import ringpull.core.blob.Grant;
 import ringpull.core.blob.Repository;
 import ringpull.core.blob.Source;
 import ringpull.core.limits.Tasks;
+import ringpull.core.limits.Wait;
 import ringpull.core.manifest.ImagePart;
 import ringpull.store.StoredBlob;
 
@@ -75,7 +76,7 @@ record LayerDownloads(
             return new Result.Stored(
                     name,
                     services.store().fileOf(name),
-                    Tasks.tryWithin(Unpacking.POINTS_WAIT, points)
+                    Tasks.tryWithin(services.timeouts().of(Wait.POINTS), points)
                             .flatMap(found -> found)
                             .map(blob -> services.store().fileOf(blob.digest())));
         } finally {

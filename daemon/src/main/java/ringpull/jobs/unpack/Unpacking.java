@@ -21,6 +21,8 @@ import ringpull.core.blob.ImageName;
 import ringpull.core.blob.Repository;
 import ringpull.core.limits.FoldedLog;
 import ringpull.core.limits.Periodic;
+import ringpull.core.limits.Timeouts;
+import ringpull.core.limits.Wait;
 import ringpull.core.manifest.ImagePart;
 import ringpull.core.manifest.MalformedManifest;
 import ringpull.core.manifest.ManifestJson;
@@ -43,12 +45,6 @@ import ringpull.v1.UnpackReply;
 public final class Unpacking implements AutoCloseable {
     private static final FoldedLog log = FoldedLog.of(Unpacking.class);
 
-    /** How long a downloaded layer waits for its restart points. */
-    static final Duration POINTS_WAIT = Duration.ofSeconds(3);
-
-    /** The stall timeout if no pull is waiting. */
-    private static final Duration STALL_MAX = Duration.ofMinutes(5);
-
     private static final Duration PROBE_INTERVAL = Duration.ofSeconds(30);
     private static final Set<Outcome> TEMPORARY = Set.of(Outcome.BUSY, Outcome.UNAVAILABLE);
 
@@ -70,7 +66,8 @@ public final class Unpacking implements AutoCloseable {
             Images images,
             PrivateImages privateImages,
             Optional<ImageSignatures> signatures,
-            SharedPoints points) {}
+            SharedPoints points,
+            Timeouts timeouts) {}
 
     /** @param isExpected whether the configuration needs an unpacker, so that its absence is a problem */
     public Unpacking(Services services, BooleanSupplier isExpected, Journal journal, Meters meters) {
@@ -184,7 +181,7 @@ public final class Unpacking implements AutoCloseable {
         if (!(name.source() instanceof Repository repository)) {
             return Optional.empty();
         }
-        ManifestReader reader = new ManifestReader(services.blobs, System::nanoTime);
+        ManifestReader reader = new ManifestReader(services.blobs, services.timeouts());
         Image image = services.images.describe(name, Optional.of(Platform.host()));
         for (ImagePart part : image.parts()) {
             if (part.role() == ImagePart.Role.MANIFEST) {
@@ -211,11 +208,17 @@ public final class Unpacking implements AutoCloseable {
     }
 
     private ImageRun.Result run(Stored image, Purpose purpose) throws InterruptedException {
-        try (ImageRun run = new ImageRun(services, report, image.layers, image.diffIds, Optional.empty(), STALL_MAX)
+        try (ImageRun run = new ImageRun(
+                        services,
+                        report,
+                        image.layers,
+                        image.diffIds,
+                        Optional.empty(),
+                        services.timeouts().of(Wait.UNPACK_STALL))
                 .start(purpose)) {
             Optional<ImageRun.Result> result = Optional.empty();
             while (result.isEmpty()) {
-                result = run.await(STALL_MAX);
+                result = run.await(services.timeouts().of(Wait.UNPACK_STALL));
             }
             return result.get();
         }

@@ -20,6 +20,8 @@ import org.apache.hc.client5.http.ssl.TlsSocketStrategy;
 import org.apache.hc.core5.http.config.Http1Config;
 import org.apache.hc.core5.util.TimeValue;
 import org.apache.hc.core5.util.Timeout;
+import ringpull.core.limits.Timeouts;
+import ringpull.core.limits.Wait;
 
 /** Connection pool settings and limits. */
 final class Connections {
@@ -42,8 +44,7 @@ final class Connections {
 
     private Connections() {}
 
-    static PoolingHttpClientConnectionManager manager(
-            DnsResolver names, Trust trust, HttpEnvironment.Timeouts timeouts, int perHost) {
+    static PoolingHttpClientConnectionManager manager(DnsResolver names, Trust trust, Timeouts timeouts, int perHost) {
         return PoolingHttpClientConnectionManagerBuilder.create()
                 .setDnsResolver(names)
                 .setTlsSocketStrategy(tls(trust))
@@ -57,13 +58,13 @@ final class Connections {
                         .incomingContentLengthStrategy(ContentLength::framing)
                         .build())
                 .setDefaultConnectionConfig(ConnectionConfig.custom()
-                        .setConnectTimeout(
-                                Timeout.ofMilliseconds(timeouts.connect().toMillis() / CONNECT_ATTEMPTS))
+                        .setConnectTimeout(Timeout.ofMilliseconds(
+                                timeouts.of(Wait.ORIGIN_CONNECT).toMillis() / CONNECT_ATTEMPTS))
                         .setValidateAfterInactivity(TimeValue.ZERO_MILLISECONDS)
                         .setIdleTimeout(Timeout.of(IDLE_LASTS))
                         .build())
                 .setDefaultTlsConfig(TlsConfig.custom()
-                        .setHandshakeTimeout(Timeout.of(timeouts.connect()))
+                        .setHandshakeTimeout(Timeout.of(timeouts.of(Wait.ORIGIN_CONNECT)))
                         .build())
                 .build();
     }

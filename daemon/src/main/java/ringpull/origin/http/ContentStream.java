@@ -5,7 +5,9 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.InterruptedIOException;
 import java.nio.ByteBuffer;
+import java.time.Duration;
 import java.util.concurrent.ScheduledFuture;
+import ringpull.core.limits.Wait;
 import ringpull.origin.OriginStream;
 
 /** A response body as a stream. */
@@ -62,7 +64,7 @@ final class ContentStream implements OriginStream {
         this.remaining = remaining;
         this.behind = behind;
         this.exact = exact;
-        this.silenceNanos = reached.endpoint().timeouts().silence().toNanos();
+        this.silenceNanos = reached.endpoint().timeouts().nanos(Wait.ORIGIN_STALL);
         this.watch = reached.answer().watch(this::isSilent);
     }
 
@@ -163,17 +165,18 @@ final class ContentStream implements OriginStream {
         return length;
     }
 
+    /** Time in which the caller does not read is not counted against the origin. */
     private void count(long nanos, int length) throws InterruptedIOException {
-        HttpEnvironment.Floor floor = reached.endpoint().timeouts().floor();
+        Duration window = reached.endpoint().timeouts().of(Wait.ORIGIN_MIB);
         windowNanos += nanos;
         windowBytes += length;
-        if (windowNanos < floor.window().toNanos()) {
+        if (windowNanos < window.toNanos()) {
             return;
         }
-        if (windowBytes < floor.bytes()) {
+        if (windowBytes < 1 << 20) {
             reached.endpoint().foundSlow();
-            throw new InterruptedIOException(endpoint() + " sent only " + windowBytes + " bytes in "
-                    + floor.window().toSeconds() + " s");
+            throw new InterruptedIOException(
+                    endpoint() + " sent only " + windowBytes + " bytes in " + window.toSeconds() + " s");
         }
         windowNanos = 0;
         windowBytes = 0;

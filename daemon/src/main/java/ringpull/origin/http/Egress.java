@@ -17,6 +17,7 @@ import java.util.stream.Stream;
 import org.apache.hc.client5.http.DnsResolver;
 import ringpull.core.limits.Caches;
 import ringpull.core.limits.Tasks;
+import ringpull.core.limits.Wait;
 import ringpull.origin.OriginException;
 
 /**
@@ -40,7 +41,10 @@ final class Egress implements DnsResolver {
         this.proxies = proxies;
         this.table = table;
         this.httpEnvironment = httpEnvironment;
-        this.proxiedNames = new ProxiedNames(httpEnvironment.names(), httpEnvironment.clock());
+        this.proxiedNames = new ProxiedNames(
+                httpEnvironment.names(),
+                httpEnvironment.clock(),
+                httpEnvironment.timeouts().of(Wait.DNS_BEHIND_PROXY));
     }
 
     /** Rejects URLs that are not allowed. */
@@ -116,7 +120,7 @@ final class Egress implements DnsResolver {
         Future<List<InetAddress>> lookUp = httpEnvironment.names().start(host);
         try {
             return Tasks.within(
-                            httpEnvironment.timeouts().name(),
+                            httpEnvironment.timeouts().of(Wait.DNS),
                             lookUp,
                             _ -> new UnknownHostException(host + " does not resolve"))
                     .orElseThrow(() -> new UnknownHostException(host + " was not resolved in time (DNS timeout)"));
@@ -138,18 +142,18 @@ final class Egress implements DnsResolver {
      * here, often slowly. Failures are cached, so only the first request waits. Thread-safe.
      */
     private static final class ProxiedNames {
-        /** A short timeout is enough: only on-site names matter here, and they resolve quickly. */
-        private static final Duration WAIT = Duration.ofSeconds(1);
 
         private static final Duration UNKNOWN_LASTS = Duration.ofMinutes(10);
         private static final int NAMES_MAX = 1024;
 
         private final HttpEnvironment.NameLookup names;
+        private final Duration timeout;
 
         /** Lookups that failed or timed out. A late result is still used. */
         private final Map<String, Future<List<InetAddress>>> unknown;
 
-        ProxiedNames(HttpEnvironment.NameLookup names, InstantSource clock) {
+        ProxiedNames(HttpEnvironment.NameLookup names, InstantSource clock, Duration timeout) {
+            this.timeout = timeout;
             this.names = names;
             this.unknown = Caches.map(NAMES_MAX, UNKNOWN_LASTS, clock);
         }
@@ -161,7 +165,7 @@ final class Egress implements DnsResolver {
                 return earlier.state() == Future.State.SUCCESS ? earlier.resultNow() : List.of();
             }
             Future<List<InetAddress>> lookUp = names.start(host);
-            Optional<List<InetAddress>> addresses = Tasks.tryWithin(WAIT, lookUp);
+            Optional<List<InetAddress>> addresses = Tasks.tryWithin(timeout, lookUp);
             if (addresses.isEmpty()) {
                 unknown.put(host, lookUp);
             }

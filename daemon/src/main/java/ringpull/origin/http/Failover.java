@@ -59,7 +59,8 @@ public final class Failover<E extends HttpEndpoint> {
                 }
             });
         }
-        Optional<T> answer = Hedge.first(attempts, RuntimeException.class, Failover::release);
+        Optional<T> answer =
+                Hedge.first(attempts, RuntimeException.class, Failover::release, httpEnvironment.timeouts());
         if (answer.isPresent()) {
             return answer.get();
         }
@@ -91,7 +92,7 @@ public final class Failover<E extends HttpEndpoint> {
         for (E endpoint : inOrder(_ -> false)) {
             attempts.add(() -> endpoint.isReachable() ? Optional.of(endpoint) : Optional.empty());
         }
-        return Hedge.first(attempts).isPresent();
+        return Hedge.first(attempts, httpEnvironment.timeouts()).isPresent();
     }
 
     /** The configured order, but with doubtful and recently slow endpoints last. */

@@ -24,6 +24,7 @@ import org.apache.hc.core5.http.HttpEntity;
 import org.apache.hc.core5.http.ProtocolException;
 import org.jspecify.annotations.Nullable;
 import ringpull.core.limits.MemoryBudget;
+import ringpull.core.limits.Wait;
 import ringpull.origin.OriginException;
 
 /** The headers and the open body of a response. Not thread-safe. */
@@ -128,12 +129,12 @@ public final class HttpAnswer implements AutoCloseable {
         if (expected > maxBytes) {
             return Optional.empty();
         }
-        ScheduledFuture<?> deadline = pool.deadline(request, pool.timeouts().answer());
+        ScheduledFuture<?> deadline = pool.deadline(request, pool.timeouts().of(Wait.ORIGIN_ANSWER));
         try {
             byte[] bytes = stream().readNBytes(Math.min(maxBytes, UNCOUNTED_BYTES_MAX) + 1);
             if (bytes.length > UNCOUNTED_BYTES_MAX) {
                 // readNBytes collects pieces and then copies them.
-                try (var _ = memory.reserve(2 * expected, pool.timeouts().early())) {
+                try (var _ = memory.reserve(2 * expected, pool.timeouts().of(Wait.ORIGIN_EARLY))) {
                     bytes = new SequenceInputStream(new ByteArrayInputStream(bytes), stream()).readNBytes(maxBytes + 1);
                 }
             }
@@ -245,7 +246,7 @@ public final class HttpAnswer implements AutoCloseable {
                 request.cancel();
             }
         };
-        return pool.watch(poll, pool.timeouts().silence().dividedBy(4));
+        return pool.watch(poll, pool.timeouts().of(Wait.ORIGIN_STALL).dividedBy(4));
     }
 
     /** Aborts the request without waiting for the rest of the body. */

@@ -6,8 +6,9 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
-import ringpull.core.limits.Hedge;
 import ringpull.core.limits.RunningTime;
+import ringpull.core.limits.Timeouts;
+import ringpull.core.limits.Wait;
 import ringpull.origin.OriginException;
 
 /** Sends requests below one base URL, and follows their redirects. Thread-safe. */
@@ -117,11 +118,14 @@ public class HttpEndpoint {
 
     /** An endpoint that is left while it keeps a body waiting is asked last for a while, so that a pull waits for it once. */
     private HttpAnswer send(HttpRequestSpec request, Purpose purpose) throws OriginException, InterruptedException {
-        RunningTime.Stopwatch watch = RunningTime.PROCESS.start();
+        RunningTime.Stopwatch watch = pool.timeouts().clock().start();
         try {
             return pool.send(request);
         } catch (InterruptedException e) {
-            if (purpose == Purpose.CONTENT && watch.elapsed().compareTo(Hedge.SILENCE.dividedBy(2)) >= 0) {
+            if (purpose == Purpose.CONTENT
+                    && watch.elapsed()
+                                    .compareTo(pool.timeouts().of(Wait.SILENCE).dividedBy(2))
+                            >= 0) {
                 foundSlow();
             }
             throw e;
@@ -130,8 +134,9 @@ public class HttpEndpoint {
 
     private Duration maxWait(Purpose purpose) {
         return switch (purpose) {
-            case CONTENT -> pool.timeouts().content();
-            case ANSWER -> last ? pool.timeouts().answer() : pool.timeouts().early();
+            case CONTENT -> pool.timeouts().of(Wait.ORIGIN_CONTENT);
+            case ANSWER ->
+                last ? pool.timeouts().of(Wait.ORIGIN_ANSWER) : pool.timeouts().of(Wait.ORIGIN_EARLY);
         };
     }
 
@@ -187,7 +192,7 @@ public class HttpEndpoint {
                                 base.child(""),
                                 Map.of(),
                                 Optional.empty(),
-                                pool.timeouts().early()))
+                                pool.timeouts().of(Wait.ORIGIN_EARLY)))
                         .close();
             }
             return true;
@@ -204,7 +209,7 @@ public class HttpEndpoint {
         return pool.clock().instant().isBefore(slowUntil);
     }
 
-    final HttpEnvironment.Timeouts timeouts() {
+    public final Timeouts timeouts() {
         return pool.timeouts();
     }
 }

@@ -12,6 +12,7 @@ import java.util.function.Function;
 import java.util.function.Predicate;
 import ringpull.core.limits.Retry;
 import ringpull.core.limits.Tasks;
+import ringpull.core.limits.Timeouts;
 import ringpull.core.text.Remedy;
 
 /**
@@ -48,7 +49,7 @@ public record HttpEnvironment(
                 PublicAddress::test,
                 Authorities.ofThisHost(variables),
                 Proxies.of(variables, removal),
-                Timeouts.DEFAULT);
+                Timeouts.STANDARD);
     }
 
     /** Runs {@link Retry#call} with this clock and this way to sleep. */
@@ -67,39 +68,7 @@ public record HttpEnvironment(
         }
     }
 
-    /**
-     * @param name for a DNS lookup
-     * @param connect for connecting to one of a host's addresses, and again for the TLS handshake
-     * @param answer for the response headers, and again for the body
-     * @param early replaces {@code answer} while another endpoint is left to try
-     * @param content for the first byte of a blob; a cache may download all of it first
-     * @param silence between two bytes of a blob
-     * @param pool for a free connection
-     * @param floor the minimum rate of a body, below which the next endpoint is tried
-     */
-    public record Timeouts(
-            Duration name,
-            Duration connect,
-            Duration answer,
-            Duration early,
-            Duration content,
-            Duration silence,
-            Duration pool,
-            Floor floor) {
-        public static final Timeouts DEFAULT = new Timeouts(
-                Duration.ofSeconds(5),
-                Duration.ofSeconds(5),
-                Duration.ofSeconds(30),
-                Duration.ofSeconds(4),
-                Duration.ofMinutes(15),
-                Duration.ofSeconds(20),
-                Duration.ofSeconds(10),
-                new Floor(1 << 20, Duration.ofSeconds(60)));
+    public HttpEnvironment with(Timeouts other) {
+        return new HttpEnvironment(clock, pause, names, publicAddress, authorities, proxies, other);
     }
-
-    /**
-     * A minimum rate per window of waiting time; time in which nothing reads does not count. The default is 1 MiB per minute,
-     * because a very slow body would block a download and all its clients for hours.
-     */
-    public record Floor(long bytes, Duration window) {}
 }

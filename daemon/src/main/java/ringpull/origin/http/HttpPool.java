@@ -35,6 +35,8 @@ import org.apache.hc.core5.util.TimeValue;
 import org.apache.hc.core5.util.Timeout;
 import ringpull.core.limits.Job;
 import ringpull.core.limits.RunningTime;
+import ringpull.core.limits.Timeouts;
+import ringpull.core.limits.Wait;
 import ringpull.core.text.Remedy;
 import ringpull.origin.OriginException;
 
@@ -51,7 +53,7 @@ public final class HttpPool {
     private final String table;
     private final boolean verified;
     private final InstantSource clock;
-    private final HttpEnvironment.Timeouts timeouts;
+    private final Timeouts timeouts;
     private final ScheduledThreadPoolExecutor deadlines;
     private final SilentSites silentSites;
     private final PoolingHttpClientConnectionManager connections;
@@ -102,12 +104,12 @@ public final class HttpPool {
             throw new OriginException.Unreachable(url + " is skipped because it did not answer a moment ago");
         }
         Instant asked = clock.instant();
-        RunningTime.Stopwatch watch = RunningTime.PROCESS.start();
+        RunningTime.Stopwatch watch = timeouts.clock().start();
         try {
             return exchange(question);
         } catch (OriginException | InterruptedException e) {
             // A blob may legitimately take long to start.
-            if (question.maxWait().compareTo(timeouts.answer()) <= 0 && !watch.wasDelayed()) {
+            if (question.maxWait().compareTo(timeouts.of(Wait.ORIGIN_ANSWER)) <= 0 && !watch.wasDelayed()) {
                 silentSites.silent(url.site(), asked);
             }
             throw e;
@@ -119,7 +121,8 @@ public final class HttpPool {
     /** Asks with HEAD for the URL of a skipped request, because a proxy may answer for other URLs while its backend hangs. */
     private void probe(HttpRequestSpec skipped) {
         try {
-            exchange(new HttpRequestSpec("HEAD", skipped.url(), skipped.headers(), Optional.empty(), timeouts.early()))
+            exchange(new HttpRequestSpec(
+                            "HEAD", skipped.url(), skipped.headers(), Optional.empty(), timeouts.of(Wait.ORIGIN_EARLY)))
                     .close();
         } catch (OriginException | InterruptedException | IllegalStateException | RejectedExecutionException e) {
             // The site is still down, or the pool was closed.
@@ -176,7 +179,7 @@ public final class HttpPool {
         request.setAuthority(new URIAuthority(url.host(), url.explicitPort()));
         request.setPath(url.path() + url.query());
         request.setConfig(RequestConfig.custom()
-                .setConnectionRequestTimeout(Timeout.of(timeouts.pool()))
+                .setConnectionRequestTimeout(Timeout.of(timeouts.of(Wait.ORIGIN_POOL)))
                 .setResponseTimeout(Timeout.of(question.maxWait()))
                 .setAuthenticationEnabled(false)
                 .setProtocolUpgradeEnabled(false)
@@ -200,7 +203,7 @@ public final class HttpPool {
 
     /** The timeout for response headers. */
     public Duration maxWait() {
-        return timeouts.answer();
+        return timeouts.of(Wait.ORIGIN_ANSWER);
     }
 
     /** Whether TLS connections authenticate the server. */
@@ -212,7 +215,7 @@ public final class HttpPool {
         return clock;
     }
 
-    HttpEnvironment.Timeouts timeouts() {
+    Timeouts timeouts() {
         return timeouts;
     }
 

@@ -5,7 +5,6 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HexFormat;
@@ -23,6 +22,8 @@ import java.util.stream.Stream;
 import ringpull.core.blob.Digest;
 import ringpull.core.limits.MemoryBudget;
 import ringpull.core.limits.Tasks;
+import ringpull.core.limits.Timeouts;
+import ringpull.core.limits.Wait;
 import ringpull.origin.OriginException;
 import ringpull.origin.OriginStream;
 import ringpull.origin.StreamThreads;
@@ -37,12 +38,10 @@ final class GitFiles implements AutoCloseable {
     /** A file up to this size is also included in its answer, which the home sends to every member that asks. */
     private static final int INLINE_BYTES_MAX = 512 << 10;
 
-    /** Loaders wait 10 s for a response, which must still be relayed after this time. */
-    private static final Duration WAIT = Duration.ofSeconds(3);
-
     private static final int DOWNLOADS_MAX = 32;
 
     private final HubOrigin.Keeper keeper;
+    private final Timeouts timeouts;
     private final BiConsumer<HubPath, HubAnswer> finished;
     private final Map<Version, CompletableFuture<HubAnswer>> running = new ConcurrentHashMap<>();
     private final Semaphore slots = new Semaphore(DOWNLOADS_MAX);
@@ -51,7 +50,8 @@ final class GitFiles implements AutoCloseable {
     private record Version(HubPath path, Optional<String> etag) {}
 
     /** @param finished receives the answer for each file that was downloaded */
-    GitFiles(HubOrigin.Keeper keeper, BiConsumer<HubPath, HubAnswer> finished) {
+    GitFiles(HubOrigin.Keeper keeper, BiConsumer<HubPath, HubAnswer> finished, Timeouts timeouts) {
+        this.timeouts = timeouts;
         this.keeper = keeper;
         this.finished = finished;
     }
@@ -79,7 +79,7 @@ final class GitFiles implements AutoCloseable {
     private void run(Version version, FileHead head, CompletableFuture<HubAnswer> result) {
         try {
             HubAnswer answer = HubAnswer.HASHING;
-            if (slots.tryAcquire(WAIT.toNanos(), TimeUnit.NANOSECONDS)) {
+            if (slots.tryAcquire(timeouts.nanos(Wait.HUB_BODY), TimeUnit.NANOSECONDS)) {
                 try {
                     answer = download(version.path, head, Map.of(), keeper);
                     finished.accept(version.path, answer);
@@ -95,8 +95,8 @@ final class GitFiles implements AutoCloseable {
         }
     }
 
-    private static HubAnswer await(CompletableFuture<HubAnswer> download) throws OriginException, InterruptedException {
-        return Tasks.within(WAIT, download, e -> switch (e) {
+    private HubAnswer await(CompletableFuture<HubAnswer> download) throws OriginException, InterruptedException {
+        return Tasks.within(timeouts.of(Wait.HUB_BODY), download, e -> switch (e) {
                     case OriginException failure -> failure;
                     case InterruptedException _ -> new OriginException.Unreachable("the daemon is stopping");
                     default -> throw new IllegalStateException("hashing a file of the hub", e);

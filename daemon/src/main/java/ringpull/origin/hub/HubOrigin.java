@@ -62,7 +62,7 @@ public final class HubOrigin implements Origin {
     public HubOrigin(List<URI> urls, HttpEnvironment httpEnvironment, AnonymousAccess access, Keeper keeper) {
         recent = new RecentAnswers(httpEnvironment.clock());
         links = new StorageLinks(httpEnvironment.clock());
-        gitFiles = new GitFiles(keeper, recent::keep);
+        gitFiles = new GitFiles(keeper, recent::keep, httpEnvironment.timeouts());
         this.access = access;
         this.httpEnvironment = httpEnvironment;
         pools = new HttpPools("[hub]", httpEnvironment);

@@ -3,10 +3,11 @@ package ringpull.origin.hub;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
-import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
 import ringpull.core.limits.MemoryBudget;
+import ringpull.core.limits.Timeouts;
+import ringpull.core.limits.Wait;
 import ringpull.origin.OriginException;
 import ringpull.origin.http.EndpointAnswer;
 import ringpull.origin.http.HttpAnswer;
@@ -19,8 +20,6 @@ import ringpull.origin.hub.HubAnswer.HubFile;
 final class HubQueries {
     /** Answers are read once for all clients, outside any request's share. The limit leaves the rest of the budget to others. */
     static final MemoryBudget MEMORY = MemoryBudget.PROCESS.share(0.25);
-
-    private static final Duration BODY_WAIT = Duration.ofSeconds(3);
 
     private HubQueries() {}
 
@@ -44,7 +43,7 @@ final class HubQueries {
     static HubAnswer page(HttpEndpoint endpoint, HubPath path) throws OriginException, InterruptedException {
         try (EndpointAnswer reached = send(endpoint, path, false, Map.of(), (_, _) -> false)) {
             checkWorks(reached);
-            Optional<byte[]> body = body(reached.answer());
+            Optional<byte[]> body = body(reached.answer(), endpoint.timeouts());
             if (body.isEmpty()) {
                 return reached.answer().status() == 200
                         ? tooLarge(endpoint, path)
@@ -56,19 +55,20 @@ final class HubQueries {
     }
 
     /** Empty if the body is too large to share, or too slow: members wait only some seconds for the home of a path. */
-    private static Optional<byte[]> body(HttpAnswer answer) throws OriginException, InterruptedException {
+    private static Optional<byte[]> body(HttpAnswer answer, Timeouts timeouts)
+            throws OriginException, InterruptedException {
         long expectedBytes = answer.length().orElse((long) HubAnswer.BODY_BYTES_MAX);
         if (expectedBytes > HubAnswer.BODY_BYTES_MAX) {
             return Optional.empty();
         }
-        long untilNanos = System.nanoTime() + BODY_WAIT.toNanos();
+        long untilNanos = System.nanoTime() + timeouts.nanos(Wait.HUB_BODY);
         InputStream body = answer.content();
         ByteArrayOutputStream bytes = new ByteArrayOutputStream();
         byte[] step = new byte[16 << 10];
         // Each request reserves only what it has read, with room for the buffer to grow and to be copied.
         try (MemoryBudget own = MEMORY.share(1)) {
             for (int length = body.read(step); length >= 0; length = body.read(step)) {
-                var _ = own.reserve(3L * length, BODY_WAIT);
+                var _ = own.reserve(3L * length, timeouts.of(Wait.HUB_BODY));
                 bytes.write(step, 0, length);
                 boolean isLate = System.nanoTime() - untilNanos > 0 && bytes.size() < expectedBytes;
                 if (isLate || bytes.size() > HubAnswer.BODY_BYTES_MAX) {

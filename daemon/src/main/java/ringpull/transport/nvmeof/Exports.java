@@ -20,6 +20,8 @@ import ringpull.core.blob.BlobFile;
 import ringpull.core.blob.Digest;
 import ringpull.core.limits.Job;
 import ringpull.core.limits.Tasks;
+import ringpull.core.limits.Timeouts;
+import ringpull.core.limits.Wait;
 import ringpull.host.helper.NvmeofEndpoint;
 import ringpull.transport.ChunkSource;
 import ringpull.transport.session.Session;
@@ -32,12 +34,10 @@ import ringpull.transport.session.Sessions;
 public final class Exports implements AutoCloseable {
     private static final Logger log = LoggerFactory.getLogger(Exports.class);
 
-    /** Timeout for copying a blob. A slower copy continues, but the reader tries another holder or transport. */
-    private static final Duration COPY_WAIT = Duration.ofMillis(1500);
-
     private static final Duration SWEEP_PERIOD = Duration.ofSeconds(2);
 
     private final OwnTarget target;
+    private final Timeouts timeouts;
     private final ExportTable table;
     private final ChunkSource source;
     private final Sessions sessions;
@@ -56,7 +56,14 @@ public final class Exports implements AutoCloseable {
         }
     }
 
-    private Exports(OwnTarget target, ExportTable table, ChunkSource source, Sessions sessions, Copies copies) {
+    private Exports(
+            OwnTarget target,
+            ExportTable table,
+            ChunkSource source,
+            Sessions sessions,
+            Copies copies,
+            Timeouts timeouts) {
+        this.timeouts = timeouts;
         this.target = target;
         this.table = table;
         this.source = source;
@@ -79,7 +86,8 @@ public final class Exports implements AutoCloseable {
             Sessions sessions,
             Path directory,
             long memoryBytesMax,
-            LongSupplier nanoTime)
+            LongSupplier nanoTime,
+            Timeouts timeouts)
             throws IOException {
         Copies copies = new Copies(directory, memoryBytesMax);
         if (copies.how().isEmpty()) {
@@ -87,7 +95,8 @@ public final class Exports implements AutoCloseable {
             throw new IOException(copies.whyNotOnDisk() + ", and [nvmeof] memory is 0: no blob can be exported");
         }
         OwnTarget target = new OwnTarget(helperSocket, endpoint);
-        Exports exports = new Exports(target, new ExportTable(target, endpoint, nanoTime), source, sessions, copies);
+        Exports exports =
+                new Exports(target, new ExportTable(target, endpoint, nanoTime), source, sessions, copies, timeouts);
         try {
             target.connect();
         } catch (IOException e) {
@@ -145,7 +154,7 @@ public final class Exports implements AutoCloseable {
             throw new IOException("this node is stopping", e);
         }
         try {
-            return await(made, COPY_WAIT);
+            return await(made, timeouts.of(Wait.DISK_COPY));
         } catch (ChunkSource.Busy | InterruptedException e) {
             // Close the copy when it is done. An in-memory copy stays cached for the next request.
             var _ = made.thenAccept(Copies.Copy::close);

@@ -22,6 +22,8 @@ import ringpull.core.blob.ByteRange;
 import ringpull.core.blob.Digest;
 import ringpull.core.limits.Caches;
 import ringpull.core.limits.Periodic;
+import ringpull.core.limits.Timeouts;
+import ringpull.core.limits.Wait;
 import ringpull.transport.ChunkSource;
 import ringpull.transport.ReadSink;
 import ringpull.transport.TransferException;
@@ -67,19 +69,21 @@ public final class NvmeofTransport implements Transport {
      * @param idle how long an unused connection is kept open
      */
     record Times(Duration open, Duration stall, Duration avoid, Duration diskIdle, Duration idle) {
-        static final Times DEFAULT = new Times(
-                Duration.ofSeconds(6),
-                Duration.ofSeconds(4),
-                Duration.ofSeconds(30),
-                Duration.ofSeconds(5),
-                Duration.ofSeconds(30));
+        static Times of(Timeouts timeouts) {
+            return new Times(
+                    timeouts.of(Wait.DISK_OPEN),
+                    timeouts.of(Wait.DISK_STALL),
+                    Duration.ofSeconds(30),
+                    Duration.ofSeconds(5),
+                    Duration.ofSeconds(30));
+        }
     }
 
     /**
      * @param nanoTime a monotonic clock, like {@link System#nanoTime}
      */
-    public NvmeofTransport(Path helperSocket, DiskLeasing leasing, LongSupplier nanoTime) {
-        this(leasing, new HelperTargets(helperSocket), Times.DEFAULT, nanoTime);
+    public NvmeofTransport(Path helperSocket, DiskLeasing leasing, LongSupplier nanoTime, Timeouts timeouts) {
+        this(leasing, new HelperTargets(helperSocket), Times.of(timeouts), nanoTime);
     }
 
     NvmeofTransport(DiskLeasing leasing, Targets targets, Times times, LongSupplier nanoTime) {

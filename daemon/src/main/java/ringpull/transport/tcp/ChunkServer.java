@@ -25,6 +25,8 @@ import org.jspecify.annotations.Nullable;
 import ringpull.core.config.Config;
 import ringpull.core.limits.Pools;
 import ringpull.core.limits.RateLimiter;
+import ringpull.core.limits.Timeouts;
+import ringpull.core.limits.Wait;
 import ringpull.core.tls.PeerTls;
 import ringpull.transport.ChunkSource;
 import ringpull.transport.session.Sessions;
@@ -64,8 +66,14 @@ public final class ChunkServer implements AutoCloseable {
      * @param buffers maximum number of 256 KiB buffers, which are used when sendfile is not
      */
     record Limits(int connections, Duration requestWait, Duration handshakeWait, Duration answerStall, int buffers) {
-        static final Limits DEFAULT =
-                new Limits(1024, Duration.ofSeconds(60), Duration.ofSeconds(5), Duration.ofSeconds(30), 128);
+        static Limits of(Timeouts timeouts) {
+            return new Limits(
+                    1024,
+                    Duration.ofSeconds(60),
+                    timeouts.of(Wait.READER_HANDSHAKE),
+                    timeouts.of(Wait.READER_STALL),
+                    128);
+        }
     }
 
     ChunkServer(
@@ -107,10 +115,11 @@ public final class ChunkServer implements AutoCloseable {
             Optional<PeerTls> tls,
             Config.Io io,
             RateLimiter limiter,
-            LongConsumer servedBytes)
+            LongConsumer servedBytes,
+            Timeouts timeouts)
             throws IOException {
         return new ChunkServer(
-                address, source, tls, Optional.empty(), NettyIo.of(io), Limits.DEFAULT, limiter, servedBytes);
+                address, source, tls, Optional.empty(), NettyIo.of(io), Limits.of(timeouts), limiter, servedBytes);
     }
 
     /**
@@ -123,7 +132,8 @@ public final class ChunkServer implements AutoCloseable {
             Sessions sessions,
             Config.Io io,
             RateLimiter limiter,
-            LongConsumer servedBytes)
+            LongConsumer servedBytes,
+            Timeouts timeouts)
             throws IOException {
         return new ChunkServer(
                 address,
@@ -131,7 +141,7 @@ public final class ChunkServer implements AutoCloseable {
                 Optional.empty(),
                 Optional.of(sessions),
                 NettyIo.of(io),
-                Limits.DEFAULT,
+                Limits.of(timeouts),
                 limiter,
                 servedBytes);
     }
@@ -189,6 +199,10 @@ public final class ChunkServer implements AutoCloseable {
     /** Returns the listening address, with the port that was actually bound. */
     public InetSocketAddress address() {
         return (InetSocketAddress) listener.localAddress();
+    }
+
+    public int runningResponses() {
+        return connections.answeringCount();
     }
 
     ChunkSource source() {

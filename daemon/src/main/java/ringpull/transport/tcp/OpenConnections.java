@@ -75,6 +75,10 @@ final class OpenConnections {
         }
     }
 
+    synchronized int answeringCount() {
+        return answering.size();
+    }
+
     synchronized int count() {
         return answering.size() + waiting.size();
     }

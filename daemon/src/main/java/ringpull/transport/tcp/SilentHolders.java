@@ -5,23 +5,23 @@ import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.function.LongSupplier;
-import ringpull.core.limits.Hedge;
 
 /**
  * Tracks the holders that send nothing although reads are waiting for them. Any response counts, also a refusal or data for
  * another read, so a busy holder is not silent. Thread-safe.
  */
 final class SilentHolders {
-    /** Slightly shorter than {@link Hedge#SILENCE}, because downloads poll for it twice a second. */
-    private static final long SILENCE_NANOS = Hedge.SILENCE.minusMillis(250).toNanos();
 
     /** A holder stays silent this long after its last read, so that the next download does not wait for it again. */
     private static final long REMEMBERED_NANOS = Duration.ofSeconds(5).toNanos();
 
     private final LongSupplier runningTime;
+    private final long silenceNanos;
     private final Map<InetSocketAddress, Reads> byHolder = new HashMap<>();
 
-    SilentHolders(LongSupplier runningTime) {
+    SilentHolders(LongSupplier runningTime, Duration silence) {
+        // Slightly shorter, because downloads poll for it twice a second.
+        this.silenceNanos = silence.minusMillis(250).toNanos();
         this.runningTime = runningTime;
     }
 
@@ -38,8 +38,8 @@ final class SilentHolders {
 
         private boolean isSilent(long nowNanos) {
             return count > 0
-                    ? nowNanos - quietSinceNanos >= SILENCE_NANOS
-                    : endedAtNanos - quietSinceNanos >= SILENCE_NANOS && nowNanos - endedAtNanos < REMEMBERED_NANOS;
+                    ? nowNanos - quietSinceNanos >= silenceNanos
+                    : endedAtNanos - quietSinceNanos >= silenceNanos && nowNanos - endedAtNanos < REMEMBERED_NANOS;
         }
     }
 

@@ -38,6 +38,8 @@ import ringpull.core.config.Config;
 import ringpull.core.limits.Job;
 import ringpull.core.limits.Pools;
 import ringpull.core.limits.RunningTime;
+import ringpull.core.limits.Timeouts;
+import ringpull.core.limits.Wait;
 import ringpull.core.tls.PeerTls;
 import ringpull.transport.ReadSink;
 import ringpull.transport.TransferException;
@@ -58,7 +60,8 @@ public final class TcpTransport implements Transport {
     private final @Nullable SslContext tls;
     private final HolderSessions sessions;
     private final LongSupplier nanoTime;
-    private final Times times;
+    private final Timeouts timeouts;
+    private final Limits limits;
     private final EventLoops loops;
     private final LoopChoice loopChoice;
 
@@ -73,16 +76,14 @@ public final class TcpTransport implements Transport {
     private final RunningTime runningTime;
 
     /**
-     * Timeouts for connections to holders.
+     * Limits for connections to holders.
      *
-     * @param connect timeout for connecting, and separately for the TLS handshake or the greeting
-     * @param stall how long a holder may take to send {@value TcpConnection#PROGRESS_BYTES_MIN} more bytes, before the
-     *     read fails and another holder is tried
      * @param idle how long an unused connection is kept open
      * @param delayedRetries how often a read is resumed after failures that this node's own delays explain
      */
-    record Times(Duration connect, Duration stall, Duration idle, int delayedRetries) {
-        static final Times DEFAULT = new Times(Duration.ofSeconds(2), Duration.ofSeconds(3), Duration.ofSeconds(30), 3);
+    record Limits(int perHolder, int total, Duration idle, int delayedRetries) {
+        static final Limits DEFAULT =
+                new Limits(ConnectionPool.PER_HOLDER_MAX, ConnectionPool.TOTAL_MAX, Duration.ofSeconds(30), 3);
     }
 
     /**
@@ -91,8 +92,9 @@ public final class TcpTransport implements Transport {
      * @param nanoTime a monotonic clock, like {@link System#nanoTime}
      * @throws IOException if TLS or the configured I/O backend cannot be initialized
      */
-    public TcpTransport(Optional<PeerTls> tls, Config.Io io, LongSupplier nanoTime) throws IOException {
-        this(tls, io, new HolderSessions(Admission.NONE, nanoTime), nanoTime);
+    public TcpTransport(Optional<PeerTls> tls, Config.Io io, LongSupplier nanoTime, Timeouts timeouts)
+            throws IOException {
+        this(tls, io, new HolderSessions(Admission.NONE, nanoTime), nanoTime, timeouts);
     }
 
     /**
@@ -101,9 +103,10 @@ public final class TcpTransport implements Transport {
      * @param nanoTime a monotonic clock, like {@link System#nanoTime}
      * @throws IOException if TLS or the configured I/O backend cannot be initialized
      */
-    public TcpTransport(Optional<PeerTls> tls, Config.Io io, HolderSessions sessions, LongSupplier nanoTime)
+    public TcpTransport(
+            Optional<PeerTls> tls, Config.Io io, HolderSessions sessions, LongSupplier nanoTime, Timeouts timeouts)
             throws IOException {
-        this(tls, io, sessions, nanoTime, Times.DEFAULT, ConnectionPool.PER_HOLDER_MAX, ConnectionPool.TOTAL_MAX);
+        this(tls, io, sessions, nanoTime, timeouts, Limits.DEFAULT);
     }
 
     TcpTransport(
@@ -111,28 +114,27 @@ public final class TcpTransport implements Transport {
             Config.Io io,
             HolderSessions sessions,
             LongSupplier nanoTime,
-            Times times,
-            int perHolderMax,
-            int totalMax)
+            Timeouts timeouts,
+            Limits limits)
             throws IOException {
         this.sessions = sessions;
         this.nanoTime = nanoTime;
         this.tls = tls.isPresent() ? tls.get().dataClient() : null;
-        this.times = times;
+        this.timeouts = timeouts;
+        this.limits = limits;
         NettyIo netty = NettyIo.of(io);
-        this.pool = new ConnectionPool(this::connect, perHolderMax, totalMax);
+        this.pool = new ConnectionPool(this::connect, limits.perHolder(), limits.total());
         this.loops = netty.loops(Pools.eventLoops(), "receive");
         this.timers = loops.threads().next();
-        this.runningTime = new RunningTime(nanoTime, this::afterBeat);
-        this.silent = new SilentHolders(runningTime);
+        this.runningTime = timeouts.clock().beatingOn(this::afterBeat);
+        this.silent = new SilentHolders(runningTime, timeouts.of(Wait.SILENCE));
         this.loopChoice = new LoopChoice(loops.threads());
         this.bootstrap = new Bootstrap()
                 .channel(netty.connection())
-                .option(ChannelOption.CONNECT_TIMEOUT_MILLIS, (int)
-                        times.connect().toMillis())
+                .option(ChannelOption.CONNECT_TIMEOUT_MILLIS, timeouts.millis(Wait.PEER_CONNECT))
                 .option(ChannelOption.TCP_NODELAY, true)
                 .option(ChannelOption.SO_KEEPALIVE, true);
-        long sweepNanos = times.idle().toNanos() / 4;
+        long sweepNanos = limits.idle().toNanos() / 4;
         var _ = timers.scheduleWithFixedDelay(
                 new Job("idle-connections").guard(this::closeIdle), sweepNanos, sweepNanos, TimeUnit.NANOSECONDS);
     }
@@ -156,12 +158,12 @@ public final class TcpTransport implements Transport {
         ChannelPipeline pipeline = channel.pipeline();
         boolean isEncrypted = tls != null && session == null;
         TcpConnection connection =
-                new TcpConnection(holder, channel, isEncrypted, times.stall().toNanos(), session, nanoTime);
+                new TcpConnection(holder, channel, isEncrypted, timeouts.nanos(Wait.PEER_STALL), session, nanoTime);
         Future<?> handshake = channel.newSucceededFuture();
         if (tls != null && session == null) {
             SslHandler handler = tls.newHandler(channel.alloc());
             handshake = handler.handshakeFuture();
-            handler.setHandshakeTimeoutMillis(times.connect().toMillis());
+            handler.setHandshakeTimeoutMillis(timeouts.millis(Wait.PEER_CONNECT));
             if (handler.engine() instanceof ReferenceCountedOpenSslEngine engine) {
                 pipeline.addLast(new TlsDecoder(engine, connection));
             }
@@ -180,7 +182,7 @@ public final class TcpTransport implements Transport {
     }
 
     private void closeIdle() {
-        pool.closeIdleSince(nanoTime.getAsLong() - times.idle().toNanos());
+        pool.closeIdleSince(nanoTime.getAsLong() - limits.idle().toNanos());
     }
 
     @Override
@@ -210,7 +212,7 @@ public final class TcpTransport implements Transport {
                         throw failure.get();
                     }
                 } catch (TransferException.Unreachable e) {
-                    if (retries == times.delayedRetries() || !watch.wasDelayed()) {
+                    if (retries == limits.delayedRetries() || !watch.wasDelayed()) {
                         throw e;
                     }
                 }
@@ -258,7 +260,7 @@ public final class TcpTransport implements Transport {
                 : new Greeting(
                         DataProtocol.host(holder),
                         session.session(),
-                        times.connect().toNanos(),
+                        timeouts.nanos(Wait.PEER_CONNECT),
                         loop.newPromise());
         // A failed handshake closes the channel and empties its pipeline, so its cause cannot be found there later.
         AtomicReference<Future<?>> handshake = new AtomicReference<>();

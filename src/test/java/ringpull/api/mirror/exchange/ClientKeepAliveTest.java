@@ -23,6 +23,7 @@ import ringpull.catalog.hub.Hub;
 import ringpull.core.blob.Chunk;
 import ringpull.core.blob.Reason;
 import ringpull.core.config.Config;
+import ringpull.core.limits.Timeouts;
 import ringpull.fetch.Delivery;
 import ringpull.origin.hub.HubAnswer;
 import ringpull.transport.Await;
@@ -277,10 +278,11 @@ class ClientKeepAliveTest {
                 new Case("", "unknown/None; hf_hub/1.28.0; python/3.12", lazy));
         for (Case wanted : cases) {
             RequestedRange range = RequestedRange.parse(wanted.range.isEmpty() ? null : wanted.range);
-            assertThat(WantedBlob.maxWait(range, wanted.userAgent, engines))
+            assertThat(WantedBlob.maxWait(range, wanted.userAgent, engines, Timeouts.STANDARD))
                     .as(wanted.toString())
                     .isEqualTo(wanted.maxWait);
-            assertThat(WantedBlob.maxWait(range, wanted.userAgent, MINUTE)).isEqualTo(MINUTE);
+            assertThat(WantedBlob.maxWait(range, wanted.userAgent, MINUTE, Timeouts.STANDARD))
+                    .isEqualTo(MINUTE);
         }
     }
 }

@@ -408,7 +408,8 @@ class MirrorHandoffTest {
             }
 
             assertReleased(fetch);
-            Await.until("it is counted", () -> mirror.answers(200, "hung_up") == 1);
+            mirror.awaitIdle();
+            assertThat(mirror.answers(200, "hung_up")).isEqualTo(1);
             fetch.verify();
             assertThat(mirror.get(path).body()).isEqualTo(layer.bytes());
         }

@@ -23,6 +23,8 @@ import ringpull.cluster.home.HomeAnswers;
 import ringpull.cluster.records.RecordPeers;
 import ringpull.cluster.records.SharedRecords;
 import ringpull.core.config.Config;
+import ringpull.core.limits.Timeouts;
+import ringpull.core.limits.Wait;
 import ringpull.fetch.Blobs;
 import ringpull.fetch.Delivery;
 import ringpull.origin.OriginException;
@@ -48,10 +50,20 @@ abstract class HubFixture {
 
     @BeforeEach
     void open() throws IOException {
+        open(Timeouts.STRETCHED);
+    }
+
+    /** Starts again, with the standard length of a wait whose expiry is tested. */
+    void reopenWithStandard(Wait wait) throws IOException {
+        close();
+        open(Timeouts.STRETCHED.withStandard(wait));
+    }
+
+    private void open(Timeouts timeouts) throws IOException {
         server = HostileServer.plain((request, out) -> handler.answer(request, out));
         mirror = new TestMirror(directory);
         InstantSource clock = mirror.now::get;
-        HttpEnvironment real = HttpEnvironment.real();
+        HttpEnvironment real = HttpEnvironment.real().with(timeouts);
         HttpEnvironment withoutPauses = new HttpEnvironment(
                 clock,
                 _ -> {},
@@ -64,7 +76,7 @@ abstract class HubFixture {
         RepositoryAccess records = LocalTags.access(store.tags(), clock);
         HubAccess access = new HubAccess(records);
         origin = new HubOrigin(List.of(server.url()), withoutPauses, access, HubOrigin.Keeper.NONE);
-        tags = new OriginTags(origin, records, _ -> false, Duration.ofDays(1));
+        tags = new OriginTags(origin, records, _ -> false, Duration.ofDays(1), timeouts);
         Blobs documents = request -> {
             try {
                 return new Delivery.PassThrough(
@@ -73,10 +85,11 @@ abstract class HubFixture {
                 return new Delivery.Nowhere(e.reason(), "");
             }
         };
-        ManifestReader reader = new ManifestReader(documents, System::nanoTime);
+        ManifestReader reader = new ManifestReader(documents, timeouts);
         SharedRecords shared = new SharedRecords(store, store.tags(), RecordPeers.NONE, clock);
         HubRecords lists = new HubRecords(store, shared, reader, Duration.ofDays(1), clock);
-        mirror.hub.delegateTo(new SharedHub(origin, access, tags, HomeAnswers.NONE, reader, lists, _ -> false));
+        mirror.hub.delegateTo(
+                new SharedHub(origin, access, tags, HomeAnswers.NONE, reader, lists, _ -> false, timeouts));
     }
 
     @AfterEach

@@ -17,6 +17,7 @@ import ringpull.api.mirror.TestMirror;
 import ringpull.catalog.hub.HubFailed;
 import ringpull.catalog.hub.ModelFiles;
 import ringpull.catalog.hub.ModelName;
+import ringpull.core.limits.Wait;
 import ringpull.origin.http.HostileServer;
 
 /** File lists of several pages, for loaders and for {@code pull}. */
@@ -132,6 +133,7 @@ class HubListTest extends HubFixture {
 
     @Test
     void aListThatArrivesSlowlyIsRelayed() throws Exception {
+        reopenWithStandard(Wait.HUB_BODY);
         CountDownLatch requests = new CountDownLatch(2);
         handler = (_, out) -> {
             requests.countDown();

@@ -16,6 +16,7 @@ import ringpull.catalog.tag.LocalTags;
 import ringpull.core.blob.ContentKind;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.Source;
+import ringpull.core.limits.Timeouts;
 import ringpull.origin.OriginStream;
 import ringpull.origin.http.HostileServer;
 import ringpull.origin.http.HttpEnvironment;
@@ -96,7 +97,10 @@ class OtherHubsTest extends HubFixture {
         HubAccess access = new HubAccess(LocalTags.access(InstantSource.system()));
         try (ModelHub hub = new ModelHub().with("config.json", CONTENT);
                 HubOrigin both = new HubOrigin(
-                        List.of(server.url(), hub.url()), HttpEnvironment.real(), access, HubOrigin.Keeper.NONE)) {
+                        List.of(server.url(), hub.url()),
+                        HttpEnvironment.real().with(Timeouts.STRETCHED),
+                        access,
+                        HubOrigin.Keeper.NONE)) {
             assertThat(both.ask(new HubPath(ModelHub.MODEL + "/resolve/main/config.json"))
                             .file())
                     .isPresent();

@@ -148,7 +148,8 @@ class RegistryApiTest {
             assertThat(header(get, "Docker-Content-Digest"))
                     .isEqualTo(layer.digest().toString());
             assertThat(header(get, "Content-Type")).isEqualTo(LAYER_TYPE);
-            Await.until("the answer is counted", () -> other.answers(200, "ok") == 1);
+            other.awaitIdle();
+            assertThat(other.answers(200, "ok")).isEqualTo(1);
             Await.until("its file is closed", other.blobs::allFilesClosed);
         }
     }

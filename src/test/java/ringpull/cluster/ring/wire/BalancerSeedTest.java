@@ -16,8 +16,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import ringpull.cluster.ring.Member;
 import ringpull.cluster.ring.MemberId;
-import ringpull.cluster.ring.RingTimeouts;
 import ringpull.core.config.TestConfig;
+import ringpull.core.limits.Timeouts;
 import ringpull.transport.Await;
 
 /** Joins through a TCP load balancer, which chooses a member for each connection. */
@@ -63,7 +63,7 @@ class BalancerSeedTest extends ClosingFixture {
         int data = closing(new ServerSocket(0, 50, HERE)).getLocalPort();
         MemberId id = MemberId.random(RandomGenerator.getDefault());
         Member self = new Member(id, 1, "node-" + id, List.of("127.0.0.1"), backend, data, "", "", List.of("tcp"));
-        return closing(RingNode.start(port, self, TestConfig.ring("test", seeds), Map.of(), RingTimeouts.SHORT));
+        return closing(RingNode.start(port, self, TestConfig.ring("test", seeds), Map.of(), Timeouts.STRETCHED));
     }
 
     @Test

@@ -22,6 +22,7 @@ import ringpull.cluster.ring.MemberId;
 import ringpull.core.blob.Chunk;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.Ladder;
+import ringpull.core.limits.Timeouts;
 import ringpull.v1.LadderPart;
 import ringpull.v1.LadderRequest;
 import ringpull.v1.LaddersGrpc;
@@ -38,8 +39,8 @@ class PeerLaddersTest extends ClosingFixture {
 
     private final Ladder ladder = ladder();
     private final Channels channels = closing(new Channels(null, Runnable::run));
-    private final PeerLadders ladders =
-            new PeerLadders(channels, new SenderVerifier(false), new TimedOutPorts(System::nanoTime), SIGNATURES);
+    private final PeerLadders ladders = new PeerLadders(
+            channels, new SenderVerifier(false), new TimedOutPorts(System::nanoTime), SIGNATURES, Timeouts.STRETCHED);
 
     @Test
     void aLadderComesInPartsAndWhole() throws IOException, InterruptedException {

@@ -33,6 +33,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import ringpull.cluster.ring.Member;
 import ringpull.cluster.ring.MemberId;
+import ringpull.core.limits.Timeouts;
 import ringpull.transport.Await;
 import ringpull.v1.SwarmGrpc;
 import ringpull.v1.SwarmHeard;
@@ -161,7 +162,7 @@ class MemberStreamTest {
 
     @Test
     void saysAllInOrderOnOneCall() throws InterruptedException {
-        MemberStream stream = new MemberStream(ID, new Ring(), System::nanoTime);
+        MemberStream stream = new MemberStream(ID, new Ring(), System::nanoTime, Timeouts.STANDARD);
         LongStream.range(0, MESSAGES).forEach(n -> send(stream, message(n), System.nanoTime()));
         hear(0, MESSAGES);
         assertThat(calls).hasValue(1);
@@ -177,7 +178,7 @@ class MemberStreamTest {
 
     @Test
     void forTwoSecondsAfterAnAnswerNoneIsAskedFor() throws InterruptedException {
-        MemberStream stream = new MemberStream(ID, new Ring(), nanos::get);
+        MemberStream stream = new MemberStream(ID, new Ring(), nanos::get, Timeouts.STANDARD);
         sendOneByOne(stream, 0, 3);
         nanos.addAndGet(TimeUnit.SECONDS.toNanos(2));
         sendOneByOne(stream, 3, 5);
@@ -189,14 +190,14 @@ class MemberStreamTest {
     void aMemberOfAnEarlierReleaseIsAskedForEveryAnswer() throws InterruptedException {
         takesQuiet = false;
 
-        sendOneByOne(new MemberStream(ID, new Ring(), nanos::get), 0, 3);
+        sendOneByOne(new MemberStream(ID, new Ring(), nanos::get, Timeouts.STANDARD), 0, 3);
 
         assertThat(envelopes).extracting(SwarmTold::getQuiet).containsExactly(false, false, false);
     }
 
     @Test
     void reportsPossibleLossOfQuietEnvelopesWithTheirConnection() throws InterruptedException {
-        sendOneByOne(new MemberStream(ID, new Ring(), nanos::get), 0, 2);
+        sendOneByOne(new MemberStream(ID, new Ring(), nanos::get, Timeouts.STANDARD), 0, 2);
 
         server.shutdownNow();
 
@@ -205,7 +206,7 @@ class MemberStreamTest {
 
     @Test
     void whatIsAddedBeforeAFlushGoesInOneEnvelope() throws InterruptedException {
-        MemberStream stream = new MemberStream(ID, new Ring(), nanos::get);
+        MemberStream stream = new MemberStream(ID, new Ring(), nanos::get, Timeouts.STANDARD);
         stream.add(message(0), 0);
         send(stream, message(1), 0);
         hear(0, 2);
@@ -216,7 +217,7 @@ class MemberStreamTest {
     @Test
     void whereMembersAreManyNoCallStaysOpen() throws InterruptedException {
         open = false;
-        MemberStream stream = new MemberStream(ID, new Ring(), System::nanoTime);
+        MemberStream stream = new MemberStream(ID, new Ring(), System::nanoTime, Timeouts.STANDARD);
         for (long n = 0; n < 3; n++) {
             send(stream, message(n), System.nanoTime());
             hear(n, n + 1);
@@ -229,7 +230,7 @@ class MemberStreamTest {
     @Test
     void refusalIsReportedAndNextMessageStartsNewCall() throws InterruptedException {
         refusal = Optional.of(Status.FAILED_PRECONDITION);
-        MemberStream stream = new MemberStream(ID, new Ring(), System::nanoTime);
+        MemberStream stream = new MemberStream(ID, new Ring(), System::nanoTime, Timeouts.STANDARD);
         send(stream, message(0), System.nanoTime());
         assertThat(undelivered.poll(WAIT_SECONDS, TimeUnit.SECONDS)).isEqualTo(ID);
         assertThat(failed).hasValue(1);
@@ -242,7 +243,7 @@ class MemberStreamTest {
     @Test
     void aMemberThatDoesNotHearIsGivenUpAfterAWhile() throws InterruptedException {
         mute = true;
-        MemberStream stream = new MemberStream(ID, new Ring(), System::nanoTime);
+        MemberStream stream = new MemberStream(ID, new Ring(), System::nanoTime, Timeouts.STANDARD);
         send(stream, message(0), System.nanoTime());
         hear(0, 1);
         assertThat(stream.endIfUnused(System.nanoTime())).isFalse();
@@ -258,7 +259,7 @@ class MemberStreamTest {
         open = false;
         BlockingQueue<Runnable> callbacks = new LinkedBlockingQueue<>();
         channel = ClientInterceptors.intercept(connection, new Held(callbacks));
-        MemberStream stream = new MemberStream(ID, new Ring(), System::nanoTime);
+        MemberStream stream = new MemberStream(ID, new Ring(), System::nanoTime, Timeouts.STANDARD);
         send(stream, message(0), System.nanoTime());
         Runnable answer = callbacks.poll(WAIT_SECONDS, TimeUnit.SECONDS);
         stream.endIfUnused(System.nanoTime() + TimeUnit.SECONDS.toNanos(6));
@@ -301,7 +302,7 @@ class MemberStreamTest {
 
     @Test
     void emptyLineEndsItsCall() throws InterruptedException {
-        MemberStream stream = new MemberStream(ID, new Ring(), System::nanoTime);
+        MemberStream stream = new MemberStream(ID, new Ring(), System::nanoTime, Timeouts.STANDARD);
         send(stream, message(0), System.nanoTime() - TimeUnit.SECONDS.toNanos(31));
         hear(0, 1);
         Await.until("the answer", () -> stream.endIfUnused(System.nanoTime()));

@@ -15,6 +15,7 @@ import ringpull.core.blob.ContentKind;
 import ringpull.core.blob.Reason;
 import ringpull.core.limits.FoldedLog;
 import ringpull.core.limits.Tasks;
+import ringpull.core.limits.Wait;
 import ringpull.fetch.Delivery;
 import ringpull.fetch.range.PartStream;
 
@@ -82,8 +83,7 @@ public record BlobAnswer(ExchangeContext context) {
 
     private Delivery deliver(WantedBlob wanted) throws Refusal, IOException, InterruptedException {
         long leftNanos = Math.max(
-                wanted.headersDueNanos() - System.nanoTime(),
-                context.callWaitMin().toNanos());
+                wanted.headersDueNanos() - System.nanoTime(), context.timeouts().nanos(Wait.CLIENT_CALL_MIN));
         return Tasks.inTime(
                         "mirror-deliver", () -> context.blobs().deliver(wanted.blob()), BlobAnswer::release, leftNanos)
                 .orElseThrow(() -> wanted.unknown(Reason.STALLED, "timeout while waiting for the store or the origin"));

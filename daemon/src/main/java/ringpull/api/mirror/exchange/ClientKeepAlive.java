@@ -12,6 +12,7 @@ import ringpull.core.config.Config;
 import ringpull.core.limits.ClientShare;
 import ringpull.core.limits.FoldedLog;
 import ringpull.core.limits.Tasks;
+import ringpull.core.limits.Wait;
 import ringpull.fetch.Fetch;
 
 /**
@@ -78,7 +79,7 @@ final class ClientKeepAlive {
     Optional<ByteBuffer> originPiece(long sizeBytes, long offset, long end) throws InterruptedException {
         long timeoutNanos = Math.max(
                 wanted.maxWait().toNanos() / ORIGIN_TIMEOUT_DIVISOR,
-                context.callWaitMin().toNanos());
+                context.timeouts().nanos(Wait.CLIENT_CALL_MIN));
         Optional<ByteBuffer> piece = Optional.empty();
         try {
             piece = Tasks.inTime("mirror-keep-alive", () -> readOrigin(sizeBytes, offset), _ -> {}, timeoutNanos)

@@ -92,7 +92,7 @@ public record Exchange(
             throws Refusal, Abort, IOException, InterruptedException {
         record.serving(blob.digest());
         Duration maxWait =
-                WantedBlob.maxWait(range, userAgent(), context.handoff().bodyWait());
+                WantedBlob.maxWait(range, userAgent(), context.handoff().bodyWait(), context.timeouts());
         new BlobAnswer(from).send(new WantedBlob(blob, age, head, range, headers, headersDueNanos, maxWait), sink);
     }
 

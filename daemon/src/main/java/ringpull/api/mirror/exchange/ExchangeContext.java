@@ -1,10 +1,10 @@
 package ringpull.api.mirror.exchange;
 
 import java.io.IOException;
-import java.time.Duration;
 import ringpull.core.blob.BlobFile;
 import ringpull.core.blob.ByteRange;
 import ringpull.core.config.Config;
+import ringpull.core.limits.Timeouts;
 import ringpull.core.metrics.Meters;
 import ringpull.core.trace.Journal;
 import ringpull.fetch.Blobs;
@@ -13,8 +13,6 @@ import ringpull.fetch.Blobs;
  * The services that every response uses, whatever its protocol.
  *
  * @param handoff the timeouts of clients, and whether they may receive unverified bytes
- * @param callWaitMin the least time to wait for the store or for a keep-alive piece. Zero, except in tests, whose timeouts are
- *     shorter than a pause of a busy machine
  */
 public record ExchangeContext(
         Blobs blobs,
@@ -23,7 +21,7 @@ public record ExchangeContext(
         Meters meters,
         Journal journal,
         AccessLog accessLog,
-        Duration callWaitMin,
+        Timeouts timeouts,
         AbortedBlobs aborted) {
     /** Verifies complete blobs on disk before their bytes are sent. Thread-safe. */
     public interface DiskVerifier {
@@ -42,12 +40,12 @@ public record ExchangeContext(
             Meters meters,
             Journal journal,
             AccessLog accessLog,
-            Duration callWaitMin) {
-        this(blobs, verifier, handoff, meters, journal, accessLog, callWaitMin, new AbortedBlobs(System::nanoTime));
+            Timeouts timeouts) {
+        this(blobs, verifier, handoff, meters, journal, accessLog, timeouts, new AbortedBlobs(System::nanoTime));
     }
 
     /** Returns a context that reads other blobs, such as a private one that the client was granted. */
     public ExchangeContext with(Blobs other) {
-        return new ExchangeContext(other, verifier, handoff, meters, journal, accessLog, callWaitMin, aborted);
+        return new ExchangeContext(other, verifier, handoff, meters, journal, accessLog, timeouts, aborted);
     }
 }

@@ -11,6 +11,8 @@ import ringpull.core.blob.ContentKind;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.Reason;
 import ringpull.core.blob.Source;
+import ringpull.core.limits.Timeouts;
+import ringpull.core.limits.Wait;
 import ringpull.core.manifest.ManifestType;
 import ringpull.fetch.BlobRequest;
 import ringpull.fetch.range.BlobPart;
@@ -31,8 +33,6 @@ record WantedBlob(
         HttpHeaders protocolHeaders,
         long headersDueNanos,
         Duration maxWait) {
-    /** Lazy-pulling clients and model hub clients time out after five to ten seconds. */
-    private static final Duration SHORT_TIMEOUT = Duration.ofSeconds(4);
 
     /** Part of the User-Agent of huggingface_hub. */
     private static final String HUB_CLIENT = "hf_hub/";
@@ -55,9 +55,10 @@ record WantedBlob(
     }
 
     /** Returns how long this kind of client waits for a byte. Other clients use the configured timeout. */
-    static Duration maxWait(RequestedRange range, String userAgent, Duration others) {
+    static Duration maxWait(RequestedRange range, String userAgent, Duration others, Timeouts timeouts) {
+        Duration brief = timeouts.of(Wait.LAZY_CLIENT);
         boolean lazy = range.isBounded() || userAgent.contains(HUB_CLIENT) || userAgent.startsWith("git-lfs/");
-        return lazy && SHORT_TIMEOUT.compareTo(others) < 0 ? SHORT_TIMEOUT : others;
+        return lazy && brief.compareTo(others) < 0 ? brief : others;
     }
 
     /**

@@ -55,7 +55,11 @@ record HubExchange(
     void run() throws Refusal, Abort, IOException, InterruptedException {
         if (request.write().isPresent()) {
             try {
-                relay(LfsBatch.forward(request, request.write().get(), hub.grants()));
+                relay(LfsBatch.forward(
+                        request,
+                        request.write().get(),
+                        hub.grants(),
+                        exchange.context().timeouts()));
             } catch (HubFailed e) {
                 throw HubRefusals.permanent(e);
             }

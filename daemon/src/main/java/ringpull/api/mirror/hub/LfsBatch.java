@@ -8,7 +8,6 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.SequenceInputStream;
 import java.nio.charset.StandardCharsets;
-import java.time.Duration;
 import java.util.Base64;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
@@ -24,6 +23,8 @@ import ringpull.core.blob.Digest;
 import ringpull.core.blob.Reason;
 import ringpull.core.limits.FoldedLog;
 import ringpull.core.limits.MemoryBudget;
+import ringpull.core.limits.Timeouts;
+import ringpull.core.limits.Wait;
 import ringpull.origin.http.HttpBody;
 import ringpull.origin.hub.CommitFiles;
 import ringpull.origin.hub.HubReply;
@@ -46,8 +47,6 @@ record LfsBatch(HubRepository repository, String endpoint, Optional<String> auth
     /** Both documents, with their parsed forms. */
     private static final int MEMORY_BYTES = 8 * BYTES_MAX;
 
-    private static final Duration MEMORY_TIMEOUT = Duration.ofSeconds(10);
-
     /** Lists the files of a revision. */
     interface Lists {
         CommitFiles of(String revision) throws HubFailed, InterruptedException;
@@ -66,9 +65,9 @@ record LfsBatch(HubRepository repository, String endpoint, Optional<String> auth
     }
 
     /** Answers for a repository that a signature policy enforces. The hub is not asked, so none of its links reaches the client. */
-    static HubReply signed(HubRequest hubRequest, HubRepository repository, Lists signed)
+    static HubReply signed(HubRequest hubRequest, HubRepository repository, Lists signed, Timeouts timeouts)
             throws HubFailed, IOException, InterruptedException {
-        try (var _ = MemoryBudget.current().reserve(MEMORY_BYTES, MEMORY_TIMEOUT)) {
+        try (var _ = MemoryBudget.current().reserve(MEMORY_BYTES, timeouts.of(Wait.LFS_MEMORY))) {
             JsonNode request = parse(
                     hubRequest.write().orElseThrow().body().content().get().readNBytes(BYTES_MAX));
             if (!request.path("operation").asText().equals("download")
@@ -115,7 +114,7 @@ record LfsBatch(HubRepository repository, String endpoint, Optional<String> auth
     }
 
     /** Forwards a write to the hub. Only the response to a batch request is changed. */
-    static HubReply forward(HubRequest hubRequest, HubWrite write, HubGrants hub)
+    static HubReply forward(HubRequest hubRequest, HubWrite write, HubGrants hub, Timeouts timeouts)
             throws HubFailed, IOException, InterruptedException {
         Optional<HubRepository> repository = repository(write);
         HttpBody body = write.body();
@@ -125,7 +124,7 @@ record LfsBatch(HubRepository repository, String endpoint, Optional<String> auth
                 || body.lengthBytes() > BYTES_MAX) {
             return hub.write(write);
         }
-        try (var _ = MemoryBudget.current().reserve(MEMORY_BYTES, MEMORY_TIMEOUT)) {
+        try (var _ = MemoryBudget.current().reserve(MEMORY_BYTES, timeouts.of(Wait.LFS_MEMORY))) {
             byte[] request = body.content().get().readAllBytes();
             HttpBody again = new HttpBody(body.mediaType(), request.length, () -> new ByteArrayInputStream(request));
             HubReply reply = hub.write(new HubWrite(write.method(), write.path(), write.headers(), again));

@@ -62,7 +62,8 @@ final class SignedExchange {
                 unchecked.relay(LfsBatch.signed(
                         request,
                         batch.get(),
-                        revision -> model(batch.get(), revision).admitted()));
+                        revision -> model(batch.get(), revision).admitted(),
+                        unchecked.exchange().context().timeouts()));
             } else {
                 answer(question.orElseThrow(() -> new HubFailed(
                         Reason.UNSIGNED,

@@ -4,22 +4,24 @@ import io.grpc.ManagedChannel;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import java.io.IOException;
-import java.util.concurrent.TimeUnit;
 import ringpull.cluster.ring.Address;
 import ringpull.cluster.ring.Member;
 import ringpull.core.limits.RunningTime;
+import ringpull.core.limits.Timeouts;
+import ringpull.core.limits.Wait;
 import ringpull.v1.AdmissionGrpc;
 import ringpull.v1.AdmitReply;
 import ringpull.v1.AdmitRequest;
 
 /** Requests sessions on other members' data ports. Thread-safe. */
 final class AdmissionCaller {
-    private static final long WAIT_MILLIS = 2_000;
 
     private final Channels channels;
+    private final Timeouts timeouts;
     private final TimedOutPorts silentPorts;
 
-    AdmissionCaller(Channels channels, TimedOutPorts silentPorts) {
+    AdmissionCaller(Channels channels, TimedOutPorts silentPorts, Timeouts timeouts) {
+        this.timeouts = timeouts;
         this.channels = channels;
         this.silentPorts = silentPorts;
     }
@@ -31,10 +33,10 @@ final class AdmissionCaller {
             throw new IOException(address + " (control): skipped after a timeout a moment ago");
         }
         ManagedChannel channel = channels.to(address);
-        RunningTime.Stopwatch watch = RunningTime.PROCESS.start();
+        RunningTime.Stopwatch watch = timeouts.clock().start();
         try {
             return AdmissionGrpc.newBlockingStub(channel)
-                    .withDeadlineAfter(WAIT_MILLIS, TimeUnit.MILLISECONDS)
+                    .withDeadlineAfter(timeouts.of(Wait.SESSION))
                     .admit(AdmitRequest.getDefaultInstance());
         } catch (StatusRuntimeException e) {
             if (Thread.interrupted()) {

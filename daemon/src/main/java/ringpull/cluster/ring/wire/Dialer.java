@@ -14,23 +14,25 @@ import java.util.List;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Future;
-import java.util.concurrent.TimeUnit;
 import ringpull.cluster.ring.Address;
 import ringpull.cluster.ring.GossipMessage;
 import ringpull.cluster.ring.Member;
 import ringpull.cluster.ring.RingEvent;
+import ringpull.core.limits.Timeouts;
+import ringpull.core.limits.Wait;
 import ringpull.v1.RingGrpc;
 import ringpull.v1.RingMessage;
 
 /** Checks whether a member's ports are reachable from this node. */
 final class Dialer {
-    private static final int WAIT_MILLIS = 3_000;
 
     private final Channels channels;
+    private final Timeouts timeouts;
     private final SenderVerifier senders;
     private final ExecutorService threads;
 
-    Dialer(Channels channels, SenderVerifier senders, ExecutorService threads) {
+    Dialer(Channels channels, SenderVerifier senders, ExecutorService threads, Timeouts timeouts) {
+        this.timeouts = timeouts;
         this.channels = channels;
         this.senders = senders;
         this.threads = threads;
@@ -81,8 +83,7 @@ final class Dialer {
         ManagedChannel channel = channels.connect(address);
         try {
             ClientCall<RingMessage, RingMessage> call = channel.newCall(
-                    RingGrpc.getExchangeMethod(),
-                    CallOptions.DEFAULT.withDeadlineAfter(WAIT_MILLIS, TimeUnit.MILLISECONDS));
+                    RingGrpc.getExchangeMethod(), CallOptions.DEFAULT.withDeadlineAfter(timeouts.of(Wait.DIAL_BACK)));
             GossipMessage answer = RingCodec.decode(ClientCalls.blockingUnaryCall(call, ping));
             senders.check(call, answer);
             boolean itself = answer.sender().member().id().equals(member.id());
@@ -98,9 +99,11 @@ final class Dialer {
         }
     }
 
-    private static String connect(Address address) {
+    private String connect(Address address) {
         try (Socket socket = new Socket()) {
-            socket.connect(new InetSocketAddress(InetAddress.ofLiteral(address.host()), address.port()), WAIT_MILLIS);
+            socket.connect(
+                    new InetSocketAddress(InetAddress.ofLiteral(address.host()), address.port()),
+                    timeouts.millis(Wait.DIAL_BACK));
             return "";
         } catch (IOException e) {
             return address + " (data): " + e.getMessage();

@@ -10,7 +10,6 @@ import io.grpc.stub.ClientCalls;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.TimeUnit;
 import ringpull.cluster.ring.Address;
 import ringpull.cluster.ring.LadderSignature;
 import ringpull.cluster.ring.Ladders;
@@ -20,6 +19,8 @@ import ringpull.core.blob.Digest;
 import ringpull.core.blob.Ladder;
 import ringpull.core.limits.FoldedLog;
 import ringpull.core.limits.RunningTime;
+import ringpull.core.limits.Timeouts;
+import ringpull.core.limits.Wait;
 import ringpull.v1.LadderPart;
 import ringpull.v1.LadderRequest;
 import ringpull.v1.LaddersGrpc;
@@ -28,15 +29,19 @@ import ringpull.v1.LaddersGrpc;
 final class PeerLadders implements Ladders {
     private static final FoldedLog log = FoldedLog.of(PeerLadders.class);
 
-    /** Timeout for a ladder request. A ladder exists to save time, and a slower one would not. */
-    private static final long ANSWER_MILLIS_MAX = 2_000;
-
     private final Channels channels;
+    private final Timeouts timeouts;
     private final SenderVerifier senders;
     private final TimedOutPorts silentPorts;
     private final LadderSignatures signatures;
 
-    PeerLadders(Channels channels, SenderVerifier senders, TimedOutPorts silentPorts, LadderSignatures signatures) {
+    PeerLadders(
+            Channels channels,
+            SenderVerifier senders,
+            TimedOutPorts silentPorts,
+            LadderSignatures signatures,
+            Timeouts timeouts) {
+        this.timeouts = timeouts;
         this.channels = channels;
         this.senders = senders;
         this.silentPorts = silentPorts;
@@ -53,12 +58,11 @@ final class PeerLadders implements Ladders {
         List<byte[]> pages = new ArrayList<>();
         List<LadderSignature> checked = new ArrayList<>();
         boolean signed = true;
-        RunningTime.Stopwatch watch = RunningTime.PROCESS.start();
+        RunningTime.Stopwatch watch = timeouts.clock().start();
         try {
             while (pages.size() < Ladder.pageCount(sizeBytes)) {
                 ClientCall<LadderRequest, LadderPart> call = channel.newCall(
-                        LaddersGrpc.getReadMethod(),
-                        CallOptions.DEFAULT.withDeadlineAfter(ANSWER_MILLIS_MAX, TimeUnit.MILLISECONDS));
+                        LaddersGrpc.getReadMethod(), CallOptions.DEFAULT.withDeadlineAfter(timeouts.of(Wait.LADDER)));
                 LadderPart part = ClientCalls.blockingUnaryCall(
                         call,
                         LadderRequest.newBuilder()

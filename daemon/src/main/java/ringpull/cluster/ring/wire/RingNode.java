@@ -36,9 +36,10 @@ import ringpull.cluster.ring.Restriction;
 import ringpull.cluster.ring.Restrictions;
 import ringpull.cluster.ring.Ring;
 import ringpull.cluster.ring.RingEvent;
-import ringpull.cluster.ring.RingTimeouts;
 import ringpull.core.blob.Digest;
 import ringpull.core.config.Config;
+import ringpull.core.limits.Timeouts;
+import ringpull.core.limits.Wait;
 import ringpull.core.tls.PeerTls;
 import ringpull.v1.AdmitReply;
 
@@ -53,11 +54,12 @@ public final class RingNode implements Membership, Holders, Rendezvous, Restrict
     private static final long IDLE_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     private static final long LEAVE_SECONDS = 2;
-    private static final long PORT_CHECK_SECONDS = 15;
     private static final Duration CLOSE_WAIT = Duration.ofSeconds(1);
 
     /** Never shut down: gRPC's last callbacks arrive after close, and each thread ends with its task. */
     private final ExecutorService workers = Executors.newVirtualThreadPerTaskExecutor();
+
+    private final Timeouts timeouts;
 
     private final LongSupplier nanoClock = System::nanoTime;
     private final RingEvents events = new RingEvents();
@@ -68,15 +70,19 @@ public final class RingNode implements Membership, Holders, Rendezvous, Restrict
     private final RingEffects effects;
     private final AdmissionCaller admissions;
     private final PeerLadders ladders;
+
+    /** Minimum time between two ticks, so that timers that are due together cost one wake-up. */
     private final long tickNanos;
+
     private final Thread thread;
     private final Set<Restriction> restrictions = ConcurrentHashMap.newKeySet();
     private volatile boolean closed;
     private volatile boolean isDrained;
 
     private RingNode(
-            ControlPort port, Member self, Config.Ring settings, Map<Digest, Long> inventory, RingTimeouts timeouts)
+            ControlPort port, Member self, Config.Ring settings, Map<Digest, Long> inventory, Timeouts timeouts)
             throws IOException {
+        this.timeouts = timeouts;
         Map<String, SeedSource> seeds = new HashMap<>();
         for (String seed : settings.seeds()) {
             seeds.put(seed, SeedSource.parse(seed));
@@ -91,7 +97,7 @@ public final class RingNode implements Membership, Holders, Rendezvous, Restrict
                 announce(settings.announce()),
                 new MemberNumbers(),
                 timeouts);
-        tickNanos = timeouts.tickNanos();
+        tickNanos = timeouts.nanos(Wait.PUSH_INTERVAL) * 2 / 5;
         inventory.forEach(this::hold);
         AddressChoice addresses = new AddressChoice(self.addresses());
         channels = new Channels(port.tls().map(PeerTls::controlClient).orElse(null), workers, addresses);
@@ -99,11 +105,11 @@ public final class RingNode implements Membership, Holders, Rendezvous, Restrict
         effects = new RingEffects(
                 port,
                 new Caller(channels, port.senders(), events::add, nanoClock),
-                new Dialer(channels, port.senders(), workers),
+                new Dialer(channels, port.senders(), workers, timeouts),
                 seeds,
                 events,
                 workers);
-        admissions = new AdmissionCaller(channels, new TimedOutPorts(nanoClock));
+        admissions = new AdmissionCaller(channels, new TimedOutPorts(nanoClock), timeouts);
         ladders = new PeerLadders(
                 channels,
                 port.senders(),
@@ -112,7 +118,8 @@ public final class RingNode implements Membership, Holders, Rendezvous, Restrict
                         settings.cluster(),
                         self.id(),
                         () -> ring.self().epoch(),
-                        port.tls().map(PeerTls::keys)));
+                        port.tls().map(PeerTls::keys)),
+                timeouts);
         thread = Thread.ofPlatform().name("ringpull-ring").daemon().unstarted(this::run);
     }
 
@@ -126,7 +133,7 @@ public final class RingNode implements Membership, Holders, Rendezvous, Restrict
      * @throws IOException if the certificates cannot be read
      */
     public static RingNode start(
-            ControlPort port, Member self, Config.Ring settings, Map<Digest, Long> inventory, RingTimeouts timeouts)
+            ControlPort port, Member self, Config.Ring settings, Map<Digest, Long> inventory, Timeouts timeouts)
             throws IOException {
         RingNode node = new RingNode(port, self, settings, inventory, timeouts);
         port.tls()
@@ -142,7 +149,7 @@ public final class RingNode implements Membership, Holders, Rendezvous, Restrict
     /** As above, with the standard timeouts. */
     public static RingNode start(ControlPort port, Member self, Config.Ring settings, Map<Digest, Long> inventory)
             throws IOException {
-        return start(port, self, settings, inventory, RingTimeouts.STANDARD);
+        return start(port, self, settings, inventory, Timeouts.STANDARD);
     }
 
     private static Announce announce(Config.Announce setting) {
@@ -212,6 +219,11 @@ public final class RingNode implements Membership, Holders, Rendezvous, Restrict
     public Runnable prepareSeeds(List<String> seeds) {
         seeds.forEach(SeedSource::parse);
         return () -> events.add(new RingEvent.SeedsChanged(seeds));
+    }
+
+    /** The timeouts for all calls to members. */
+    public Timeouts timeouts() {
+        return timeouts;
     }
 
     /** See {@link Ring#isSeeking}. */
@@ -306,7 +318,7 @@ public final class RingNode implements Membership, Holders, Rendezvous, Restrict
 
     @Override
     public Optional<String> checkPorts() throws InterruptedException {
-        return effects.checkPorts(PORT_CHECK_SECONDS);
+        return effects.checkPorts(timeouts.of(Wait.PORT_CHECK).toSeconds());
     }
 
     /** Drops a connection after a failed call, so that the next call reconnects. */

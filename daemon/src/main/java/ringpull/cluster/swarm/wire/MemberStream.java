@@ -15,6 +15,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import ringpull.cluster.ring.Member;
 import ringpull.cluster.ring.MemberId;
+import ringpull.core.limits.Timeouts;
+import ringpull.core.limits.Wait;
 import ringpull.v1.SwarmGrpc;
 import ringpull.v1.SwarmHeard;
 import ringpull.v1.SwarmMessage;
@@ -27,8 +29,6 @@ import ringpull.v1.SwarmTold;
  * request no acknowledgement. Thread-safe.
  */
 final class MemberStream {
-    /** Timeout for the acknowledgement of an envelope. */
-    private static final long ANSWER_WAIT_NANOS = TimeUnit.SECONDS.toNanos(5);
 
     /**
      * How long envelopes are quiet after an acknowledgement. Detecting an unresponsive member takes this much longer.
@@ -39,6 +39,7 @@ final class MemberStream {
     private static final Logger LOG = LoggerFactory.getLogger(MemberStream.class);
 
     private final MemberId to;
+    private final Timeouts timeouts;
     private final Network network;
     private final LongSupplier nanoClock;
     private final MessageQueue outbox = new MessageQueue();
@@ -63,7 +64,8 @@ final class MemberStream {
         void undelivered(MemberId member);
     }
 
-    MemberStream(MemberId to, Network network, LongSupplier nanoClock) {
+    MemberStream(MemberId to, Network network, LongSupplier nanoClock, Timeouts timeouts) {
+        this.timeouts = timeouts;
         this.to = to;
         this.network = network;
         this.nanoClock = nanoClock;
@@ -227,7 +229,7 @@ final class MemberStream {
 
         void giveUpIfLate(long nowNanos) {
             synchronized (this) {
-                if (givenUp || !isUnanswered || nowNanos - sentAtNanos <= ANSWER_WAIT_NANOS) {
+                if (givenUp || !isUnanswered || nowNanos - sentAtNanos <= timeouts.nanos(Wait.SWARM_ACKNOWLEDGEMENT)) {
                     return;
                 }
                 givenUp = true;

@@ -3,21 +3,21 @@ package ringpull.cluster.swarm.wire;
 import io.grpc.Channel;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
-import java.util.concurrent.TimeUnit;
+import ringpull.core.limits.Timeouts;
+import ringpull.core.limits.Wait;
 import ringpull.v1.SwarmGrpc;
 import ringpull.v1.SwarmPing;
 
 /** Distinguishes a member that is still working on a request from one that is frozen or unreachable. */
 public final class Ping {
-    private static final long TIMEOUT_SECONDS = 5;
 
     private Ping() {}
 
     /** Whether the member responds. Older releases do not implement the call, and that error is a response too. */
-    public static boolean isAnswered(Channel member) {
+    public static boolean isAnswered(Channel member, Timeouts timeouts) {
         try {
             var _ = SwarmGrpc.newBlockingStub(member)
-                    .withDeadlineAfter(TIMEOUT_SECONDS, TimeUnit.SECONDS)
+                    .withDeadlineAfter(timeouts.of(Wait.PING))
                     .ping(SwarmPing.getDefaultInstance());
             return true;
         } catch (StatusRuntimeException e) {

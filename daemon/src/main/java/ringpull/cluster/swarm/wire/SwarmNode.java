@@ -24,7 +24,6 @@ import ringpull.cluster.swarm.Swarm;
 import ringpull.cluster.swarm.SwarmEffect;
 import ringpull.cluster.swarm.SwarmEvent;
 import ringpull.core.blob.Digest;
-import ringpull.core.limits.RunningTime;
 import ringpull.v1.SwarmMessage;
 import ringpull.v1.SwarmTold;
 
@@ -68,9 +67,9 @@ public final class SwarmNode implements Closeable {
     private final Network network = new Network();
     private final ByteString sender;
     private final AtomicLong messagesSent = new AtomicLong();
-    private final LongSupplier nanoClock = RunningTime.PROCESS;
-    private final long startNanos = nanoClock.getAsLong();
-    private final EventQueue events = new EventQueue(EVENTS_MAX, nanoClock);
+    private final LongSupplier nanoClock;
+    private final long startNanos;
+    private final EventQueue events;
     private final Thread thread;
     private volatile boolean closed;
 
@@ -85,9 +84,12 @@ public final class SwarmNode implements Closeable {
         this.ring = ring;
         this.cluster = cluster;
         this.work = work;
+        nanoClock = ring.timeouts().clock();
+        startNanos = nanoClock.getAsLong();
+        events = new EventQueue(EVENTS_MAX, nanoClock);
         sender = SwarmEncoder.bytes(ring.self().id());
         members = new SwarmMembers(ring, ring, System::nanoTime);
-        swarm = new Swarm(ring.self().id(), members, RandomGenerator.of("L64X128MixRandom"));
+        swarm = new Swarm(ring.self().id(), members, RandomGenerator.of("L64X128MixRandom"), ring.timeouts());
         thread = Thread.ofPlatform().name("ringpull-swarm").daemon().unstarted(this::run);
     }
 
@@ -215,7 +217,8 @@ public final class SwarmNode implements Closeable {
     private void perform(SwarmEffect effect) {
         if (effect instanceof SwarmEffect.Send(MemberId to, PullMessage message)) {
             messagesSent.incrementAndGet();
-            MemberStream stream = streams.computeIfAbsent(to, id -> new MemberStream(id, network, nanoClock));
+            MemberStream stream =
+                    streams.computeIfAbsent(to, id -> new MemberStream(id, network, nanoClock, ring.timeouts()));
             stream.add(SwarmEncoder.encode(message), nanoClock.getAsLong());
             unflushed.add(stream);
         } else {

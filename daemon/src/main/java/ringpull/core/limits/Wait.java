@@ -1,0 +1,269 @@
+package ringpull.core.limits;
+
+import static java.time.Duration.ofMillis;
+import static java.time.Duration.ofMinutes;
+import static java.time.Duration.ofSeconds;
+
+import java.time.Duration;
+
+/**
+ * The daemon's waits whose expiry changes a source, blames a peer or fails a request, with their standard lengths. Code
+ * reads them from its {@link Timeouts}. {@code TimeoutsTest} has the order that they must keep.
+ *
+ * <p>Polls, retry pauses, cache lifetimes and configuration keys do not belong here. Nor do the limits with which a port
+ * drops idle or stalled clients, or waits for commands and helpers on this host.
+ */
+public enum Wait {
+    // Membership
+
+    /** The time between a member's regular probes. */
+    PROBE_INTERVAL(ofSeconds(1)),
+    /** A whole probe, direct and indirect. */
+    PROBE(ofSeconds(2)),
+    /** The direct probe, before other members are asked to probe too. */
+    PROBE_DIRECT(ofMillis(500)),
+    /** A probe on behalf of another member. */
+    PROBE_FOR_OTHER(ofSeconds(1)),
+    /** The least time from suspicion to death in a small ring. */
+    SUSPICION_MIN(ofSeconds(4)),
+    /** The least time between two pushes of gossip. */
+    PUSH_INTERVAL(ofMillis(250)),
+    /** The time between anti-entropy rounds after joining. */
+    SYNC_INTERVAL(ofSeconds(1)),
+    /** One response in such a round. */
+    SYNC(ofSeconds(5)),
+    /** One address of a seed, before the next is tried too. */
+    SEED_ADDRESS(ofSeconds(1)),
+    /** A seed that is a load balancer. */
+    SEED_BALANCER(ofSeconds(3)),
+    /** The least time after startup before a member can be a home. */
+    ELIGIBLE_AFTER(ofSeconds(5)),
+    /** Connecting to a member that has asked for a check of its ports. */
+    DIAL_BACK(ofSeconds(3)),
+    /** The result of such a check. */
+    DIAL_BACK_RESULT(ofSeconds(10)),
+    /** The same for a command, which also waits for a member to ask. */
+    PORT_CHECK(ofSeconds(15)),
+
+    // Any source
+
+    /** A source that sends nothing for this long is silent, and the next one is asked too. */
+    SILENCE(ofSeconds(2)),
+    /** The response to a ping, which distinguishes a busy member from a frozen one. */
+    PING(ofSeconds(5)),
+    /** Progress of a download that a command waits for. */
+    FETCH_STALL(ofMinutes(16)),
+
+    // Holders
+
+    /** Connecting to a data port, and again the TLS handshake or the greeting. */
+    PEER_CONNECT(ofSeconds(2)),
+    /** Progress of a read from a data port. */
+    PEER_STALL(ofSeconds(3)),
+    /** A reader's TLS handshake or greeting on this node's data port. */
+    READER_HANDSHAKE(ofSeconds(5)),
+    /** Progress of a response from this node's data port. */
+    READER_STALL(ofSeconds(30)),
+    /** A session for a member's plain-text data port. */
+    SESSION(ofSeconds(2)),
+    /** A ladder. It exists to save time, and a slower one would not. */
+    LADDER(ofSeconds(2)),
+    /** A chunk that is read again over TLS, to distinguish a bad path from a bad holder. */
+    REREAD(ofSeconds(5)),
+    /** The turn of such a read, while the holder is still downloading the blob. */
+    REREAD_TURN(ofSeconds(2)),
+    /** A read that arrives before this node knows which blobs it withholds. */
+    HOLDER_STARTUP(ofSeconds(5)),
+    /** Each of two answers to a probe of a data port. Together they allow for three retransmissions. */
+    PATH_ANSWER(ofMillis(800)),
+    /** The answer to a small probe. A slower member is overloaded, which explains its silence too. */
+    PATH_PROMPT(ofMillis(500)),
+    /** A call about an NVMe-oF export. */
+    DISK_LEASE(ofSeconds(4)),
+    /** The copy of a blob for an export. A slower copy continues, but the reader tries another source. */
+    DISK_COPY(ofMillis(1_500)),
+    /** Exporting a blob and opening its disk on this node. */
+    DISK_OPEN(ofSeconds(6)),
+    /** Reading one piece from that disk. */
+    DISK_STALL(ofSeconds(4)),
+
+    // Homes
+
+    /** A call to the home of a tag or a blob. */
+    HOME_CALL(ofSeconds(5)),
+    /** A home always responds about a tag within this time, so that the caller knows that it is alive. */
+    HOME_ANSWER(ofSeconds(2)),
+    /** Other members' last answers for a tag, after the origin has failed. */
+    HOME_RECALL(ofSeconds(1)),
+    /** A range from its home. Its clients time out soon, and the origin must be tried before that. */
+    HOME_PIECE(ofSeconds(2)),
+    /** A sign of life from the member that reads a URL first, before another takes over. */
+    FIRST_READER(ofSeconds(10)),
+
+    // Swarms
+
+    /** The acknowledgement of an envelope of messages. */
+    SWARM_ACKNOWLEDGEMENT(ofSeconds(5)),
+    /** Direct reads from holders wait for the home, which knows whether there are too many pullers for that. */
+    FIRST_GRANT(ofMillis(100)),
+    /** The home's response to a report. A report may be as late. */
+    GRANT(ofSeconds(1)),
+    /** The search for a home, before a puller continues without the swarm. */
+    HOME_SEARCH(ofSeconds(4)),
+    /** A probe of an unresponsive home. */
+    HOME_PROBE(ofSeconds(1)),
+    /** Extends that probe while only the member that would take over reports the home as unresponsive. */
+    HOME_WITNESS(ofSeconds(6)),
+    /** Progress of a lease, before it is revoked. */
+    LEASE_STALL(ofSeconds(4)),
+    /** A report from a puller with leases, before it is dropped. */
+    LEASEHOLDER_SILENCE(ofSeconds(6)),
+    /** The least stall of a read before another neighbour is asked for its chunk too. */
+    READ_HEDGE_MIN(ofMillis(300)),
+    /** The same before any read has shown how long a chunk takes. */
+    READ_HEDGE_INITIAL(ofMillis(1_500)),
+    /** The least stall of a read from a neighbour before it is cancelled. */
+    READ_STALL(ofSeconds(3)),
+    /** Progress of a read across racks, and of its lease. A restart is expensive there. */
+    CROSS_RACK_STALL(ofSeconds(12)),
+    /** Any activity of a neighbour that is still downloading. */
+    NEIGHBOUR_SILENCE(ofSeconds(15)),
+    /** Data from neighbours, for a puller that has neither holders nor an origin. */
+    NEIGHBOUR_DATA(ofSeconds(5)),
+    /** The least time without data from the swarm before a puller reads from a holder without a lease. */
+    STARVED_MIN(ofSeconds(2)),
+    /** The least time for such a read before another holder is asked for its chunk too. */
+    STARVED_GRACE(ofMillis(500)),
+    /** Any data from the swarm, before the download continues without it. */
+    SWARM_STALL(ofSeconds(20)),
+    /** The first interval over which the members' speed is compared with the origin's. */
+    SLOW_CHECK(ofSeconds(4)),
+    /** The interval that confirms slow members. On a node with busy CPUs, all sources are slow at first. */
+    SLOW_RECHECK(ofSeconds(2)),
+    /** A blob's turn, while members deliver other blobs quickly enough. */
+    SLOW_TURN(ofSeconds(20)),
+    /** The probe that measures the origin's speed. */
+    SLOW_ORIGIN_PROBE(ofSeconds(2)),
+
+    // Ranges and rebuilt layers
+
+    /** A ladder for a range. Holders that miss it are skipped. */
+    RANGE_LADDER(ofMillis(500)),
+    /** The first response for a range, before the whole blob is downloaded. */
+    RANGE_BEGIN(ofSeconds(4)),
+    /** A rebuild's turn on this node. */
+    REBUILD_TURN(ofSeconds(10)),
+    /** A range from the registry. A download waits longer, because a cache may load the layer first. */
+    REBUILD_STALL(ofSeconds(20)),
+    /** How much longer than a download a rebuild may spend reading its bases from slow members. */
+    REBUILD_LATE(ofSeconds(10)),
+    /** The least wait for another member that rebuilds the layer. */
+    REBUILD_ELSEWHERE_MIN(ofSeconds(20)),
+    /** The longest such wait. */
+    REBUILD_ELSEWHERE_MAX(ofMinutes(12)),
+
+    // Origins
+
+    /** A DNS lookup. */
+    DNS(ofSeconds(5)),
+    /** A lookup of a host that a proxy reaches. Only on-site names matter there, and they resolve quickly. */
+    DNS_BEHIND_PROXY(ofSeconds(1)),
+    /** A free connection. */
+    ORIGIN_POOL(ofSeconds(10)),
+    /** Connecting to one of a host's addresses, and again the TLS handshake. */
+    ORIGIN_CONNECT(ofSeconds(5)),
+    /** The response headers, and again a small body. */
+    ORIGIN_ANSWER(ofSeconds(30)),
+    /** Replaces {@link #ORIGIN_ANSWER} while another endpoint is left to try. */
+    ORIGIN_EARLY(ofSeconds(4)),
+    /** The first byte of a blob. A cache may download all of it first. */
+    ORIGIN_CONTENT(ofMinutes(15)),
+    /** The next byte of a blob. */
+    ORIGIN_STALL(ofSeconds(20)),
+    /** The next MiB of a blob. A slower body would block a download and all its clients for hours. */
+    ORIGIN_MIB(ofMinutes(1)),
+
+    // Gateways
+
+    /** Offers from some members, before more are asked. */
+    GATEWAY_WAVE(ofMillis(500)),
+    /** One member's offer. */
+    GATEWAY_OFFER(ofSeconds(5)),
+    /** A whole search, which another member runs. */
+    GATEWAY_SEARCH(ofSeconds(60)),
+    /** How long a failed request waits for a search. Later requests use a later result. */
+    GATEWAY_FOUND(ofSeconds(6)),
+    /** A free stream on the gateway. */
+    GATEWAY_TURN(ofSeconds(5)),
+    /** A gateway's response. */
+    GATEWAY_ANSWER(ofMinutes(1)),
+    /** The first byte of a blob from a gateway. */
+    GATEWAY_CONTENT(ofMinutes(16)),
+    /** The next byte from a gateway. */
+    GATEWAY_STALL(ofSeconds(30)),
+    /** Progress of the member that reads from this gateway. */
+    GATEWAY_READER_STALL(ofSeconds(60)),
+    /** Telling a gateway that its origin has sent wrong bytes. */
+    GATEWAY_NOTICE(ofSeconds(2)),
+
+    // Names and access
+
+    /** Resolving a tag. Clients must get their response headers within 10 s. */
+    TAG(ofSeconds(8)),
+    /** The origin's part of that time, however long the tag's home took. */
+    TAG_ORIGIN_MIN(ofSeconds(2)),
+    /** The origin's answer on who may read. The check then continues without the client. */
+    ACCESS_CHECK(ofSeconds(2)),
+    /** The hub's answer, before the records are used. Loaders wait 10 s. */
+    HUB(ofSeconds(4)),
+    /** The same for a branch while the hub is known to be failing. */
+    HUB_IN_OUTAGE(ofSeconds(1)),
+    /** The body of an answer that is shared, or a file without a digest. It must still be relayed after this time. */
+    HUB_BODY(ofSeconds(3)),
+    /** Memory for reading an answer of the hub. */
+    HUB_MEMORY(ofSeconds(4)),
+    /** Memory for a batch request of git-lfs. */
+    LFS_MEMORY(ofSeconds(10)),
+    /** A call to a member about a published name. */
+    NAME_CALL(ofSeconds(3)),
+    /** The announcement of a new version's blobs, which is slower than its record. */
+    NAME_HOLDERS(ofSeconds(10)),
+    /** A verdict for containerd. It waits 10 s for its verifier, which waits 9 s for the daemon. */
+    SIGNATURE_FOR_RUNTIME(ofSeconds(7)),
+    /** A verdict for a command. */
+    SIGNATURE_FOR_COMMAND(ofSeconds(90)),
+    /** The verdict of a policy that only warns. */
+    SIGNATURE_WARNING(ofSeconds(1)),
+
+    // Clients and commands
+
+    /** The next byte for lazy-pulling and model hub clients, which time out after five to ten seconds. */
+    LAZY_CLIENT(ofSeconds(4)),
+    /** The least wait for the store or a keep-alive piece. Only tests with very short client timeouts need one. */
+    CLIENT_CALL_MIN(Duration.ZERO),
+    /** One member's response to a command. */
+    ADMIN_CALL(ofSeconds(30)),
+    /** All members' responses. The command line waits longer for the daemon. */
+    ADMIN_CALLS(ofSeconds(100)),
+    /** Other members' traffic figures. */
+    SAVINGS(ofSeconds(1)),
+    /** A member's answer on whether it is still cordoned. */
+    CORDON_CALL(ofSeconds(5)),
+
+    // Unpacking
+
+    /** A layer's restart points. */
+    POINTS(ofSeconds(3)),
+    /** Reading a manifest or config that the mirror is about to send. */
+    UNPACK_READ(ofSeconds(5)),
+    /** Progress while a pull is held. With the time to notice a stall, it is released within 10 s. */
+    UNPACK_HELD_STALL(ofSeconds(9)),
+    /** Progress while no pull is waiting. */
+    UNPACK_STALL(ofMinutes(5));
+
+    final Duration standard;
+
+    Wait(Duration standard) {
+        this.standard = standard;
+    }
+}
