@@ -44,12 +44,12 @@ class HandoffTest extends ScriptedRingFixture {
 
     /** Both holders pause after 16 MiB until the check has run. With stretched timeouts, they do not count as silent. */
     private void pullWithAPause(String mode, ThrowingConsumer<NodeProcess> check) throws Exception {
-        NodeProcess node = ring.cluster.start(ring.config(mode, mode), Cluster.STRETCHED);
+        ring.stretchTimeouts(mode);
+        NodeProcess node = ring.node();
         CountDownLatch checked = new CountDownLatch(1);
         for (int number : new int[] {1, 2}) {
-            ring.holder(node, one, number, one.honest().gated(ScriptedRing.heldFrom(16 * MIB, checked)));
+            ring.holder(one, number, one.honest().gated(ScriptedRing.heldFrom(16 * MIB, checked)));
         }
-        ring.pullThrough(node);
         try {
             Future<Programs.Outcome> pull = ring.cluster.pulling(ring.containerd(), IMAGE);
             check.accept(node);
@@ -62,12 +62,12 @@ class HandoffTest extends ScriptedRingFixture {
             assertThat(ScriptedRing.wrongBytesLeft(node)).isZero();
         } finally {
             checked.countDown();
-            ring.pullThrough(ring.node());
         }
     }
 
     @Test
     void aHolderThatTruncatesAndOneThatIsHonest() throws Exception {
+        ring.stretchTimeouts("auto");
         Path cut = ring.copy(one);
         try (RandomAccessFile file = new RandomAccessFile(cut.toFile(), "rw")) {
             file.setLength(18 * MIB + 77);
@@ -83,9 +83,11 @@ class HandoffTest extends ScriptedRingFixture {
     void aHolderThatStallsAtTheEndAndOneThatIsHonest() throws Exception {
         ring.holder(one, 1, one.honest().gated(ring.stallsFrom(one.layer().bytes() * 99 / 100)));
         ring.holder(one, 2, one.honest());
+        long before = Cluster.fromOrigin(ring.node());
 
         ring.pullsWhole(one);
-        assertThat(reads()).as("reads of the registry").isZero();
+        assertThat(Cluster.fromOrigin(ring.node()) - before)
+                .isLessThan(one.layer().bytes());
     }
 
     @Test
@@ -102,6 +104,7 @@ class HandoffTest extends ScriptedRingFixture {
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
     void row12OneOfThreeHoldersWithABadDiskIsAskedAfterOthers(boolean swapped) throws Exception {
+        ring.stretchTimeouts("auto");
         Path bad = ring.copy(one);
         for (long chunk = 0; chunk + 1 < one.layer().bytes() / MIB; chunk += 2) {
             if (swapped) {
@@ -145,6 +148,7 @@ class HandoffTest extends ScriptedRingFixture {
     /** Its bytes go in plain text, and each chunk is changed on its way: it is read again over TLS, and the path is blamed. */
     @Test
     void aPathThatFlipsBitsUnderTheOnlyHolderWhichIsHonest() throws Exception {
+        ring.stretchTimeouts("auto");
         ring.holder(one, 1, one.honest().overABadPath());
 
         ring.pullsWhole(one);

@@ -52,6 +52,7 @@ class LiarsTest extends ScriptedRingFixture {
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
     void oneForgesALadderAndTheOtherIsHonest(boolean liarFirst) throws Exception {
+        ring.stretchTimeouts("auto");
         int liar = liarFirst ? 1 : 2;
         ring.holder(one, 1, liarFirst ? forged() : one.honest());
         ring.holder(one, 2, liarFirst ? one.honest() : forged());
@@ -64,21 +65,17 @@ class LiarsTest extends ScriptedRingFixture {
 
     @Test
     void everyHolderLiesAndTheRegistrySavesThePull() throws Exception {
-        NodeProcess node = ring.start("n2", "verified");
+        ring.stretchTimeouts("verified");
+        NodeProcess node = ring.node();
         Script forged = forged();
-        ring.holder(node, one, 1, forged);
-        ring.holder(node, one, 2, forged);
+        ring.holder(one, 1, forged);
+        ring.holder(one, 2, forged);
         ring.holder(
-                node,
                 one,
                 3,
                 Script.of(one.layer().digest(), forged.file(), one.layer().file()));
-        ring.pullThrough(node);
-        try {
-            ring.pullsWhole(one);
-        } finally {
-            ring.pullThrough(ring.node());
-        }
+
+        ring.pullsWhole(one);
 
         assertThat(ring.cluster.reads(one.layer())).as("reads of the registry").isPositive();
         assertThat(standing(node, 3)).as("it signed the right ladder").isNotEqualTo("quarantined");
@@ -111,6 +108,7 @@ class LiarsTest extends ScriptedRingFixture {
     /** It signs its false ladder in the other's name, with its own key. */
     @Test
     void whoeverFramesAnotherHarmsNobodyButItself() throws Exception {
+        ring.stretchTimeouts("auto");
         ScriptedMember honest = ring.holder(one, 2, one.honest());
         ring.holder(one, 1, forged().signedAs(honest.id()));
 

@@ -10,6 +10,7 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CountDownLatch;
@@ -37,9 +38,11 @@ final class ScriptedRing implements AutoCloseable {
 
     private final Path directory;
     private final TestCertificates certificates;
-    private final NodeProcess node;
+    private final NodeProcess standard;
+    private final Map<String, NodeProcess> stretched = new HashMap<>();
     private final Containerd containerd;
     private final List<ScriptedMember> members = new ArrayList<>();
+    private NodeProcess node;
     private int cases;
     private CountDownLatch end = new CountDownLatch(1);
 
@@ -47,7 +50,8 @@ final class ScriptedRing implements AutoCloseable {
         this.directory = directory;
         cluster = Cluster.plain(directory).withStandardTimeouts();
         certificates = new TestCertificates(directory, "ring");
-        node = start("n1", "auto");
+        standard = cluster.start(config("n1", "auto"));
+        node = standard;
         containerd = cluster.containerd("c1", node.mirror(), cluster.registry().url());
     }
 
@@ -56,9 +60,16 @@ final class ScriptedRing implements AutoCloseable {
         return new ScriptedRing(directory);
     }
 
-    /** One more daemon, in a ring of its own. */
-    NodeProcess start(String name, String mode) throws IOException, InterruptedException {
-        return cluster.start(config(name, mode));
+    /** Runs this case on a daemon with stretched timeouts and this handoff mode, so that a delay does not change its sources. */
+    void stretchTimeouts(String mode) throws IOException, InterruptedException {
+        NodeProcess running = stretched.get(mode);
+        use(running != null ? running : cluster.start(config(mode, mode), Cluster.STRETCHED));
+        stretched.put(mode, node);
+    }
+
+    private void use(NodeProcess daemon) throws IOException {
+        node = daemon;
+        containerd.mirror(Cluster.REGISTRY, node.mirror(), cluster.registry().url());
     }
 
     NodeConfig config(String name, String mode) throws IOException {
@@ -81,11 +92,6 @@ final class ScriptedRing implements AutoCloseable {
         return containerd;
     }
 
-    /** From now on containerd asks this daemon first. */
-    void pullThrough(NodeProcess other) throws IOException {
-        containerd.mirror(Cluster.REGISTRY, other.mirror(), cluster.registry().url());
-    }
-
     /** What one case is about: an image whose first layer the test's members hold. */
     record Case(int number, SampleImage image, SampleImage.Blob layer) {
         Script honest() throws IOException {
@@ -94,6 +100,7 @@ final class ScriptedRing implements AutoCloseable {
     }
 
     Case next() throws IOException {
+        use(standard);
         cases++;
         SampleImage image = cluster.pushAnother(
                 cases, List.of(new Layer(24 * MIB, Compression.NONE), new Layer(MIB, Compression.NONE)));
@@ -102,17 +109,13 @@ final class ScriptedRing implements AutoCloseable {
 
     /** A holder of the layer, at an address of its own, which the daemon knows of. */
     ScriptedMember holder(Case of, int number, Script script) throws IOException, InterruptedException {
-        return holder(node, of, number, script);
-    }
 
-    ScriptedMember holder(NodeProcess seed, Case of, int number, Script script)
-            throws IOException, InterruptedException {
         String name = name(of, number);
         Config.Tls files = certificates.member(RING, name, Instant.now());
         ScriptedMember member =
-                ScriptedMember.join(name, "127.0.0." + (1 + number), files, RING, seed.control(), script);
+                ScriptedMember.join(name, "127.0.0." + (1 + number), files, RING, node.control(), script);
         members.add(member);
-        Cluster.awaitHolder(seed, name, of.layer.digest());
+        Cluster.awaitHolder(node, name, of.layer.digest());
         return member;
     }
 

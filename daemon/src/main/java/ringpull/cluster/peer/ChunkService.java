@@ -9,6 +9,7 @@ import java.net.SocketAddress;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
 import ringpull.core.blob.BlobFile;
 import ringpull.core.blob.ByteRange;
 import ringpull.core.blob.Chunk;
@@ -36,7 +37,7 @@ public final class ChunkService extends ChunksGrpc.ChunksImplBase {
 
     private final ChunkSource source;
     private final Timeouts timeouts;
-    private final Semaphore reads = new Semaphore(READS_MAX);
+    private final Semaphore reads = new Semaphore(READS_MAX, true);
 
     /**
      * @param source provides complete blobs, and the ranges of downloads that this node vouches for
@@ -56,7 +57,7 @@ public final class ChunkService extends ChunksGrpc.ChunksImplBase {
             refuse(responses, Status.INVALID_ARGUMENT, "no such chunk");
             return;
         }
-        if (!reads.tryAcquire()) {
+        if (!awaitTurn()) {
             refuse(responses, Status.RESOURCE_EXHAUSTED, "other chunks are being read");
             return;
         }
@@ -74,6 +75,16 @@ public final class ChunkService extends ChunksGrpc.ChunksImplBase {
             refuse(responses, Status.UNAVAILABLE, "that chunk cannot be read");
         } finally {
             reads.release();
+        }
+    }
+
+    /** A bad path corrupts many chunks at once, and a caller that is refused stops reading from this node. */
+    private boolean awaitTurn() {
+        try {
+            return reads.tryAcquire(timeouts.nanos(Wait.REREAD_TURN), TimeUnit.NANOSECONDS);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            return false;
         }
     }
 

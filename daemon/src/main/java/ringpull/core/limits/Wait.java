@@ -70,7 +70,7 @@ public enum Wait {
     LADDER(ofSeconds(2)),
     /** A chunk that is read again over TLS, to distinguish a bad path from a bad holder. */
     REREAD(ofSeconds(5)),
-    /** The turn of such a read, while the holder is still downloading the blob. */
+    /** The turn of such a read at the holder. */
     REREAD_TURN(ofSeconds(2)),
     /** A read that arrives before this node knows which blobs it withholds. */
     HOLDER_STARTUP(ofSeconds(5)),
