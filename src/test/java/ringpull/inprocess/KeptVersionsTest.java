@@ -10,7 +10,6 @@ import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import ringpull.cli.Ran;
-import ringpull.core.blob.Digest;
 
 /** The versions that a publisher keeps when the next one fails, and how many it keeps. */
 class KeptVersionsTest extends LocalRingFixture {
@@ -75,7 +74,6 @@ class KeptVersionsTest extends LocalRingFixture {
         assertThat(pinned(node)).hasSize(1);
         assertResolvesTo(node, current);
 
-        Digest left = Digest.of(Files.readAllBytes(small.resolve("shard0")));
         assertThat(add(node, current).exitCode()).as("unchanged files").isZero();
         node.ringpull("unpin", NAME);
         assertThat(add(node, next).exitCode()).isZero();

@@ -74,7 +74,7 @@ final class Registration {
         return pullers;
     }
 
-    /** Returns whether a grant is overdue by {@link SwarmLimits#HOME_SEARCH_NANOS}, in addition to the jitter for a new home. */
+    /** Returns whether a grant is overdue by {@link Wait#HOME_SEARCH}, in addition to the jitter for a new home. */
     boolean isHomeless() {
         return context.nowNanos() - homelessSinceNanos
                 > context.timeouts().nanos(Wait.HOME_SEARCH) + jitterRangeNanos();
