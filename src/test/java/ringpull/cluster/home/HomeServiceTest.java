@@ -6,7 +6,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
-import io.grpc.stub.StreamObserver;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -15,8 +14,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.Test;
@@ -40,7 +37,6 @@ import ringpull.v1.SwarmGrpc;
 import ringpull.v1.SwarmHeard;
 import ringpull.v1.SwarmPieceWish;
 import ringpull.v1.SwarmTag;
-import ringpull.v1.SwarmTagAnswer;
 import ringpull.v1.SwarmTold;
 import ringpull.v1.SwarmWish;
 
@@ -48,7 +44,7 @@ class HomeServiceTest {
     private static final MemberId ID = new MemberId("a".repeat(32));
 
     private interface Questions {
-        void ask(SwarmGrpc.SwarmBlockingStub home, HomeService service);
+        void ask(SwarmGrpc.SwarmBlockingStub home);
     }
 
     /** Asks a ring's only member. */
@@ -69,8 +65,7 @@ class HomeServiceTest {
                     Timeouts.STRETCHED);
             port.add(service);
             Await.until("it to be the home of all", () -> swarm.isHome(Digest.of(new byte[1])));
-            questions.ask(
-                    SwarmGrpc.newBlockingStub(ring.channel(self)).withDeadlineAfter(30, TimeUnit.SECONDS), service);
+            questions.ask(SwarmGrpc.newBlockingStub(ring.channel(self)).withDeadlineAfter(30, TimeUnit.SECONDS));
         }
     }
 
@@ -84,37 +79,7 @@ class HomeServiceTest {
     /** Else the asker would wait until its deadline. */
     @Test
     void aDefectIsAnswered() throws Exception {
-        ask(new Defect(), (home, _) -> assertRefused(Status.Code.INTERNAL, () -> home.resolve(tagQuestion())));
-    }
-
-    /** {@link UncaughtExceptions} fails this test if the answering thread throws. */
-    @Test
-    void anAnswerAfterThePortHasClosedIsDropped() throws Exception {
-        CompletableFuture<Thread> answering = new CompletableFuture<>();
-        StreamObserver<SwarmTagAnswer> stopped = new StreamObserver<>() {
-            @Override
-            public void onNext(SwarmTagAnswer answer) {
-                onCompleted();
-            }
-
-            @Override
-            public void onError(Throwable refusal) {
-                onCompleted();
-            }
-
-            @Override
-            public void onCompleted() {
-                answering.complete(Thread.currentThread());
-                throw new RejectedExecutionException("event executor terminated");
-            }
-        };
-
-        ask(new SilentHome() {}, (_, service) -> {
-            service.resolve(tagQuestion(), stopped);
-            answering.orTimeout(1, TimeUnit.MINUTES).join();
-        });
-
-        assertThat(answering.get().join(Duration.ofMinutes(1))).isTrue();
+        ask(new Defect(), home -> assertRefused(Status.Code.INTERNAL, () -> home.resolve(tagQuestion())));
     }
 
     private static SwarmTag tagQuestion() {
@@ -136,7 +101,7 @@ class HomeServiceTest {
 
         ask(
                 new Defect(),
-                (home, _) -> assertThatNoException().isThrownBy(() -> {
+                home -> assertThatNoException().isThrownBy(() -> {
                     var call = SwarmGrpc.newBlockingV2Stub(home.getChannel()).tell();
                     for (SwarmTold envelope : List.of(asking, quiet, quiet, asking)) {
                         call.write(envelope);
@@ -165,7 +130,7 @@ class HomeServiceTest {
                 .setLength(HomeAnswers.PIECE_BYTES)
                 .build();
 
-        ask(new Pieces(), (home, _) -> {
+        ask(new Pieces(), home -> {
             for (int piece = 0; piece < 20; piece++) {
                 assertThat(home.piece(request).getContent().size()).isEqualTo(HomeAnswers.PIECE_BYTES);
             }

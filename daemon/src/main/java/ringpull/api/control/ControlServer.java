@@ -37,6 +37,7 @@ import ringpull.cluster.blame.Reputation;
 import ringpull.cluster.ring.Holders;
 import ringpull.cluster.ring.Membership;
 import ringpull.cluster.ring.Rendezvous;
+import ringpull.core.limits.LateReplies;
 import ringpull.core.metrics.Deliveries;
 import ringpull.core.trace.Journal;
 import ringpull.jobs.scrub.Verifier;
@@ -134,7 +135,8 @@ public final class ControlServer implements AutoCloseable {
                 .maxInboundMetadataSize(METADATA_BYTES_MAX)
                 .maxConcurrentCallsPerConnection(CALLS_PER_CONNECTION_MAX)
                 .addTransportFilter(pins)
-                .intercept(pins);
+                .intercept(pins)
+                .intercept(new LateReplies());
         services.accept(builder, threads);
         Server server = builder.build();
         ControlServer control = new ControlServer(socket, server, eventLoop, threads);

@@ -7,7 +7,6 @@ import io.grpc.stub.StreamObserver;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.Set;
-import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.Semaphore;
 import java.util.function.LongSupplier;
 import ringpull.cluster.ring.MemberId;
@@ -317,10 +316,8 @@ public final class HomeService extends SwarmGrpc.SwarmImplBase {
             try {
                 Optional<T> found = answer.get();
                 if (found.isPresent()) {
-                    unlessStopped(() -> {
-                        responses.onNext(found.get());
-                        responses.onCompleted();
-                    });
+                    responses.onNext(found.get());
+                    responses.onCompleted();
                 } else {
                     refuse(responses, Status.NOT_FOUND, "ask the origin");
                 }
@@ -340,14 +337,6 @@ public final class HomeService extends SwarmGrpc.SwarmImplBase {
     }
 
     private static void refuse(StreamObserver<?> responses, Status status, String reason) {
-        unlessStopped(() -> responses.onError(status.withDescription(reason).asRuntimeException()));
-    }
-
-    private static void unlessStopped(Runnable send) {
-        try {
-            send.run();
-        } catch (RejectedExecutionException e) {
-            // The port's event loop has stopped, so the caller's connection is already closed.
-        }
+        responses.onError(status.withDescription(reason).asRuntimeException());
     }
 }

@@ -29,6 +29,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import ringpull.core.limits.FailingJobs;
+import ringpull.core.limits.LateReplies;
 import ringpull.core.limits.Periodic;
 import ringpull.v1.kubelet.GetPluginCapabilitiesRequest;
 import ringpull.v1.kubelet.GetPluginCapabilitiesResponse;
@@ -97,6 +98,7 @@ public final class CsiServer implements AutoCloseable {
                             .withChildOption(ChannelOption.SO_KEEPALIVE, null) // gRPC sets it for TCP
                             .bossEventLoopGroup(eventLoop)
                             .workerEventLoopGroup(eventLoop)
+                            .intercept(new LateReplies())
                             .addService(new Registration(driver))
                             .addService(new Identity(driver))
                             .addService(node)

@@ -26,6 +26,7 @@ import ringpull.cluster.ring.GossipMessage;
 import ringpull.cluster.ring.MemberId;
 import ringpull.cluster.ring.RingLimits;
 import ringpull.core.config.HostAndPort;
+import ringpull.core.limits.LateReplies;
 import ringpull.core.tls.PeerIdentity;
 import ringpull.core.tls.PeerTls;
 import ringpull.v1.AdmissionGrpc;
@@ -78,6 +79,7 @@ public final class ControlPort implements Closeable {
                 .addService(new Service());
         senders = new SenderVerifier(tls.isPresent());
         senders.install(builder);
+        builder.intercept(new LateReplies());
         admissions = new AdmissionService(senders);
         builder.addService(admissions);
         for (BindableService service : services) {
