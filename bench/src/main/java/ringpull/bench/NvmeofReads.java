@@ -115,7 +115,7 @@ final class NvmeofReads {
                         System::nanoTime,
                         Timeouts.STANDARD);
                 NvmeofTransport transport =
-                        new NvmeofTransport(socket, new LocalLeasing(exports, sessions), System::nanoTime)) {
+                        new NvmeofTransport(socket, new LocalLeasing(exports, sessions), System::nanoTime, Timeouts.STANDARD)) {
             while (rounds.next()) {
                 turns.round(
                         sink -> transport.read(HOLDER, digest, new ByteRange(0, bytes), sink),
