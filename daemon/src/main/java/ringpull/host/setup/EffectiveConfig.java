@@ -135,7 +135,8 @@ record EffectiveConfig(
                 "concurrent-unpacks",
                 "containerd can unpack images wrongly, because max_concurrent_unpacks is above 1 (folders such as /tmp"
                         + " can lose their owner and mode, and 2.2.0 to 2.2.2 keep deleted files)",
-                "remove the setting from " + where + " or its template, restart containerd, then remove its containers and"
+                "remove the setting from " + where
+                        + " or its template, restart containerd, then remove its containers and"
                         + " images, and pull them again (see docs/unpack.md)"));
     }
 
