@@ -114,8 +114,8 @@ final class NvmeofReads {
                         bytes + (4L << 20),
                         System::nanoTime,
                         Timeouts.STANDARD);
-                NvmeofTransport transport =
-                        new NvmeofTransport(socket, new LocalLeasing(exports, sessions), System::nanoTime, Timeouts.STANDARD)) {
+                NvmeofTransport transport = new NvmeofTransport(
+                        socket, new LocalLeasing(exports, sessions), System::nanoTime, Timeouts.STANDARD)) {
             while (rounds.next()) {
                 turns.round(
                         sink -> transport.read(HOLDER, digest, new ByteRange(0, bytes), sink),

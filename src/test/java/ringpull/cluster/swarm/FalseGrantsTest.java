@@ -51,7 +51,8 @@ class FalseGrantsTest {
                 SECONDS,
                 List.of(),
                 List.of(),
-                false);
+                false,
+                List.of());
     }
 
     private static List<ChunkRun> readFromOrigin(List<SwarmEffect> effects) {

@@ -329,7 +329,8 @@ class PullerTest {
                         SECONDS,
                         List.of(),
                         List.of(),
-                        false)));
+                        false,
+                        List.of())));
         IntStream.range(0, 3).forEach(chunk -> happens(new SwarmEvent.ChunksReceived(BLOB, 7, chunk, false)));
 
         attests(new ChunkRun(0, 1));

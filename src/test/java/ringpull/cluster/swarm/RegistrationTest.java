@@ -48,7 +48,8 @@ class RegistrationTest {
                 10 * SECONDS,
                 List.of(),
                 List.of(),
-                false);
+                false,
+                List.of());
     }
 
     /** Nanoseconds from the home's death until the next in rank hears of this puller. */
@@ -109,7 +110,8 @@ class RegistrationTest {
                 SECONDS,
                 List.of(),
                 List.of(),
-                true);
+                true,
+                List.of());
 
         assertThat(ring.hears(NEXT, hopeless)).noneMatch(effect -> effect instanceof SwarmEffect.Alone);
     }

@@ -194,6 +194,18 @@ class SwarmTest {
         completesWithin(swarm, 1.05);
     }
 
+    @Test
+    void aLeaseThatEndsBeforeItsFirstReportIsNotReadTwice() {
+        long link = 10 * Scenario.GIGABIT;
+        completesWithin(
+                new SwarmSimulation(Scenario.of(48, 1024 * MIB)
+                                .link(link)
+                                .origin(link)
+                                .rtt(0.1))
+                        .startAll(),
+                1.001);
+    }
+
     private static Scenario eight(long seed) {
         return Scenario.of(8, 400 * MIB).link(25_000_000).origin(25_000_000).seed(seed);
     }

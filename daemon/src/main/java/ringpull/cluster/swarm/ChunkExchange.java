@@ -214,8 +214,7 @@ final class ChunkExchange {
 
     /** Adds a member as a neighbour and sends it a hello, unless the mesh is full. */
     void connect(MemberId id) {
-        mesh.freeSlotFor(id);
-        if (mesh.takes(id)) {
+        if (mesh.makeRoomFor(id)) {
             sendHello(mesh.add(id), true);
         }
     }

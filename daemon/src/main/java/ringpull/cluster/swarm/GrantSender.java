@@ -1,5 +1,7 @@
 package ringpull.cluster.swarm;
 
+import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
@@ -19,6 +21,8 @@ final class GrantSender {
 
     /** The number of pullers at which those that read directly from holders were last updated. */
     private int updatedAt;
+
+    private long leasesAnnounced;
 
     /** @param rackPuller null unless this is a rack's home */
     GrantSender(SwarmContext context, PulledBlob blob, @Nullable RackPuller rackPuller) {
@@ -50,6 +54,16 @@ final class GrantSender {
         updatedAt = Math.min(updatedAt, now);
     }
 
+    /** Tells the racks of new leases, so that they are ready to read each chunk as soon as another rack has it. */
+    void updateRacks(LeaseBook book) {
+        if (book.leasesGranted() != leasesAnnounced) {
+            leasesAnnounced = book.leasesGranted();
+            blob.pullers().stream()
+                    .filter(puller -> puller.isRack() && !puller.report.isFinished())
+                    .forEach(this::send);
+        }
+    }
+
     private PullerCounts counts() {
         return new PullerCounts(
                 blob.pullers().size(), blob.finished(), rackPuller == null ? 0 : rackPuller.otherRacks());
@@ -72,7 +86,8 @@ final class GrantSender {
                 reportIntervalNanos(puller),
                 book == null ? List.of() : book.orphans(),
                 book == null ? List.of() : inOtherRacks(puller, book),
-                isRefusedByOrigin());
+                isRefusedByOrigin(),
+                book == null || !puller.isRack() ? List.of() : leasedToOthers(puller, book));
     }
 
     /** Returns the report interval for pullers without leases. It grows with their number to limit the home's load. */
@@ -105,6 +120,25 @@ final class GrantSender {
             }
         }
         return others.longestRuns(SwarmLimits.RUNS_PER_REPORT, List.of());
+    }
+
+    /** Returns the rest of the other pullers' leases, in order and without overlaps, as a message requires. */
+    private static List<ChunkRun> leasedToOthers(PullerRecord puller, LeaseBook book) {
+        List<GrantedLease> leases = book.leases().stream()
+                .filter(lease -> lease.puller != puller)
+                .sorted(Comparator.comparingInt(lease -> lease.next))
+                .limit(SwarmLimits.RUNS_PER_REPORT)
+                .toList();
+        List<ChunkRun> runs = new ArrayList<>();
+        for (GrantedLease lease : leases) {
+            int first = runs.isEmpty()
+                    ? lease.next
+                    : Math.max(lease.next, runs.getLast().end());
+            if (first < lease.end) {
+                runs.add(new ChunkRun(first, lease.end));
+            }
+        }
+        return runs;
     }
 
     /** Returns whether the origin has refused every puller that could download from it. */
@@ -140,7 +174,8 @@ final class GrantSender {
         }
         int wanted = Math.min(SwarmLimits.NEIGHBOURS_WANTED, pullers.size() - 1) - puller.report.neighbourCount();
         Set<MemberId> chosen = new LinkedHashSet<>();
-        if (rackPuller != null && puller.report.neighbourCount() < SwarmLimits.NEIGHBOURS_WANTED) {
+        if (rackPuller != null
+                && (puller.report.neighbourCount() < SwarmLimits.NEIGHBOURS_WANTED || !puller.leases.isEmpty())) {
             chosen.addAll(rackPuller.contacts());
         }
         boolean takesAll = wanted > 0 && pullers.size() <= SwarmLimits.NEIGHBOURS_WANTED;

@@ -93,6 +93,9 @@ final class Home {
         leases.lease(puller);
         grants.send(puller);
         grants.updateDirectReaders(puller);
+        if (rackPuller != null && !report.endedLeases().isEmpty()) {
+            rackPuller.tick();
+        }
     }
 
     /**
@@ -153,7 +156,7 @@ final class Home {
         sizeReported(grant.sizeBytes());
         LeaseBook book = blob.book();
         if (book != null) {
-            rackPuller.learnOtherRacks(book, grant.inOtherRacks());
+            rackPuller.learnOtherRacks(book, grant);
             book.trim(rackPuller.leased(), context.nowNanos()).forEach(grants::send);
         }
         leases.leaseToAll();
@@ -179,6 +182,9 @@ final class Home {
         leases.leaseToAll();
         if (rackPuller == null) {
             budget.tick(blob.source(), blob.wantsStreams());
+            if (book != null) {
+                grants.updateRacks(book);
+            }
         }
     }
 

@@ -36,6 +36,8 @@ final class LeaseBook {
     /** Moving average of the time per chunk, measured on ended leases; 0 until there is a measurement. */
     private long nanosPerChunk;
 
+    private long leasesGranted;
+
     /** Measures the origin streams of all pullers together. No puller can tell whether it only takes bandwidth from the others. */
     private final StreamCount originStreams;
 
@@ -60,6 +62,10 @@ final class LeaseBook {
 
     Collection<GrantedLease> leases() {
         return leases.values();
+    }
+
+    long leasesGranted() {
+        return leasesGranted;
     }
 
     long nanosPerChunk() {
@@ -173,6 +179,7 @@ final class LeaseBook {
     }
 
     private void add(GrantedLease lease) {
+        leasesGranted++;
         leases.put(lease.id, lease);
         lease.puller.leases.put(lease.id, lease);
         lease.puller.leaseBegan(lease);
@@ -214,7 +221,8 @@ final class LeaseBook {
         return lease;
     }
 
-    private int nextFree(@Nullable ChunkBits of, int from) {
+    /** Returns the next chunk of the set (null for all) that can be leased, or -1. */
+    int nextFree(@Nullable ChunkBits of, int from) {
         int at = from;
         while (at < chunks()) {
             at = of == null ? taken.nextClear(at) : of.nextWithout(taken, at);
@@ -237,8 +245,9 @@ final class LeaseBook {
     GrantedLease divide(PullerRecord puller, RunLease.Kind kind, long id, long nowNanos) {
         GrantedLease slowest = null;
         for (GrantedLease g : leases.values()) {
-            boolean slow =
-                    nanosPerChunk > 0 && (nowNanos - g.grantedAtNanos) / (g.next - g.first + 1) > 3 * nanosPerChunk;
+            // The reported progress can be one interval old. On a fast link, a whole lease takes less.
+            long tookNanos = nowNanos - g.grantedAtNanos - SwarmLimits.REPORT_INTERVAL_MIN_NANOS;
+            boolean slow = nanosPerChunk > 0 && tookNanos / (g.next - g.first + 1) > 3 * nanosPerChunk;
             if (g.kind == kind
                     && g.puller != puller
                     && slow
@@ -282,7 +291,7 @@ final class LeaseBook {
     }
 
     /**
-     * Shortens origin leases so that they contain only chunks in {@code leased}.
+     * Shortens origin leases so that they contain only chunks in {@code leased}, and cross-rack leases so that they contain none.
      *
      * @return the pullers whose leases were shortened
      */
@@ -290,10 +299,10 @@ final class LeaseBook {
         List<PullerRecord> shortened = new ArrayList<>();
         for (GrantedLease g : List.copyOf(leases.values())) {
             int end = g.next;
-            while (end < g.end && leased.get(end)) {
+            while (end < g.end && leased.get(end) == (g.kind == RunLease.Kind.ORIGIN)) {
                 end++;
             }
-            if (g.kind == RunLease.Kind.ORIGIN && end < g.end) {
+            if (end < g.end) {
                 shortened.add(g.puller);
                 g.end = end;
                 if (end == g.next) {

@@ -1,6 +1,7 @@
 package ringpull.cluster.swarm;
 
 import java.util.List;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import ringpull.core.limits.Wait;
 
@@ -19,7 +20,10 @@ final class LeaseGranter {
     private static final int OVERLONG_FACTOR = 4;
 
     private static final int LEASES_PER_PULLER = 4;
-    private static final int CROSS_RACK_LEASES_MAX = 16;
+    private static final int CROSS_RACK_LEASES_MAX = 32;
+
+    /** Keeps cross-rack leases as long as the origin leases that they follow, but still divides a backlog. */
+    private static final int CROSS_RACK_SHARERS = 2;
 
     /**
      * For this long after a puller has joined, more are expected, and leases are as short as if they were all
@@ -117,18 +121,21 @@ final class LeaseGranter {
                         .filter(other -> other.isNearOrigin(pullers, nowNanos))
                         .count()
                 : pullers.size();
-        int each = Math.clamp(Math.ceilDiv(STREAMS_MIN, Math.max(1, near)), 1, LEASES_PER_PULLER);
+        int least = Math.clamp(Math.ceilDiv(STREAMS_MIN, Math.max(1, near)), 1, LEASES_PER_PULLER);
+        int each = puller.isRack() ? Math.max(1, Math.ceilDiv(streams(), Math.max(1, near))) : least;
         boolean isUsual = puller.takesOriginLease(each) && hasUsualStream(book, each);
-        if (!(isUsual || (puller.takesAddedLease() && hasAddedStream(book, puller.hasGained(each))))
+        if (!(isUsual || (puller.takesAddedLease() && hasAddedStream(book, puller.hasGained(least))))
                 || !puller.isNearOrigin(pullers, nowNanos)
                 || (blob.isBehind(puller) && !book.leases().isEmpty())) {
             return false;
         }
-        if (puller.hasGained(each)) {
+        if (puller.hasGained(least)) {
             shortenOverlong(book, puller);
         }
         ChunkBits allowed = rackPuller == null ? null : rackPuller.leased();
-        int chunks = originLeaseChunks(book, puller, book.free(allowed), near * each);
+        int chunks = rackPuller != null
+                ? rackPuller.nextLeaseChunks(book)
+                : originLeaseChunks(book, puller, book.free(allowed), near * each);
         GrantedLease lease = book.grant(puller, RunLease.Kind.ORIGIN, allowed, chunks, id, nowNanos);
         if (lease == null && book.orphans().isEmpty()) {
             lease = book.divide(puller, RunLease.Kind.ORIGIN, id, nowNanos);
@@ -147,7 +154,9 @@ final class LeaseGranter {
         long used = rackPuller != null
                 ? book.count(RunLease.Kind.ORIGIN)
                 : book.originReaders().stream()
-                        .mapToInt(puller -> Math.min(puller.originLeases(), each))
+                        .mapToInt(puller -> puller.isRack() && puller.wantedStreams() == 0
+                                ? puller.originLeases()
+                                : Math.min(puller.originLeases(), each))
                         .sum();
         return used < streams();
     }
@@ -203,13 +212,29 @@ final class LeaseGranter {
     private boolean leaseFromOtherRacks(LeaseBook book, PullerRecord puller, long id) {
         if (rackPuller == null
                 || book.count(RunLease.Kind.CROSS_RACK) >= CROSS_RACK_LEASES_MAX
-                || !puller.takesCrossRackLease(LEASES_PER_PULLER)) {
+                || book.nextFree(rackPuller.inOtherRacks(), 0) < 0
+                || !isNextAcrossRacks(book, puller)) {
             return false;
         }
-        int sharers = Math.min(CROSS_RACK_LEASES_MAX, blob.pullers().size());
-        ChunkBits allowed = rackPuller.inOtherRacks();
-        int chunks = LeaseLength.fromMembers(book).chunks(book.chunks(), book.free(allowed), sharers);
-        return book.grant(puller, RunLease.Kind.CROSS_RACK, allowed, chunks, id, context.nowNanos()) != null;
+        int missing = book.chunks() - book.covered().count();
+        int sharers = Math.min(CROSS_RACK_SHARERS, blob.pullers().size());
+        int chunks = Math.min(
+                rackPuller.nextCrossRackChunks(book),
+                LeaseLength.fromMembers(book).chunks(book.chunks(), missing, sharers));
+        return book.grant(puller, RunLease.Kind.CROSS_RACK, rackPuller.inOtherRacks(), chunks, id, context.nowNanos())
+                != null;
+    }
+
+    /** The pullers with the fewest leases come first, because each has to upload its chunks to the rest of the rack. */
+    private boolean isNextAcrossRacks(LeaseBook book, PullerRecord puller) {
+        int each =
+                Math.ceilDiv(CROSS_RACK_LEASES_MAX, Math.max(1, blob.pullers().size()));
+        Predicate<PullerRecord> takes = one -> one.takesCrossRackLease(each)
+                && (!blob.isBehind(one) || book.leases().isEmpty());
+        return takes.test(puller)
+                && blob.pullers().stream()
+                        .filter(other -> other.leases.size() < puller.leases.size())
+                        .noneMatch(takes);
     }
 
     /** Returns the maximum number of concurrent origin leases, without those that pullers add. */

@@ -5,13 +5,15 @@ import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import ringpull.cluster.ring.MemberId;
+import ringpull.core.limits.Wait;
 
 /** The neighbours that exchange chunks of one blob with this node, and how many of them have each chunk. */
 final class Mesh {
-    private static final int CROSS_RACK_NEIGHBOURS_MAX = 16;
+    private static final int CROSS_RACK_NEIGHBOURS_WANTED = 16;
 
     /** In a mesh of at most this size, every puller reads a part for the others, and none refuses a read. */
     static final int SMALL_NEIGHBOURS_MAX = SwarmLimits.STREAMS_PER_BLOB - 1;
@@ -22,6 +24,7 @@ final class Mesh {
     private final List<Neighbour> neighbours = new ArrayList<>();
     private final Set<MemberId> banned = new HashSet<>();
     private final short[] copies;
+    private int inRack;
 
     Mesh(SwarmContext context, int chunks) {
         this.context = context;
@@ -52,38 +55,58 @@ final class Mesh {
         return neighbours.size() <= SMALL_NEIGHBOURS_MAX;
     }
 
-    boolean isFull() {
-        return neighbours.size() >= SwarmLimits.NEIGHBOURS_MAX;
+    /** Returns the number of neighbours that are not in another rack. */
+    int inRack() {
+        return inRack;
+    }
+
+    boolean spansRacks() {
+        return inRack < neighbours.size();
+    }
+
+    /** Marks the neighbours in other racks as interesting, because this node may read more from them. */
+    void wantFromOtherRacks() {
+        neighbours.forEach(neighbour -> neighbour.isUninteresting &= !neighbour.crossRack);
+    }
+
+    /** Neighbours in other racks have their own limit, so that neither kind can displace the other. */
+    private boolean hasRoomFor(MemberId id) {
+        return (context.isCrossRack(id) ? neighbours.size() - inRack : inRack) < SwarmLimits.NEIGHBOURS_MAX;
     }
 
     /** Returns whether the member is not yet a neighbour and can be added. */
     boolean takes(MemberId id) {
-        return !byId.containsKey(id) && !banned.contains(id) && !isFull() && !id.equals(context.self());
+        return !byId.containsKey(id) && !banned.contains(id) && hasRoomFor(id) && !id.equals(context.self());
     }
 
     Neighbour add(MemberId id) {
         Neighbour neighbour = new Neighbour(id, new ChunkBits(chunks), context.isCrossRack(id), context.nowNanos());
         byId.put(id, neighbour);
         neighbours.add(neighbour);
+        inRack += neighbour.crossRack ? 0 : 1;
         return neighbour;
     }
 
     /**
-     * Drops an idle, incomplete cross-rack neighbour if the new member is in another rack and the limit on cross-rack
-     * neighbours is reached.
+     * Returns whether to contact a member. If this node has enough neighbours in other racks, a further one only replaces one that
+     * has stopped announcing chunks. That one is not notified, so that its reads from this node can finish.
      */
-    void freeSlotFor(MemberId id) {
-        if (byId.containsKey(id) || !context.isCrossRack(id)) {
-            return;
+    boolean makeRoomFor(MemberId id) {
+        if (!byId.containsKey(id)
+                && !banned.contains(id)
+                && context.isCrossRack(id)
+                && neighbours.size() - inRack >= CROSS_RACK_NEIGHBOURS_WANTED) {
+            Optional<Neighbour> idle = neighbours.stream()
+                    .filter(other -> other.crossRack && other.chunksInFlight == 0 && !other.has.full())
+                    .filter(other -> context.nowNanos() - other.activeAtNanos
+                            > context.timeouts().nanos(Wait.SILENCE))
+                    .findFirst();
+            if (idle.isEmpty()) {
+                return false;
+            }
+            drop(idle.get().id);
         }
-        List<Neighbour> others =
-                neighbours.stream().filter(neighbour -> neighbour.crossRack).toList();
-        if (others.size() >= CROSS_RACK_NEIGHBOURS_MAX) {
-            others.stream()
-                    .filter(neighbour -> neighbour.chunksInFlight == 0 && !neighbour.has.full())
-                    .findFirst()
-                    .ifPresent(neighbour -> drop(neighbour.id));
-        }
+        return takes(id);
     }
 
     /** Records additional chunks that a neighbour has announced. */
@@ -131,6 +154,7 @@ final class Mesh {
         Neighbour neighbour = byId.remove(id);
         if (neighbour != null) {
             neighbours.remove(neighbour);
+            inRack -= neighbour.crossRack ? 0 : 1;
             forgetHave(neighbour);
         }
     }

@@ -23,12 +23,6 @@ final class NeighbourReads {
     /** Chunks per read in a small mesh, if the neighbour has so many in a row. A reader that is behind then catches up. */
     private static final int CHUNKS_IN_SMALL_MESH = 2;
 
-    /**
-     * Limits cross-rack reads to one in this many chunks of the window. The whole rack shares the link, and it may be
-     * slow.
-     */
-    private static final int CROSS_RACK_ONE_IN = 8;
-
     /** Number of neighbours from which one read each is enough to keep this node's link busy. */
     private static final int NEIGHBOURS_TO_FILL_LINK = 4;
 
@@ -134,9 +128,12 @@ final class NeighbourReads {
 
     private boolean readOne(int windowChunks) {
         int perNeighbour = Math.max(2 * unit, windowChunks / 4);
-        int crossRackLeft = Math.max(1, windowChunks / CROSS_RACK_ONE_IN) - crossRackChunksInFlight;
+        int crossRackLeft = window.crossRackChunks(windowChunks, mesh, context.nowNanos()) - crossRackChunksInFlight;
         while (true) {
-            Neighbour from = leastAsked(perNeighbour, crossRackLeft > 0);
+            Neighbour from = crossRackLeft > 0 && mesh.spansRacks() ? leastAsked(perNeighbour, true) : null;
+            if (from == null) {
+                from = leastAsked(perNeighbour, false);
+            }
             if (from == null) {
                 return false;
             }
@@ -163,7 +160,7 @@ final class NeighbourReads {
      * Returns the neighbour with the fewest chunks in flight, or null if all are busy or have no needed chunk. The
      * search starts at a random position, so that nodes do not all pick the same neighbour.
      */
-    private @Nullable Neighbour leastAsked(int chunksMax, boolean mayBeCrossRack) {
+    private @Nullable Neighbour leastAsked(int chunksMax, boolean isCrossRack) {
         List<Neighbour> neighbours = mesh.neighbours();
         Neighbour best = null;
         int at = neighbours.isEmpty() ? 0 : context.random().nextInt(neighbours.size());
@@ -172,7 +169,7 @@ final class NeighbourReads {
             at = at + 1 == neighbours.size() ? 0 : at + 1;
             if (!neighbour.isUninteresting
                     && exchange.isAccountable(neighbour)
-                    && (mayBeCrossRack || !neighbour.crossRack)
+                    && neighbour.crossRack == isCrossRack
                     && neighbour.chunksInFlight < (best == null ? chunksMax : best.chunksInFlight)
                     && context.nowNanos() >= neighbour.pausedUntilNanos
                     && !hasEnoughReads(neighbour)) {
@@ -190,12 +187,13 @@ final class NeighbourReads {
      * each other.
      */
     private boolean hasEnoughReads(Neighbour neighbour) {
-        int neighbours = mesh.neighbours().size();
+        int neighbours = Math.max(1, neighbour.crossRack ? mesh.neighbours().size() : mesh.inRack());
         int readsMin = neighbours < NEIGHBOURS_TO_FILL_LINK ? 2 : 1;
+        int unitsMax = mesh.spansRacks() && !neighbour.crossRack ? Math.ceilDiv(connections, neighbours) : 1;
         boolean hasEnough = mesh.isSmall()
                 ? context.readsFrom(neighbour.id)
                         >= Math.clamp(connections / neighbours, readsMin, HolderReads.READS_PER_HOLDER_MAX)
-                : connections > 1 && neighbour.chunksInFlight > 0;
+                : connections > 1 && neighbour.chunksInFlight > unit * (unitsMax - 1);
         return hasEnough && (!neighbour.has.full() || !mesh.isComplete());
     }
 
@@ -316,7 +314,9 @@ final class NeighbourReads {
             case BUSY -> {
                 long pauseMinNanos = (PAUSE_NANOS * Math.ceilDiv(unit, CHUNKS_PER_PAUSE * connections))
                         << Math.min(from.busyAnswers++, PAUSE_DOUBLINGS_MAX);
-                from.pausedUntilNanos = context.nowNanos() + Math.clamp(pauseNanos, pauseMinNanos, PAUSE_MAX_NANOS);
+                from.pausedUntilNanos = context.nowNanos()
+                        + Math.clamp(pauseNanos, pauseMinNanos, PAUSE_MAX_NANOS)
+                                / ReadWindow.pauseDivisor(mesh, connections);
             }
             case CUT -> from.pausedUntilNanos = context.nowNanos() + PAUSE_NANOS;
             case REFUSED -> from.pausedUntilNanos = context.nowNanos() + PAUSE_MAX_NANOS;

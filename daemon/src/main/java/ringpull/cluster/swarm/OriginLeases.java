@@ -309,8 +309,8 @@ final class OriginLeases {
             case CUT -> {
                 if (pauseNanos > 0) {
                     giveBack(task, Math.max(pauseNanos, count.failed(context.random())), exchange);
-                    count.overloaded(tasks.size(), context.nowNanos());
-                } else if (count.isExceededBy(tasks.size())) {
+                    count.overloaded(originTasks(), context.nowNanos());
+                } else if (count.isExceededBy(originTasks())) {
                     giveBack(task, 0, exchange);
                 } else {
                     retry(task, exchange);
@@ -319,13 +319,17 @@ final class OriginLeases {
             case BUSY -> {
                 trouble = PullMessage.Trouble.BUSY;
                 giveBack(task, Math.max(pauseNanos, LeaseCount.BACKOFF_NANOS), exchange);
-                count.overloaded(tasks.size(), context.nowNanos());
+                count.overloaded(originTasks(), context.nowNanos());
             }
             case NOT_HELD, REFUSED -> {
                 refused = true;
                 giveBack(task, 0, exchange);
             }
         }
+    }
+
+    private int originTasks() {
+        return (int) tasks.keySet().stream().filter(this::isOriginRead).count();
     }
 
     /** Resumes an interrupted read. After repeated failures at the same chunk, returns the lease and backs off. */

@@ -108,6 +108,7 @@ public sealed interface PullMessage {
      * @param queriedRuns runs for which the home needs to know exactly which pullers have them
      * @param inOtherRacks the runs that other racks have; set only for a rack's home
      * @param isRefusedByOrigin whether the origin has refused every puller that could download from it
+     * @param leasedToOtherRacks the runs that other racks are still reading, one for each lease; set only for a rack's home
      */
     record Grant(
             Digest digest,
@@ -120,7 +121,8 @@ public sealed interface PullMessage {
             long reportIntervalNanos,
             List<ChunkRun> queriedRuns,
             List<ChunkRun> inOtherRacks,
-            boolean isRefusedByOrigin)
+            boolean isRefusedByOrigin,
+            List<ChunkRun> leasedToOtherRacks)
             implements PullMessage {}
 
     /**

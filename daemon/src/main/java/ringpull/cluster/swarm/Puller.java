@@ -139,13 +139,22 @@ final class Puller {
                 leases.leases(),
                 leases.ended(),
                 takesLeases ? leases.leaseLimit() : 0,
-                neighbourCount(),
+                neighboursInRack(),
                 registration.isReregistering(),
                 leases.trouble(),
                 leases.pauseNanos(),
                 List.of(context.self()),
                 registration.silentHomes(),
                 leases.demand());
+    }
+
+    /** The home names further members of the rack until there are enough of these. */
+    private int neighboursInRack() {
+        return transfers == null
+                ? (int) earlyNeighbours.stream()
+                        .filter(id -> !context.isCrossRack(id))
+                        .count()
+                : transfers.exchange.mesh().inRack();
     }
 
     private int neighbourCount() {
@@ -176,6 +185,7 @@ final class Puller {
         if (exchange == null) {
             grant.neighbours().stream().filter(_ -> hasExchanged).forEach(this::rememberNeighbour);
         } else {
+            exchange.mesh().wantFromOtherRacks();
             leases.claimChunks(exchange);
             grant.neighbours().stream().filter(_ -> hasExchanged).forEach(exchange::connect);
         }
@@ -256,6 +266,9 @@ final class Puller {
             leases.ended(read, outcome, pauseNanos, null);
         } else {
             transfers.ended(read, outcome, pauseNanos);
+            if (!scope.isEmpty()) {
+                reportIfDue(); // the next lease comes through two homes, so do not wait for a tick
+            }
         }
     }
 

@@ -10,6 +10,9 @@ final class PullerRecord {
     /** A rack whose origin throughput is lower than another's by this factor is assumed to be behind a slow link. */
     private static final int FAR_FACTOR = 3;
 
+    /** A shorter measurement shows the delay of reports rather than the link. */
+    private static final long MEASUREMENT_NANOS = 200 * SwarmLimits.MILLIS;
+
     final MemberId id;
     final Map<Long, GrantedLease> leases = new LinkedHashMap<>();
     PullMessage.Report report;
@@ -109,10 +112,11 @@ final class PullerRecord {
         if (chunksDownloaded == 0) {
             return leases.isEmpty();
         }
-        return all.stream()
-                .noneMatch(other -> other != this
-                        && other.readsOrigin()
-                        && other.chunksPerSecondMax(nowNanos) > FAR_FACTOR * chunksPerSecond());
+        return lastLeaseEndedAtNanos - firstLeaseAtNanos < MEASUREMENT_NANOS
+                || all.stream()
+                        .noneMatch(other -> other != this
+                                && other.readsOrigin()
+                                && other.chunksPerSecondMax(nowNanos) > FAR_FACTOR * chunksPerSecond());
     }
 
     /** Returns whether the puller can currently download from the origin, or from holders in its place. */
@@ -122,7 +126,7 @@ final class PullerRecord {
 
     /** Returns whether the puller accepts another origin lease. */
     boolean takesOriginLease(int leasesMax) {
-        return readsOrigin() && leases.size() < Math.min(report.leaseLimit(), leasesMax);
+        return readsOrigin() && originLeases() < Math.min(report.leaseLimit(), leasesMax);
     }
 
     int originLeases() {
@@ -150,8 +154,8 @@ final class PullerRecord {
 
     /** Returns whether the puller accepts another cross-rack lease. */
     boolean takesCrossRackLease(int leasesMax) {
-        int added = wantedStreams() > 0 ? Math.max(0, originLeases() - 1) : 0;
-        return leases.size() - added < Math.min(report.leaseLimit(), leasesMax)
+        return report.leaseLimit() > 0
+                && leases.size() - originLeases() < leasesMax
                 && leases.size() < SwarmLimits.LEASES_PER_PULLER;
     }
 }

@@ -30,6 +30,7 @@ final class RackPuller {
     private final Set<MemberId> contacts = new LinkedHashSet<>();
 
     private List<ChunkRun> queriedRuns = List.of();
+    private List<ChunkRun> otherLeases = List.of();
     private @Nullable ChunkBits leased;
     private @Nullable ChunkBits inOtherRacks;
     private boolean isRefusedByOrigin;
@@ -66,6 +67,26 @@ final class RackPuller {
         return new ChunkRun(first.first(), first.end());
     }
 
+    /** Returns what is left of the rack's first lease that has a free chunk. The blob's home has sized it for one stream. */
+    int nextLeaseChunks(LeaseBook book) {
+        int first = book.nextFree(leased(), 0);
+        return leases.values().stream()
+                .mapToInt(held -> held.lease.end() - first)
+                .filter(chunks -> chunks > 0)
+                .min()
+                .orElse(1);
+    }
+
+    /** Returns the chunks from the first free one to the next end of another rack's lease, so that one member follows each lease. */
+    int nextCrossRackChunks(LeaseBook book) {
+        int first = book.nextFree(inOtherRacks(), 0);
+        return otherLeases.stream()
+                .mapToInt(run -> run.end() - first)
+                .filter(chunks -> chunks > 0)
+                .min()
+                .orElse(book.chunks());
+    }
+
     /** Returns the number of other racks in which the blob is being downloaded. */
     int otherRacks() {
         PullerCounts racks = registration.pullers();
@@ -81,7 +102,7 @@ final class RackPuller {
         return leased == null ? none() : leased;
     }
 
-    /** Returns the chunks that other racks have, except those that this rack must download from the origin. */
+    /** Returns the chunks that other racks have or are reading, except those that this rack must download from the origin. */
     ChunkBits inOtherRacks() {
         return inOtherRacks == null ? none() : inOtherRacks;
     }
@@ -156,7 +177,7 @@ final class RackPuller {
             if (next >= end) {
                 leases.remove(held.lease.id());
                 endedLeases.add(held.lease.id());
-                registration.reportSoon();
+                registration.reportCompletedLease();
             }
         }
         updateLeased(book);
@@ -248,9 +269,11 @@ final class RackPuller {
         return true;
     }
 
-    void learnOtherRacks(LeaseBook book, List<ChunkRun> runs) {
+    void learnOtherRacks(LeaseBook book, PullMessage.Grant grant) {
         ChunkBits others = new ChunkBits(book.chunks());
-        runs.forEach(others::setAll);
+        otherLeases = grant.leasedToOtherRacks();
+        grant.inOtherRacks().forEach(others::setAll);
+        otherLeases.forEach(others::setAll);
         inOtherRacks = others;
         updateLeased(book);
     }

@@ -31,6 +31,12 @@ final class ReadWindow {
 
     private static final int CHUNKS_MAX = 256;
 
+    /** Cross-rack reads get one in this many chunks of the window. The whole rack shares the link, and it may be slow. */
+    private static final int CROSS_RACK_ONE_IN = 8;
+
+    /** On a fast link, a rack's members together request what the rack receives in this time. */
+    private static final long CROSS_RACK_NANOS = 200 * SwarmLimits.MILLIS;
+
     private final ChunkRate rate = new ChunkRate();
     private final Timeouts timeouts;
     private final RecentRate recent;
@@ -74,6 +80,17 @@ final class ReadWindow {
         long chunks = (long) Math.ceil(2 * perSecond(nowNanos) * delaySeconds) + (long) UNITS_MIN * unit;
         int moreUnits = Math.max(0, connections(recent, nowNanos) - UNITS_MIN);
         return Math.clamp(chunks, UNITS_MIN, CHUNKS_MAX) + moreUnits * unit;
+    }
+
+    /** Returns how many of them may be requested from other racks. */
+    int crossRackChunks(int windowChunks, Mesh mesh, long nowNanos) {
+        int share = recent.chunksIn(CROSS_RACK_NANOS, nowNanos) / (mesh.inRack() + 1);
+        return Math.max(share, Math.max(1, windowChunks / CROSS_RACK_ONE_IN));
+    }
+
+    /** Shortens the pause after a refusal. A rack has few neighbours to choose from, so on a fast link all would soon be paused. */
+    static int pauseDivisor(Mesh mesh, int connections) {
+        return mesh.spansRacks() ? Math.clamp(SwarmLimits.NEIGHBOURS_WANTED / (mesh.inRack() + 1), 1, connections) : 1;
     }
 
     void received(int chunks, long nowNanos) {

@@ -126,7 +126,8 @@ public final class SwarmDecoder {
                 nanos(m.getReportNanos()),
                 runs(m.getAskedList(), SwarmLimits.RUNS_PER_REPORT),
                 runs(m.getAbroadList(), SwarmLimits.RUNS_PER_REPORT),
-                m.getHopeless());
+                m.getHopeless(),
+                runs(m.getLeasedToOtherRacksList(), SwarmLimits.RUNS_PER_REPORT));
     }
 
     private static List<RunLease> leases(List<SwarmLease> leases) {

@@ -128,6 +128,7 @@ public final class SwarmEncoder {
                 .setReportNanos(m.reportIntervalNanos())
                 .addAllAsked(numbers(m.queriedRuns()))
                 .addAllAbroad(numbers(m.inOtherRacks()))
+                .addAllLeasedToOtherRacks(numbers(m.leasedToOtherRacks()))
                 .setHopeless(m.isRefusedByOrigin());
         if (m.sizeBytes() >= 0) {
             to.setSizeBytes(m.sizeBytes());
