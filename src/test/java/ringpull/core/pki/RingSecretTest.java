@@ -82,7 +82,7 @@ class RingSecretTest {
     @ValueSource(
             strings = {
                 "password",
-                "0001",
+                "000a0b",
                 ONE + "00",
                 "0x" + ONE,
                 ONE + " " + TWO,
