@@ -53,7 +53,7 @@ class RacksTest {
                         .forEach(swarm::kill));
 
         assertThat(completed(swarm).egress()).isLessThan(1.15);
-        assertThat(swarm.makespan())
+        assertThat((long) swarm.makespan())
                 .as("no lease waited for its timeout")
                 .isLessThan(Timeouts.STANDARD.of(Wait.CROSS_RACK_STALL).toSeconds());
     }
