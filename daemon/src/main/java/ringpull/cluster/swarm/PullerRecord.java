@@ -126,7 +126,9 @@ final class PullerRecord {
 
     /** Returns whether the puller accepts another origin lease. */
     boolean takesOriginLease(int leasesMax) {
-        return readsOrigin() && originLeases() < Math.min(report.leaseLimit(), leasesMax);
+        // A rack's leases increase gradually. Concurrent ones end late, so a near rack would at first seem slow.
+        int limit = isRack() ? Math.clamp(chunksDownloaded, 1, leasesMax) : leasesMax;
+        return readsOrigin() && originLeases() < Math.min(report.leaseLimit(), limit);
     }
 
     int originLeases() {
