@@ -3,6 +3,7 @@ package ringpull;
 import com.google.common.base.Throwables;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.extension.AfterAllCallback;
@@ -31,8 +32,14 @@ public final class UncaughtExceptions implements BeforeAllCallback, AfterEachCal
         Thread.setDefaultUncaughtExceptionHandler(UncaughtExceptions::record);
     }
 
+    /** Background work of a closed daemon ends like this, when it uses a stopped pool. A real daemon's process exits instead. */
+    private static boolean isShutdown(Throwable cause) {
+        return cause instanceof RejectedExecutionException || cause instanceof InterruptedException;
+    }
+
     private static void record(Thread thread, Throwable thrown) {
-        if (Throwables.getCausalChain(thrown).stream().noneMatch(EXPECTED::contains)) {
+        if (Throwables.getCausalChain(thrown).stream()
+                .noneMatch(cause -> EXPECTED.contains(cause) || isShutdown(cause))) {
             String message = "uncaught, in this test or another: " + thrown + " in " + thread;
             System.err.print("uncaught in " + thread + ": " + Throwables.getStackTraceAsString(thrown));
             PENDING.compareAndSet(null, new AssertionError(message, thrown));

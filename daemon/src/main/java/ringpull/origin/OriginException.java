@@ -3,6 +3,7 @@ package ringpull.origin;
 import com.google.common.base.Throwables;
 import java.security.cert.CertificateException;
 import java.time.Duration;
+import java.util.concurrent.RejectedExecutionException;
 import javax.net.ssl.SSLPeerUnverifiedException;
 import ringpull.core.blob.Reason;
 
@@ -165,5 +166,15 @@ public abstract sealed class OriginException extends Exception {
         public Malformed(String message) {
             super(message);
         }
+    }
+
+    /** Converts the failure of a task on a pool of the daemon, which interrupts its tasks when it stops. */
+    public static OriginException ofTask(Throwable failure) {
+        return switch (failure) {
+            case OriginException expected -> expected;
+            case InterruptedException _, RejectedExecutionException _ ->
+                new Unreachable("the daemon is stopping", failure);
+            default -> throw new IllegalStateException(failure);
+        };
     }
 }

@@ -364,4 +364,19 @@ class SharedTagsTest {
         assertThat(tags.answerPeer(TAG, Duration.ofMinutes(1))).isInstanceOf(HomeAnswers.Tag.class);
         assertThat(questions).hasValue(1);
     }
+
+    @Test
+    void shutdownDuringALookupIsNoInternalError() throws Exception {
+        OriginTags origin =
+                LocalTags.of(new Counted(new CountDownLatch(1)), store.tags(), Duration.ofHours(1), clock::get);
+        Future<Tags.TagOutcome> answer = threads.submit(() -> origin.resolve(TAG));
+        Await.until("the origin is asked", () -> questions.get() == 1);
+
+        origin.close();
+
+        assertThat(answer.get())
+                .isInstanceOf(Tags.TagOutcome.Unresolved.class)
+                .asString()
+                .contains("the daemon is stopping");
+    }
 }

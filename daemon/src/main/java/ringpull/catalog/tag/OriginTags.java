@@ -86,7 +86,7 @@ public final class OriginTags implements Tags, AutoCloseable {
             return new TagOutcome.Unresolved(Reason.UNREACHABLE, "this daemon is stopping");
         }
         try {
-            Optional<Origin.TagAnswer> answer = Tasks.within(within, asked, Tasks.only(OriginException.class));
+            Optional<Origin.TagAnswer> answer = Tasks.within(within, asked, OriginException::ofTask);
             if (answer.isEmpty()) {
                 return late(tag, within);
             }

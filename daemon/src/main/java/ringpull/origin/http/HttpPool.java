@@ -58,6 +58,7 @@ public final class HttpPool {
     private final SilentSites silentSites;
     private final PoolingHttpClientConnectionManager connections;
     private final CloseableHttpClient client;
+    private volatile boolean isClosed;
 
     /**
      * @param table the configuration table that names CAs
@@ -154,6 +155,9 @@ public final class HttpPool {
             }
             throw failure(url, e, request.isCancelled());
         } catch (IllegalStateException e) {
+            if (isClosed) {
+                throw new OriginException.Unreachable("the daemon is stopping", e);
+            }
             // The HTTP client may throw this on an interrupt, or on a timeout while it connects.
             if (!(e instanceof CancellationException || request.isCancelled())) {
                 throw e;
@@ -274,6 +278,7 @@ public final class HttpPool {
 
     /** Closes every connection, also those in use. */
     void close() {
+        isClosed = true;
         client.close(CloseMode.IMMEDIATE);
     }
 }

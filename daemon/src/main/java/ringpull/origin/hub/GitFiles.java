@@ -96,11 +96,7 @@ final class GitFiles implements AutoCloseable {
     }
 
     private HubAnswer await(CompletableFuture<HubAnswer> download) throws OriginException, InterruptedException {
-        return Tasks.within(timeouts.of(Wait.HUB_BODY), download, e -> switch (e) {
-                    case OriginException failure -> failure;
-                    case InterruptedException _ -> new OriginException.Unreachable("the daemon is stopping");
-                    default -> throw new IllegalStateException("hashing a file of the hub", e);
-                })
+        return Tasks.within(timeouts.of(Wait.HUB_BODY), download, OriginException::ofTask)
                 .orElse(HubAnswer.HASHING);
     }
 
