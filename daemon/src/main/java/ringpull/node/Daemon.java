@@ -326,7 +326,7 @@ final class Daemon implements AutoCloseable {
                         config.mirror()::excludes,
                         unpack.pulls),
                 new HubContext(
-                        new HubGrants(fetching.hub, clock),
+                        new HubGrants(fetching.hub, clock, node.timeouts()),
                         fetching.privateImages,
                         fetching.names,
                         fetching.signatures.map(Signatures::models),

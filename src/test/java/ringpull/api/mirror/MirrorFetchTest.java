@@ -176,7 +176,11 @@ class MirrorFetchTest {
                         _ -> false,
                         Optional.empty()),
                 new HubContext(
-                        new HubGrants(new ScriptedHub(), clock), images, new NoArrivals(), Optional.empty(), () -> 0));
+                        new HubGrants(new ScriptedHub(), clock, Timeouts.STRETCHED),
+                        images,
+                        new NoArrivals(),
+                        Optional.empty(),
+                        () -> 0));
         return MirrorServer.bind(TestConfig.of("mirror.port = 0").mirror(), context, clock);
     }
 

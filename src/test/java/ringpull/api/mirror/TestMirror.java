@@ -86,7 +86,7 @@ public final class TestMirror implements AutoCloseable {
                 new RegistryContext(
                         tags, lists, images, new NoArrivals(), Optional.empty(), settings::excludes, Optional.empty()),
                 new HubContext(
-                        new HubGrants(hub, now::get),
+                        new HubGrants(hub, now::get, Timeouts.STRETCHED),
                         images,
                         new NoArrivals(),
                         Optional.empty(),

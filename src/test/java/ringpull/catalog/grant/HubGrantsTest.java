@@ -2,6 +2,8 @@ package ringpull.catalog.grant;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.io.ByteArrayInputStream;
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -9,6 +11,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import ringpull.catalog.grant.HubGrants.Answer;
@@ -17,6 +20,7 @@ import ringpull.catalog.hub.HubFailed;
 import ringpull.catalog.hub.ScriptedHub;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.Reason;
+import ringpull.core.limits.Timeouts;
 import ringpull.origin.hub.HubAnswer;
 import ringpull.origin.hub.HubPath;
 import ringpull.origin.hub.HubRead;
@@ -36,7 +40,7 @@ class HubGrantsTest {
     private Instant now = Instant.parse("2026-01-01T00:00:00Z");
     private final ScriptedHub hub = new ScriptedHub();
     private final List<String> asked = new ArrayList<>();
-    private final HubGrants grants = new HubGrants(hub, () -> now);
+    private final HubGrants grants = new HubGrants(hub, () -> now, Timeouts.STRETCHED);
     private String reader = "Bearer ours";
     private boolean gone;
 
@@ -50,10 +54,35 @@ class HubGrantsTest {
         hub.answersClients((path, authorization) -> {
             check();
             asked.add(authorization);
-            return authorization.equals(reader)
+            if (path.isApi()) {
+                return shardList();
+            }
+            return authorization.equals(reader) || path.text().endsWith(".png")
                     ? new HubReply(302, Map.of(), Optional.of(FILE))
                     : new HubReply(403, Map.of("x-error-code", "GatedRepo"), Optional.empty());
         });
+    }
+
+    /** The list is public, and so is the picture, which is its largest file. */
+    private static HubReply shardList() {
+        String entry = "{\"type\":\"file\",\"path\":\"%s\",\"size\":%d,\"oid\":\"" + COMMIT
+                + "\",\"lfs\":{\"oid\":\"%064x\"}}";
+        String json = IntStream.rangeClosed(1, 21)
+                .mapToObj(i -> entry.formatted(i == 21 ? "card.png" : "weights" + i, i, i))
+                .toList()
+                .toString();
+        return new HubReply(
+                200, Map.of(), new ByteArrayInputStream(json.getBytes(StandardCharsets.UTF_8)), Optional.empty());
+    }
+
+    private Answer askShard(int number, String authorization) throws InterruptedException {
+        return ask(new HubPath(FIXED.text() + number), authorization);
+    }
+
+    private void readTenShards() throws InterruptedException {
+        for (int i = 1; i <= 10; i++) {
+            assertThat(askShard(i, "Bearer ours")).isInstanceOf(Answer.Granted.class);
+        }
     }
 
     private void check() throws HubFailed {
@@ -149,5 +178,40 @@ class HubGrantsTest {
         assertThat(ask(MAIN, "Bearer ours")).isInstanceOf(Answer.Relayed.class);
         gone = true;
         assertThat(ask(MAIN, "Bearer ours")).as("the hub took it back").isInstanceOf(Answer.Failed.class);
+    }
+
+    @Test
+    void oneCheckCoversAllShardsOfACommitForFifteenMinutes() throws InterruptedException {
+        readTenShards();
+        now = now.plus(Duration.ofMinutes(14));
+        assertThat(askShard(11, "Bearer ours"))
+                .isInstanceOfSatisfying(
+                        Answer.Granted.class,
+                        answer -> assertThat(answer.grant().digest().hex()).endsWith("000b"));
+        assertThat(asked).filteredOn("Bearer ours"::equals).hasSize(4);
+
+        reader = "nobody";
+        now = now.plus(Duration.ofMinutes(1));
+        assertThat(askShard(11, "Bearer ours")).isInstanceOf(Answer.Relayed.class);
+    }
+
+    @Test
+    void refusalEndsTheCheckOfACommit() throws InterruptedException {
+        readTenShards();
+        reader = "nobody";
+        ask(MAIN, "Bearer ours");
+
+        assertThat(askShard(11, "Bearer ours")).isInstanceOf(Answer.Relayed.class);
+    }
+
+    @Test
+    void publicListAndModelCardOpenNoShard() throws InterruptedException {
+        readTenShards();
+        for (int i = 0; i < 2; i++) {
+            assertThat(ask(new HubPath(FIXED.text() + i + ".png"), "Bearer wrong"))
+                    .isInstanceOf(Answer.Granted.class);
+        }
+
+        assertThat(askShard(1, "Bearer wrong")).isInstanceOf(Answer.Relayed.class);
     }
 }

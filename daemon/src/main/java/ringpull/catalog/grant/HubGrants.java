@@ -18,6 +18,7 @@ import ringpull.core.blob.Digest;
 import ringpull.core.blob.Grant;
 import ringpull.core.blob.Source;
 import ringpull.core.limits.Caches;
+import ringpull.core.limits.Timeouts;
 import ringpull.origin.hub.CommitAnswers;
 import ringpull.origin.hub.CommitFiles;
 import ringpull.origin.hub.HubAnswer;
@@ -30,8 +31,8 @@ import ringpull.origin.hub.HubScope;
 import ringpull.origin.hub.HubWrite;
 
 /**
- * Decides which answer of a model hub a client gets. Files that the hub does not serve anonymously are requested one by
- * one with the client's token. A successful request is cached for some minutes. Only hashes of tokens are stored.
+ * Decides which answer of a model hub a client gets. Files that the hub does not serve anonymously are checked
+ * with the client's token. A successful request is cached for some minutes. Only hashes of tokens are stored.
  * Thread-safe.
  */
 public final class HubGrants {
@@ -43,6 +44,7 @@ public final class HubGrants {
 
     private final Hub hub;
     private final ListRecorder lists;
+    private final CommitGrants commits;
     private final InstantSource clock;
     private final Set<String> forClients;
     private final Map<Credential, Given> files;
@@ -77,9 +79,10 @@ public final class HubGrants {
         record Failed(HubFailed why) implements Answer {}
     }
 
-    public HubGrants(Hub hub, InstantSource clock) {
+    public HubGrants(Hub hub, InstantSource clock, Timeouts timeouts) {
         this.hub = hub;
         this.lists = new ListRecorder(hub);
+        this.commits = new CommitGrants(hub, this::relay, clock, timeouts);
         this.clock = clock;
         this.forClients = Caches.set(AccessGrants.REPOSITORIES_MAX, AccessGrants.REFUSED, clock);
         this.files = Caches.map(FILES_MAX, AccessGrants.LASTS, clock);
@@ -218,6 +221,11 @@ public final class HubGrants {
         HubPath path = read.path();
         // Taken before the request, so that a late success does not override a refusal that has arrived meanwhile.
         UUID session = session(Reader.of(path, authorization));
+        Optional<CommitGrants.Listed> listed = commits.file(path, authorization, session);
+        if (listed.isPresent() && session.equals(sessions.get(Reader.of(path, authorization)))) {
+            files.put(credential, new Given(listed.get().answer(), listed.get().at(), session));
+            return granted(path, listed.get().answer(), authorization, Optional.empty());
+        }
         try {
             HubReply reply = relay(read);
             if (reply.file().isEmpty()) {
@@ -266,7 +274,7 @@ public final class HubGrants {
         UUID session = sessions.get(Reader.of(path, authorization));
         return path.source()
                 .map(name -> files.get(Credential.of(name, authorization)))
-                .filter(given -> given.session.equals(session));
+                .filter(given -> given.session.equals(session) && age(given).compareTo(AccessGrants.LASTS) < 0);
     }
 
     private Duration age(Given given) {
@@ -304,6 +312,7 @@ public final class HubGrants {
 
     /** Discards a grant that the hub has revoked. */
     public void forget(HubPath path, Grant grant) {
+        commits.forget(path, session(Reader.of(path, grant.authorization())));
         path.source().ifPresent(name -> files.remove(Credential.of(name, grant.authorization())));
     }
 }

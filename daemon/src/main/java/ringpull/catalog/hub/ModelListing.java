@@ -13,6 +13,7 @@ import java.util.HashSet;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
 import java.util.regex.Matcher;
@@ -101,6 +102,20 @@ public final class ModelListing {
         }
         return files.orElseThrow(() -> new HubFailed.NeedsToken(
                 "the file list of " + repository.name() + " is too large, or requires a token"));
+    }
+
+    /** Returns the list of a commit, as the hub shows it to this token; empty if it cannot be recorded. Fails if it has more pages. */
+    public static Optional<CommitFiles> ifShort(
+            Hub hub, HubRepository repository, String commit, String authorization, int pagesMax)
+            throws HubFailed, InterruptedException {
+        AtomicInteger opened = new AtomicInteger();
+        Pages pages = path -> {
+            if (opened.incrementAndGet() > pagesMax) {
+                throw tooLarge(repository.name(), pagesMax + " pages");
+            }
+            return hub.askFor(new HubRead(path, false, Optional.of(authorization)));
+        };
+        return new ModelListing(repository, repository.name(), pages).files(repository.tree(commit), commit, _ -> {});
     }
 
     /** Returns the name that the hub has for a repository, which differs after a rename. Some mirrors state none. */
