@@ -232,4 +232,17 @@ class ColdStartTest extends LocalRingFixture {
             }
         }
     }
+
+    @Test
+    void nodesInZonesAndANodeWithoutOneShareADownload() throws Exception {
+        for (String zone : List.of("a/", "b/")) {
+            ring.grow(2, config -> config.rack(zone));
+        }
+        ring.grow(1);
+        KnownBlob blob = ring.blob(SIZE);
+
+        ring.atOnce(ring.nodes(), node -> node.pull(blob));
+
+        assertOneCopy(valve().sentBytes(), blob);
+    }
 }

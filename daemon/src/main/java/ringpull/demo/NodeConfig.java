@@ -14,7 +14,7 @@ import java.util.Optional;
  *     107 bytes
  * @param seeds the peer control addresses of other daemons, as {@code host:port}
  * @param quota the store quota in configuration syntax, such as {@code 2 GiB} or {@code 20 %}
- * @param rack the rack name; empty for none
+ * @param rack the rack name, or {@code zone/rack}; empty for none
  * @param mirrorPort the mirror's port; 0 for any free port
  * @param certificates TLS files for both peer ports; empty for plaintext, unless {@code peer} sets a secret file
  * @param peer TOML lines for the {@code [peer]} table, including the address
@@ -149,7 +149,11 @@ public record NodeConfig(
         lines.add("name = " + quoted(name));
         lines.add("state = " + quoted(directory.resolve("state").toString()));
         lines.add("control_socket = " + quoted(directory.resolve("r.sock").toString()));
-        lines.add("rack = " + quoted(rack));
+        int slash = rack.indexOf('/');
+        lines.add("rack = " + quoted(rack.substring(slash + 1)));
+        if (slash > 0) {
+            lines.add("zone = " + quoted(rack.substring(0, slash)));
+        }
         lines.add("stop_grace = \"10 s\"");
         lines.add("[peer]");
         lines.add(peer);

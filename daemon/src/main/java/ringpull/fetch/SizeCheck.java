@@ -54,7 +54,7 @@ final class SizeCheck {
         }
         List<Hedge.Attempt<OptionalLong, RuntimeException>> attempts =
                 List.of(() -> Optional.of(askOrigin()), () -> Optional.of(OptionalLong.empty()));
-        OptionalLong reported = Hedge.first(attempts, timeouts).orElseThrow();
+        OptionalLong reported = Hedge.first(attempts, timeouts.fixed()).orElseThrow();
         if (reported.isPresent() && reported.getAsLong() != sizeBytes) {
             throw new SizeDiffers(sizeBytes, reported.getAsLong());
         }

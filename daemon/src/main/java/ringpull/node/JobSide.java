@@ -44,7 +44,7 @@ final class JobSide implements AutoCloseable {
                 "throttle",
                 Throttle.start(() -> live.of(LiveConfig.Part.LIMITS).limits(), members.limiters, ring, clock));
         live.follow(LiveConfig.Part.LIMITS, parts, _ -> throttle::apply);
-        for (Restriction restriction : Restriction.values()) {
+        for (Restriction restriction : List.of(Restriction.PAUSED, Restriction.PRESSURE, Restriction.CORDONED)) {
             node.meters().gauge("ringpull.restrained", ring, own -> own.has(restriction) ? 1 : 0, restriction.label());
         }
         ContentSharing content = parts.add(

@@ -176,9 +176,7 @@ final class MemberSide implements Place {
                 config.node().rack(),
                 config.node().zone(),
                 MemberVersion.add(
-                        PeerTransports.announced(
-                                config.peer(), rdma, nvmeof.exports().isPresent()),
-                        CommandLineApp.version()),
+                        PeerTransports.announced(config, rdma, nvmeof.exports().isPresent()), CommandLineApp.version()),
                 config.ring().weight());
     }
 

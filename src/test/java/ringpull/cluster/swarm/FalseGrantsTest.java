@@ -52,7 +52,8 @@ class FalseGrantsTest {
                 List.of(),
                 List.of(),
                 false,
-                List.of());
+                List.of(),
+                PullMessage.OriginAdvice.NONE);
     }
 
     private static List<ChunkRun> readFromOrigin(List<SwarmEffect> effects) {

@@ -27,15 +27,15 @@ class HolderReadsTest {
 
     private final TestRing ring = new TestRing(1);
     private final SwarmContext context = new SwarmContext(ring.self, ring, new Random(1), Timeouts.STANDARD);
-    private final ChunkExchange exchange = new ChunkExchange(context, BLOB, 1, new Mesh(context, 1));
+    private final ChunkExchange exchange = new ChunkExchange(context, BLOB, 1, new Mesh(context, "", 1));
     private final NeighbourReads neighbours = new NeighbourReads(context, BLOB, exchange, _ -> true);
-    private final HolderPool pool = new HolderPool(context, false);
+    private final HolderPool pool = new HolderPool(context, "", false);
     private final HolderReads holders = new HolderReads(context, BLOB, exchange, pool);
     private long fromNeighbour;
     private long fromHolder;
 
     private List<SwarmEffect> newReads() {
-        holders.readIfStarved(PULLERS);
+        holders.readIfStarved(PULLERS, false);
         neighbours.readMore();
         return context.takeEffects();
     }
@@ -65,9 +65,9 @@ class HolderReadsTest {
 
     @Test
     void theChunksOfASilentHolderAreRequestedElsewhereWhileItIsStillAsked() {
-        HolderPool two = new HolderPool(context, false);
+        HolderPool two = new HolderPool(context, "", false);
         HolderReads reads =
-                new HolderReads(context, BLOB, new ChunkExchange(context, BLOB, 1, new Mesh(context, 1)), two);
+                new HolderReads(context, BLOB, new ChunkExchange(context, BLOB, 1, new Mesh(context, "", 1)), two);
         Map<MemberId, Integer> distances = Map.of(member(1), 1, member(2), 2);
         two.update(new HolderSet(distances, 0));
         reads.readDirectly(0);
@@ -92,7 +92,7 @@ class HolderReadsTest {
     void silentHoldersGiveWayOnlyToAnOrigin() {
         HolderSet silent = new HolderSet(Map.of(member(1), 1), 0, Set.of(member(1)));
         for (boolean hasOrigin : List.of(true, false)) {
-            HolderPool one = new HolderPool(context, hasOrigin);
+            HolderPool one = new HolderPool(context, "", hasOrigin);
             one.update(silent);
             assertThat(one.isEmpty()).isEqualTo(hasOrigin);
             one.update(new HolderSet(silent.distances(), 0));
@@ -119,7 +119,7 @@ class HolderReadsTest {
 
     @Test
     void aChunkThatANeighbourSkippedIsRequestedAgainOnlyWhenTheReadHasEnded() {
-        ChunkExchange two = new ChunkExchange(context, BLOB, 2, new Mesh(context, 2));
+        ChunkExchange two = new ChunkExchange(context, BLOB, 2, new Mesh(context, "", 2));
         NeighbourReads reads = new NeighbourReads(context, BLOB, two, _ -> true);
         two.hello(member(5), new PullMessage.Hello(BLOB, false, List.of(new ChunkRun(0, 2)), List.of(), 0));
         reads.readMore();
@@ -155,9 +155,9 @@ class HolderReadsTest {
     }
 
     private HolderReads readsInMeshOfSix(Digest blob) {
-        ChunkExchange chunks = new ChunkExchange(context, blob, 2, new Mesh(context, 2));
+        ChunkExchange chunks = new ChunkExchange(context, blob, 2, new Mesh(context, "", 2));
         IntStream.range(10, 16).forEach(i -> chunks.connect(member(i)));
-        HolderPool one = new HolderPool(context, false);
+        HolderPool one = new HolderPool(context, "", false);
         one.update(new HolderSet(Map.of(member(9), 1), 1));
         return new HolderReads(context, blob, chunks, one);
     }

@@ -330,7 +330,8 @@ class PullerTest {
                         List.of(),
                         List.of(),
                         false,
-                        List.of())));
+                        List.of(),
+                        PullMessage.OriginAdvice.NONE)));
         IntStream.range(0, 3).forEach(chunk -> happens(new SwarmEvent.ChunksReceived(BLOB, 7, chunk, false)));
 
         attests(new ChunkRun(0, 1));

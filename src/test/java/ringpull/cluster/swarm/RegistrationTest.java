@@ -49,7 +49,8 @@ class RegistrationTest {
                 List.of(),
                 List.of(),
                 false,
-                List.of());
+                List.of(),
+                PullMessage.OriginAdvice.NONE);
     }
 
     /** Nanoseconds from the home's death until the next in rank hears of this puller. */
@@ -111,7 +112,8 @@ class RegistrationTest {
                 List.of(),
                 List.of(),
                 true,
-                List.of());
+                List.of(),
+                PullMessage.OriginAdvice.NONE);
 
         assertThat(ring.hears(NEXT, hopeless)).noneMatch(effect -> effect instanceof SwarmEffect.Alone);
     }

@@ -174,7 +174,8 @@ class StrangeMessagesTest {
                             some(this::run),
                             some(this::run),
                             random.nextInt(20) == 0,
-                            some(this::run));
+                            some(this::run),
+                            PullMessage.OriginAdvice.NONE);
                 case 2, 3 -> report(about);
                 case 4 -> new PullMessage.Hello(about, random.nextBoolean(), some(this::run), List.of(), 0);
                 case 5 -> new PullMessage.Have(about, some(this::run), List.of(), 0);

@@ -22,7 +22,7 @@ class SilentHolderTest {
     private static final InetSocketAddress HOLDER = new InetSocketAddress(InetAddress.getLoopbackAddress(), 7747);
 
     private final AtomicLong nanos = new AtomicLong();
-    private final SilentHolders silent = new SilentHolders(nanos::get, Duration.ofSeconds(2));
+    private final SilentHolders silent = new SilentHolders(nanos::get, Timeouts.STANDARD);
 
     private void advanceSeconds(int seconds) {
         nanos.addAndGet(Duration.ofSeconds(seconds).toNanos());

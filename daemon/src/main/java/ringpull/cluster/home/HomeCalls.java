@@ -8,7 +8,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
+import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import ringpull.cluster.ring.Address;
@@ -20,6 +23,7 @@ import ringpull.cluster.swarm.wire.Ping;
 import ringpull.core.limits.Caches;
 import ringpull.core.limits.Hedge;
 import ringpull.core.limits.RunningTime;
+import ringpull.core.limits.Timeouts;
 import ringpull.core.limits.Wait;
 import ringpull.v1.SwarmGrpc;
 
@@ -34,6 +38,7 @@ final class HomeCalls {
     /** For this long after a member was silent, its substitute is asked without waiting. */
     private static final Duration SILENCE_REMEMBERED = Duration.ofSeconds(10);
 
+    private static final Duration BUSY_PAUSE = Duration.ofMillis(50);
     private static final int SILENT_MAX = 1_024;
     private static final Logger log = LoggerFactory.getLogger(HomeCalls.class);
 
@@ -68,12 +73,22 @@ final class HomeCalls {
      * @param order the home, then its substitutes
      */
     <T> Optional<T> askInOrder(List<Member> order, Request<T> request) throws InterruptedException {
+        return askInOrder(order, request, ring.timeouts());
+    }
+
+    /** The same for a client whose timeout is a few seconds, whatever the load. */
+    <T> Optional<T> askPromptly(List<Member> order, Request<T> request) throws InterruptedException {
+        return askInOrder(order, request, ring.timeouts().fixed());
+    }
+
+    private <T> Optional<T> askInOrder(List<Member> order, Request<T> request, Timeouts timeouts)
+            throws InterruptedException {
         List<Hedge.Attempt<Optional<T>, RuntimeException>> attempts = new ArrayList<>();
         for (Member member : order) {
-            attempts.add(new Asked<>(new Home(member, !attempts.isEmpty()), request));
+            attempts.add(new Asked<>(new Home(member, !attempts.isEmpty(), timeouts), request));
         }
         attempts.add(() -> Optional.of(Optional.empty()));
-        return Hedge.first(attempts, ring.timeouts()).flatMap(answer -> answer);
+        return Hedge.first(attempts, timeouts).flatMap(answer -> answer);
     }
 
     /**
@@ -82,18 +97,37 @@ final class HomeCalls {
      * @param prompt whether a healthy member always answers in time. If so, a timeout suspends calls to the member for a while
      */
     <T> Optional<T> ask(Member member, Wait wait, boolean prompt, Call<T> call) throws InterruptedException {
-        return new Home(member, false).ask(wait, prompt, call);
+        return new Home(member, false, ring.timeouts().fixed()).ask(wait, prompt, call);
+    }
+
+    /** Repeats a call that a busy member has refused, for up to half of its timeout. The origin would otherwise get all such requests. */
+    static <T> T retryWhileBusy(Supplier<T> call, Duration timeout) throws InterruptedException {
+        long endNanos = System.nanoTime() + timeout.toNanos() / 2;
+        for (long pauseNanos = BUSY_PAUSE.toNanos(); ; pauseNanos *= 2) {
+            try {
+                return call.get();
+            } catch (StatusRuntimeException e) {
+                long leftNanos = endNanos - System.nanoTime();
+                if (e.getStatus().getCode() != Status.Code.RESOURCE_EXHAUSTED || leftNanos <= 0) {
+                    throw e;
+                }
+                TimeUnit.NANOSECONDS.sleep(
+                        Math.min(leftNanos, ThreadLocalRandom.current().nextLong(pauseNanos, 2 * pauseNanos)));
+            }
+        }
     }
 
     /** One member during one request. */
     final class Home {
         private final Member member;
         private final boolean isSubstitute;
+        private final Timeouts timeouts;
 
         /** Whether the member has responded to a ping or to the last call. Its lack of an answer is then final. */
         private volatile boolean responds;
 
-        private Home(Member member, boolean isSubstitute) {
+        private Home(Member member, boolean isSubstitute, Timeouts timeouts) {
+            this.timeouts = timeouts;
             this.member = member;
             this.isSubstitute = isSubstitute;
         }
@@ -109,8 +143,10 @@ final class HomeCalls {
                 Channel channel = ring.channel(member);
                 RunningTime.Stopwatch watch = ring.timeouts().clock().start();
                 try {
-                    T answer = call.on(SwarmGrpc.newBlockingStub(channel)
-                            .withDeadlineAfter(ring.timeouts().of(wait)));
+
+                    T answer = retryWhileBusy(
+                            () -> call.on(SwarmGrpc.newBlockingStub(channel).withDeadlineAfter(timeouts.of(wait))),
+                            timeouts.of(wait));
                     responded();
                     return Optional.of(answer);
                 } catch (IllegalArgumentException e) {

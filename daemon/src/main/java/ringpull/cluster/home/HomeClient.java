@@ -90,7 +90,7 @@ public final class HomeClient implements HomeAnswers, AutoCloseable {
         SwarmTag question = question(tag);
         long startNanos = nanoClock.getAsLong();
         return homeCalls
-                .askInOrder(homes(tag), home -> {
+                .askPromptly(homes(tag), home -> {
                     TagResolution meaning = inTurns(
                             within.minusNanos(nanoClock.getAsLong() - startNanos),
                             nanoClock,
@@ -270,7 +270,7 @@ public final class HomeClient implements HomeAnswers, AutoCloseable {
     public Optional<Inline> meaning(ImageName tag, Digest digest) throws InterruptedException {
         SwarmWish request = request(digest, tag.source());
         List<Member> others = homes(tag).stream().takeWhile(this::isOther).toList();
-        return homeCalls.askInOrder(others, home -> home.ask(Wait.HOME_CALL, false, on -> bytes(on.inline(request))));
+        return homeCalls.askPromptly(others, home -> home.ask(Wait.HOME_CALL, false, on -> bytes(on.inline(request))));
     }
 
     /** A home that runs an earlier release does not implement this call. */
@@ -290,7 +290,7 @@ public final class HomeClient implements HomeAnswers, AutoCloseable {
             SwarmPiece fromHome = home.piece(request);
             return new Piece(fromHome.getContent().toByteArray(), fromHome.getSizeBytes());
         };
-        return homeCalls.askInOrder(homes(digest), home -> home.ask(Wait.HOME_PIECE, false, read));
+        return homeCalls.askPromptly(homes(digest), home -> home.ask(Wait.HOME_PIECE, false, read));
     }
 
     /** @param other the name of the member that builds; empty if it is this node */

@@ -7,7 +7,7 @@ import ringpull.cluster.ring.MemberId;
 
 /**
  * Rate limiter for the small blobs that this node serves to members, per member and in total. Each limit is both the
- * burst size and the rate per second. A member that exceeds a limit pulls the blob through its swarm instead.
+ * burst size and the rate per second. A member that exceeds a limit retries, and then uses the blob's swarm.
  * Thread-safe.
  */
 final class SmallBlobBudget {

@@ -29,13 +29,16 @@ public final class PeerTransports {
     }
 
     /** Returns the transport names that this node announces. */
-    public static List<String> announced(Config.Peer peer, boolean rdma, boolean nvmeof) {
+    public static List<String> announced(Config config, boolean rdma, boolean nvmeof) {
         List<String> names = new ArrayList<>();
-        names.add(wantsSessions(peer) ? TCP_PLAIN : TCP);
+        names.add(wantsSessions(config.peer()) ? TCP_PLAIN : TCP);
         if (rdma) {
             names.add(RDMA);
         }
         names.add(SwarmNode.TRANSPORT);
+        if (config.node().rack().isEmpty() && !config.node().zone().isEmpty()) {
+            names.add(SwarmNode.ZONE_TRANSPORT);
+        }
         names.add(Holders.PRIVATE_TRANSPORT);
         if (nvmeof) {
             names.add(NVMEOF);

@@ -14,7 +14,9 @@ public enum Restriction {
     /** The member is not read while a holder without a restriction is as near. */
     PRESSURE,
     /** The member may be removed soon. It is read as usual, but gets no copies, and no member relies on those that it has. */
-    CORDONED;
+    CORDONED,
+    /** The member has a rate limit for uploads. It is read as usual, and is not left for the origin just because that is faster. */
+    LIMITED;
 
     @SuppressWarnings("ImmutableEnumChecker") // a digest is immutable
     private final Digest marker = Digest.of(("ringpull: restraint " + name() + "\n").getBytes(StandardCharsets.UTF_8));

@@ -61,6 +61,9 @@ public final class RingLimits {
     /** Maximum number of transports per member. */
     public static final int TRANSPORTS_PER_MEMBER = 8;
 
+    /** Maximum number of control connections that stay open because swarms use them. */
+    public static final int RETAINED_CONNECTIONS = 256;
+
     /** Maximum boot epoch or inventory version. Low enough that additions cannot overflow. */
     public static final long COUNTER_MAX = 1L << 53;
 

@@ -1,6 +1,7 @@
 package ringpull.cluster.swarm;
 
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.function.IntPredicate;
 
@@ -115,5 +116,20 @@ final class Announcements {
         addedSinceThen = 0;
         hasNews = hasNews && unannounced.stream().anyMatch(added -> mesh.copies(added.chunk) == 0);
         return ready.runs();
+    }
+
+    /** Returns the runs to announce to a neighbour now. Those that it has already only show that this node is active, so they can wait. */
+    List<ChunkRun> dueFor(Neighbour neighbour, List<ChunkRun> runs) {
+        neighbour.unannounced.addAll(runs);
+        if (!here.full()
+                && context.nowNanos() - neighbour.announcedAtNanos < INTERVAL_MAX_NANOS
+                && runs.stream().allMatch(run -> neighbour.has.nextClear(run.first()) >= run.end())) {
+            return List.of();
+        }
+        neighbour.unannounced.sort(Comparator.comparingInt(ChunkRun::first));
+        List<ChunkRun> due = List.copyOf(neighbour.unannounced);
+        neighbour.unannounced.clear();
+        neighbour.announcedAtNanos = context.nowNanos();
+        return due;
     }
 }

@@ -323,7 +323,8 @@ final class ChunkExchange {
         List<ChunkRun> runs = announcements.take(this::isGroupSettled);
         for (Neighbour neighbour : mesh.neighbours()) {
             if (!neighbour.has.full() && neighbour.hasOurHello) {
-                sendHave(neighbour.id, runs, statementsFor(neighbour, runs));
+                List<ChunkRun> due = announcements.dueFor(neighbour, runs);
+                sendHave(neighbour.id, due, statementsFor(neighbour, due));
             }
         }
     }

@@ -1,5 +1,6 @@
 package ringpull.cluster.swarm;
 
+import com.google.common.collect.Comparators;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.LinkedHashSet;
@@ -14,6 +15,9 @@ final class GrantSender {
 
     /** Minimum number of refused pullers before the home gives up on the origin; all of them in a smaller swarm. */
     private static final int REFUSALS_TO_GIVE_UP = 3;
+
+    private static final int SMALL_BLOB_CHUNKS = 16;
+    private static final int NEIGHBOURS_MIN = 4;
 
     private final SwarmContext context;
     private final PulledBlob blob;
@@ -87,7 +91,28 @@ final class GrantSender {
                 book == null ? List.of() : book.orphans(),
                 book == null ? List.of() : inOtherRacks(puller, book),
                 isRefusedByOrigin(),
-                book == null || !puller.isRack() ? List.of() : leasedToOthers(puller, book));
+                book == null || !puller.isRack() ? List.of() : leasedToOthers(puller, book),
+                advice(puller));
+    }
+
+    /** The first puller that still reads from holders compares them with the origin, so that the origin gets one probe for the swarm. */
+    private PullMessage.OriginAdvice advice(PullerRecord puller) {
+        PullMessage.OriginAdvice own = rackPuller == null ? PullMessage.OriginAdvice.PROBE : rackPuller.advice();
+        if (blob.hasSlowHolders()) {
+            return PullMessage.OriginAdvice.USE;
+        }
+        boolean isFirst = puller.report.usesHolders()
+                && blob.pullers().stream()
+                        .takeWhile(other -> other != puller)
+                        .noneMatch(other -> other.report.usesHolders() && !other.report.isFinished());
+        // Another rack may just have a bad path to the holders, so each rack measures for itself.
+        if (isFirst && own.allowsProbe()) {
+            return PullMessage.OriginAdvice.PROBE;
+        }
+        LeaseBook book = blob.book();
+        return own == PullMessage.OriginAdvice.WAIT || (book != null && book.isAdvancing(context.timeouts()))
+                ? PullMessage.OriginAdvice.WAIT
+                : PullMessage.OriginAdvice.NONE;
     }
 
     /** Returns the report interval for pullers without leases. It grows with their number to limit the home's load. */
@@ -172,13 +197,19 @@ final class GrantSender {
         if (blob.finished() > 0 && puller.report.neighbourCount() < SwarmLimits.NEIGHBOURS_WANTED) {
             pullers = pullers.stream().filter(other -> !other.isRetired).toList();
         }
-        int wanted = Math.min(SwarmLimits.NEIGHBOURS_WANTED, pullers.size() - 1) - puller.report.neighbourCount();
+        int most = neighboursWanted();
+        int wanted = Math.min(most, pullers.size() - 1) - puller.report.neighbourCount();
         Set<MemberId> chosen = new LinkedHashSet<>();
         if (rackPuller != null
                 && (puller.report.neighbourCount() < SwarmLimits.NEIGHBOURS_WANTED || !puller.leases.isEmpty())) {
             chosen.addAll(rackPuller.contacts());
         }
-        boolean takesAll = wanted > 0 && pullers.size() <= SwarmLimits.NEIGHBOURS_WANTED;
+        boolean takesAll = wanted > 0 && pullers.size() <= most + 1;
+        if (wanted > 0 && !takesAll && !puller.hasUsualNeighbours) {
+            puller.hasUsualNeighbours = true;
+            pullers = usualNeighbours(puller, pullers, wanted);
+            takesAll = true;
+        }
         int draws = takesAll ? pullers.size() : 2 * wanted;
         for (int i = 0; i < draws && chosen.size() < SwarmLimits.MEMBERS_PER_MESSAGE; i++) {
             PullerRecord other = pullers.get(takesAll ? i : context.random().nextInt(pullers.size()));
@@ -189,6 +220,25 @@ final class GrantSender {
         }
         chosen.remove(puller.id);
         return chosen.stream().limit(SwarmLimits.MEMBERS_PER_MESSAGE).toList();
+    }
+
+    /** Each neighbour costs several messages, and a blob of a few chunks cannot use many. Pullers connect only when they know the size. */
+    private int neighboursWanted() {
+        LeaseBook book = blob.book();
+        return book == null
+                ? 0
+                : book.chunks() <= SMALL_BLOB_CHUNKS
+                        ? NEIGHBOURS_MIN + book.chunks() / 2
+                        : SwarmLimits.NEIGHBOURS_WANTED;
+    }
+
+    /** Picks the same pairs for every blob, so that their connections are reused. Random pullers replace those that refuse. */
+    private static List<PullerRecord> usualNeighbours(PullerRecord puller, List<PullerRecord> pullers, int count) {
+        return pullers.stream()
+                .filter(other -> other != puller)
+                .collect(Comparators.least(
+                        count,
+                        Comparator.comparingLong(other -> Ranking.mix(other.id.hashCode() ^ puller.id.hashCode(), 0))));
     }
 
     /** Picks a random contact in each other rack, for a rack's home. */

@@ -30,6 +30,7 @@ final class HolderPool {
     private static final long BUSY_PAUSE_NANOS = 50 * SwarmLimits.MILLIS;
 
     private final SwarmContext context;
+    private final String rack;
     private final Map<MemberId, Holder> known = new HashMap<>();
 
     /** Nearest first, and otherwise in a random order, so that pullers spread over the holders. */
@@ -37,6 +38,12 @@ final class HolderPool {
 
     /** Silent holders that have not failed yet. They count as absent, but each keeps a read going. */
     private final List<Holder> setAside = new ArrayList<>();
+
+    /** Holders that are much slower than others. They are used when no other is left. */
+    private final List<Holder> demoted = new ArrayList<>();
+
+    /** Holders that the origin has replaced. */
+    private final List<Holder> suspended = new ArrayList<>();
 
     private final boolean hasOrigin;
     private Set<MemberId> silent = Set.of();
@@ -56,6 +63,9 @@ final class HolderPool {
         RecentRate rate = new RecentRate(0);
 
         long deliveredAtNanos = -SwarmLimits.NEVER;
+        /** The duration of its last completed read, per chunk. */
+        long nanosPerChunk = SwarmLimits.NEVER;
+
         private int failures;
         private int busyAnswers;
         private long busyAtNanos;
@@ -76,9 +86,10 @@ final class HolderPool {
     }
 
     /** @param hasOrigin whether the swarm can read the blob from an origin */
-    HolderPool(SwarmContext context, boolean hasOrigin) {
+    HolderPool(SwarmContext context, String rack, boolean hasOrigin) {
         this.hasOrigin = hasOrigin;
         this.context = context;
+        this.rack = rack;
     }
 
     /** Adds the holders that are new, and records which are silent. */
@@ -86,7 +97,7 @@ final class HolderPool {
         ladder = holders.ladder();
         holders.distances().forEach((id, distance) -> {
             if (!known.containsKey(id) && failedInVain < WIDTH_MAX) {
-                Holder holder = new Holder(id, distance, context.random().nextLong(), !context.isCrossRack(id));
+                Holder holder = new Holder(id, distance, context.random().nextLong(), !context.isOutside(rack, id));
                 known.put(id, holder);
                 usable.add(holder);
             }
@@ -98,6 +109,10 @@ final class HolderPool {
     private void arrange() {
         usable.addAll(setAside);
         setAside.clear();
+        if (usable.stream().allMatch(holder -> silent.contains(holder.id))) {
+            usable.addAll(demoted);
+            demoted.clear();
+        }
         if (hasOrigin || !usable.stream().allMatch(holder -> silent.contains(holder.id))) {
             usable.stream().filter(holder -> silent.contains(holder.id)).forEach(setAside::add);
             usable.removeAll(setAside);
@@ -105,6 +120,62 @@ final class HolderPool {
         inRack = (int) usable.stream().filter(holder -> holder.isInRack).count();
         usable.sort(
                 Comparator.<Holder>comparingInt(holder -> holder.distance).thenComparingLong(holder -> holder.rank));
+    }
+
+    /** Returns the holders that are being read. */
+    List<MemberId> inUse() {
+        return known.values().stream()
+                .filter(holder -> holder.reads > 0)
+                .map(holder -> holder.id)
+                .toList();
+    }
+
+    /** Returns the time per chunk of the fastest other holder; {@code NEVER} if none has completed a read. */
+    long fastestBesides(Holder holder) {
+        return usable.stream()
+                .filter(other -> other != holder)
+                .mapToLong(other -> other.nanosPerChunk)
+                .min()
+                .orElse(SwarmLimits.NEVER);
+    }
+
+    void demote(Holder holder) {
+        if (usable.remove(holder)) {
+            demoted.add(holder);
+            arrange();
+        }
+    }
+
+    /** Demotes the holders that have delivered data. Returns false if these are none or all. */
+    boolean demoteTried() {
+        List<Holder> tried = usable.stream()
+                .filter(holder -> holder.deliveredAtNanos != -SwarmLimits.NEVER)
+                .toList();
+        if (tried.isEmpty() || tried.size() == usable.size()) {
+            return false;
+        }
+        tried.forEach(this::demote);
+        return true;
+    }
+
+    boolean isDemoted(Holder holder) {
+        return demoted.contains(holder);
+    }
+
+    /** Stops using the holders that are known now, until {@link #resume} is called, and returns them. */
+    List<MemberId> suspendAll() {
+        for (List<Holder> some : List.of(usable, setAside, demoted)) {
+            suspended.addAll(some);
+            some.clear();
+        }
+        arrange();
+        return suspended.stream().map(holder -> holder.id).toList();
+    }
+
+    void resume() {
+        usable.addAll(suspended);
+        suspended.clear();
+        arrange();
     }
 
     List<Holder> setAside() {
@@ -196,7 +267,11 @@ final class HolderPool {
     /** Stops using a holder. Returns false if it was not in use. */
     boolean remove(MemberId member) {
         Holder holder = known.get(member);
-        if (holder == null || !(usable.remove(holder) || setAside.remove(holder))) {
+        if (holder == null
+                || !(usable.remove(holder)
+                        || setAside.remove(holder)
+                        || demoted.remove(holder)
+                        || suspended.remove(holder))) {
             return false;
         }
         arrange();

@@ -97,10 +97,6 @@ final class HolderReads {
         dataAtNanos = fedAtNanos;
     }
 
-    boolean isIdle() {
-        return reads.isEmpty();
-    }
-
     boolean has(long read) {
         return reads.containsKey(read);
     }
@@ -121,6 +117,17 @@ final class HolderReads {
                 exchange.reads().release(read.id);
             }
         }
+    }
+
+    /** Leaves the holders that are much slower than another one. */
+    void cancelSlow() {
+        for (Read read : expected().toList()) {
+            int received = Math.min(exchange.here().nextClear(read.run.first()), read.run.end()) - read.run.first();
+            if (context.isMuchSlower(read.startedAtNanos, received, holders.fastestBesides(read.from))) {
+                holders.demote(read.from);
+            }
+        }
+        cancelIf(read -> holders.isDemoted(read.from));
     }
 
     /** Reads the missing chunks from the wanted one to the end, and then from the beginning. */
@@ -215,10 +222,13 @@ final class HolderReads {
      * Reads without a lease while the swarm delivers nothing, so that a faulty home or a slow neighbour cannot keep this node
      * from the holders. The first read is one random chunk, and each further one is twice as long.
      */
-    void readIfStarved(int pullers) {
+    void readIfStarved(int pullers, boolean areLeasesAdvancing) {
         long waitNanos = context.timeouts().nanos(Wait.STARVED_MIN)
                 + (long) (starvedShare * Math.min(pullers * STARVED_PER_PULLER_NANOS, STARVED_SPREAD_MAX_NANOS));
         waitNanos = context.shared(waitNanos);
+        if (areLeasesAdvancing && !hasStarved) {
+            waitNanos += context.timeouts().nanos(Wait.NEIGHBOUR_SILENCE);
+        }
         if (context.nowNanos() - fedAtNanos < (hasStarved ? waitNanos / STARVED_AGAIN_DIVISOR : waitNanos)) {
             return;
         }
@@ -249,7 +259,8 @@ final class HolderReads {
     /** Records that data has arrived in the normal way. */
     void fed() {
         dataAtNanos = context.nowNanos();
-        if (rate.perSecond(dataAtNanos) >= STARVED_RATE_SHARE * bestRate) {
+        if (rate.perSecond(dataAtNanos) + 1 >= STARVED_RATE_SHARE * bestRate) {
+            // On a slow link, the chunk that is arriving is most of the rate.
             fedAtNanos = dataAtNanos;
             starvedChunks = 1;
         }
@@ -316,6 +327,10 @@ final class HolderReads {
         Read read = reads.remove(id);
         if (read != null) {
             release(read);
+            if (outcome == SwarmEvent.Outcome.DONE
+                    && read.run.first() < exchange.chunks() - 1) { // the last chunk may be tiny
+                read.from.nanosPerChunk = (context.nowNanos() - read.startedAtNanos) / read.run.count();
+            }
             holders.readEnded(read.from, outcome);
         }
         return read != null;

@@ -84,6 +84,7 @@ final class Home {
         }
         sizeReported(report.sizeBytes());
         learn(puller, report);
+        updateLagging(puller);
         isRecountDue |= hasLost; // for example, a rack lost the only members that had some chunks
         LeaseBook book = blob.book();
         isAnyWaiting |= !hasGained && book != null && report.heldChunks() < book.chunks();
@@ -95,6 +96,15 @@ final class Home {
         grants.updateDirectReaders(puller);
         if (rackPuller != null && !report.endedLeases().isEmpty()) {
             rackPuller.tick();
+        }
+    }
+
+    private void updateLagging(PullerRecord puller) {
+        boolean wasLagging = puller.isLagging;
+        puller.isLagging = blob.isLagging(puller);
+        if (puller.isLagging && (!wasLagging || !puller.leases.isEmpty())) {
+            leases.gone(puller);
+            isRecountDue = true;
         }
     }
 

@@ -78,7 +78,8 @@ final class Homes {
         if (!grant.scope().isEmpty()) {
             return false;
         }
-        Home ofRack = context.rack().isEmpty() ? null : homes.get(new Key(grant.digest(), context.rack()));
+        String rack = context.ranking().rackOf(context.self());
+        Home ofRack = rack.isEmpty() ? null : homes.get(new Key(grant.digest(), rack));
         if (ofRack == null) {
             return false;
         }

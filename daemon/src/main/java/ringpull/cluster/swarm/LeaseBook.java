@@ -19,6 +19,9 @@ final class LeaseBook {
     /** Minimum number of remaining chunks for a lease to be worth splitting. */
     private static final int DIVIDED_CHUNKS_MIN = 4;
 
+    /** If a chunk takes longer, a new request costs little in comparison, and idle pullers share whatever is left of a lease. */
+    private static final long SLOW_CHUNK_NANOS = 2 * SwarmLimits.SECONDS;
+
     private static final int ORIGIN_STREAMS_MAX = SwarmLimits.STREAMS_PER_BLOB + RegistryHome.ADDED_STREAMS_PER_BLOB;
 
     private final ChunkBits covered;
@@ -247,12 +250,14 @@ final class LeaseBook {
         for (GrantedLease g : leases.values()) {
             // The reported progress can be one interval old. On a fast link, a whole lease takes less.
             long tookNanos = nowNanos - g.grantedAtNanos - SwarmLimits.REPORT_INTERVAL_MIN_NANOS;
-            boolean slow = nanosPerChunk > 0 && tookNanos / (g.next - g.first + 1) > 3 * nanosPerChunk;
+            long chunkNanos = tookNanos / (g.next - g.first + 1);
+            int left = g.end - g.next;
+            boolean slow = (nanosPerChunk > 0 && chunkNanos > 3 * nanosPerChunk && left >= DIVIDED_CHUNKS_MIN)
+                    || (chunkNanos > SLOW_CHUNK_NANOS && left > 1 && puller.leases.isEmpty());
             if (g.kind == kind
                     && g.puller != puller
                     && slow
-                    && g.end - g.next >= DIVIDED_CHUNKS_MIN
-                    && (slowest == null || g.end - g.next > slowest.end - slowest.next)) {
+                    && (slowest == null || left > slowest.end - slowest.next)) {
                 slowest = g;
             }
         }
@@ -312,6 +317,12 @@ final class LeaseBook {
             }
         }
         return shortened;
+    }
+
+    /** Returns whether a lease has received data. Its puller's timer starts when the grant arrives, which is no progress. */
+    boolean isAdvancing(Timeouts timeouts) {
+        return leases.values().stream()
+                .anyMatch(lease -> lease.progressedAtNanos - lease.grantedAtNanos > timeouts.nanos(Wait.GRANT));
     }
 
     List<GrantedLease> stalled(long nowNanos, Timeouts timeouts) {

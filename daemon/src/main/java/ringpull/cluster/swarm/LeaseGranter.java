@@ -104,7 +104,7 @@ final class LeaseGranter {
         }
         ChunkRun run = rackPuller != null
                 ? rackPuller.firstRun()
-                : new ChunkRun(0, puller.isRack() ? 1 : SwarmLimits.CHUNKS_OF_FIRST_LEASE);
+                : new ChunkRun(0, puller.mayBeFar() ? 1 : SwarmLimits.CHUNKS_OF_FIRST_LEASE);
         GrantedLease lease =
                 new GrantedLease(id, puller, RunLease.Kind.ORIGIN, run.first(), run.end(), context.nowNanos());
         puller.leases.put(id, lease);

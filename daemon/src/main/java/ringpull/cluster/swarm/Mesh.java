@@ -14,22 +14,28 @@ import ringpull.core.limits.Wait;
 /** The neighbours that exchange chunks of one blob with this node, and how many of them have each chunk. */
 final class Mesh {
     private static final int CROSS_RACK_NEIGHBOURS_WANTED = 16;
-
     /** In a mesh of at most this size, every puller reads a part for the others, and none refuses a read. */
     static final int SMALL_NEIGHBOURS_MAX = SwarmLimits.STREAMS_PER_BLOB - 1;
 
     private final SwarmContext context;
+    private final String rack;
     private final int chunks;
     private final Map<MemberId, Neighbour> byId = new LinkedHashMap<>();
     private final List<Neighbour> neighbours = new ArrayList<>();
     private final Set<MemberId> banned = new HashSet<>();
     private final short[] copies;
+
     private int inRack;
 
-    Mesh(SwarmContext context, int chunks) {
+    Mesh(SwarmContext context, String rack, int chunks) {
         this.context = context;
+        this.rack = rack;
         this.chunks = chunks;
         copies = new short[chunks];
+    }
+
+    String rack() {
+        return rack;
     }
 
     List<Neighbour> neighbours() {
@@ -71,7 +77,7 @@ final class Mesh {
 
     /** Neighbours in other racks have their own limit, so that neither kind can displace the other. */
     private boolean hasRoomFor(MemberId id) {
-        return (context.isCrossRack(id) ? neighbours.size() - inRack : inRack) < SwarmLimits.NEIGHBOURS_MAX;
+        return (context.isOutside(rack, id) ? neighbours.size() - inRack : inRack) < SwarmLimits.NEIGHBOURS_MAX;
     }
 
     /** Returns whether the member is not yet a neighbour and can be added. */
@@ -80,7 +86,8 @@ final class Mesh {
     }
 
     Neighbour add(MemberId id) {
-        Neighbour neighbour = new Neighbour(id, new ChunkBits(chunks), context.isCrossRack(id), context.nowNanos());
+        Neighbour neighbour =
+                new Neighbour(id, new ChunkBits(chunks), rack, context.ranking().rackOf(id), context.nowNanos());
         byId.put(id, neighbour);
         neighbours.add(neighbour);
         inRack += neighbour.crossRack ? 0 : 1;
@@ -94,8 +101,9 @@ final class Mesh {
     boolean makeRoomFor(MemberId id) {
         if (!byId.containsKey(id)
                 && !banned.contains(id)
-                && context.isCrossRack(id)
-                && neighbours.size() - inRack >= CROSS_RACK_NEIGHBOURS_WANTED) {
+                && context.isOutside(rack, id)
+                && neighbours.size() - inRack >= CROSS_RACK_NEIGHBOURS_WANTED
+                && !isFirstOfRackInZone(id)) {
             Optional<Neighbour> idle = neighbours.stream()
                     .filter(other -> other.crossRack && other.chunksInFlight == 0 && !other.has.full())
                     .filter(other -> context.nowNanos() - other.activeAtNanos
@@ -107,6 +115,12 @@ final class Mesh {
             drop(idle.get().id);
         }
         return takes(id);
+    }
+
+    private boolean isFirstOfRackInZone(MemberId id) {
+        String other = context.ranking().rackOf(id);
+        return Ranking.areInOneZone(rack, other)
+                && neighbours.stream().noneMatch(neighbour -> neighbour.rack.equals(other));
     }
 
     /** Records additional chunks that a neighbour has announced. */
@@ -154,6 +168,7 @@ final class Mesh {
         Neighbour neighbour = byId.remove(id);
         if (neighbour != null) {
             neighbours.remove(neighbour);
+
             inRack -= neighbour.crossRack ? 0 : 1;
             forgetHave(neighbour);
         }

@@ -14,7 +14,7 @@ import ringpull.core.limits.Wait;
  * Schedules chunk reads from neighbours. Each read goes to the neighbour with the fewest chunks in flight and requests
  * the rarest chunk of a small sample. Chunks of a stalled read are requested from another neighbour.
  *
- * <p>The backoff for a busy neighbour is only tens of milliseconds, although most retries fail too. A node that retries
+ * <p>The backoff for a busy neighbour is shorter than one read, although most retries fail too. A node that retries
  * less often falls behind the others, has fewer chunks to offer, and never catches up.
  */
 final class NeighbourReads {
@@ -46,6 +46,7 @@ final class NeighbourReads {
     private final IntPredicate mayCrossRacks;
 
     private final ReadWindow window;
+    private final ZoneStripes stripes;
     private final Map<Long, Read> reads = new LinkedHashMap<>();
     private int chunksInFlight;
     private int crossRackChunksInFlight;
@@ -93,6 +94,7 @@ final class NeighbourReads {
         this.exchange = exchange;
         this.mesh = exchange.mesh();
         this.mayCrossRacks = mayCrossRacks;
+        stripes = new ZoneStripes(context, mesh);
         window = new ReadWindow(exchange.rate(), context.timeouts());
     }
 
@@ -104,13 +106,15 @@ final class NeighbourReads {
         unit = window.unit(exchange.chunks(), mesh, context.nowNanos());
         connections = ReadWindow.connections(exchange.rate(), context.nowNanos());
         exchange.announceInGroupsOf(mesh.isSmall() || connections > 1 ? unit : 1);
+        stripes.update(exchange.here().count(), window.maxWaitNanos());
         limitUploads();
         int windowChunks = window.chunks(unit, context.nowNanos());
         if (!mesh.isSmall() && mesh.isAheadOf(exchange.here().count() + windowChunks)) {
             // The window follows the rate, so a puller that has fallen behind would otherwise keep its small share.
             windowChunks += windowChunks / 2;
         }
-        while (chunksInFlight < windowChunks) {
+        while (chunksInFlight < windowChunks
+                && (reads.isEmpty() || context.link().hasRoom(context.nowNanos()))) {
             if (!readOne(windowChunks)) {
                 return;
             }
@@ -128,9 +132,11 @@ final class NeighbourReads {
 
     private boolean readOne(int windowChunks) {
         int perNeighbour = Math.max(2 * unit, windowChunks / 4);
-        int crossRackLeft = window.crossRackChunks(windowChunks, mesh, context.nowNanos()) - crossRackChunksInFlight;
+        int crossRackLeft = mesh.spansRacks()
+                ? window.crossRackChunks(windowChunks, mesh, context.nowNanos()) - crossRackChunksInFlight
+                : 0;
         while (true) {
-            Neighbour from = crossRackLeft > 0 && mesh.spansRacks() ? leastAsked(perNeighbour, true) : null;
+            Neighbour from = crossRackLeft > 0 ? leastAsked(perNeighbour, true) : null;
             if (from == null) {
                 from = leastAsked(perNeighbour, false);
             }
@@ -193,7 +199,8 @@ final class NeighbourReads {
         boolean hasEnough = mesh.isSmall()
                 ? context.readsFrom(neighbour.id)
                         >= Math.clamp(connections / neighbours, readsMin, HolderReads.READS_PER_HOLDER_MAX)
-                : connections > 1 && neighbour.chunksInFlight > unit * (unitsMax - 1);
+                : (connections > 1 && neighbour.chunksInFlight > unit * (unitsMax - 1))
+                        || context.readsFrom(neighbour.id) >= Uploads.perReader(uploads);
         return hasEnough && (!neighbour.has.full() || !mesh.isComplete());
     }
 
@@ -205,17 +212,19 @@ final class NeighbourReads {
     private boolean isWanted(Neighbour from, int chunk) {
         return from.has.get(chunk)
                 && !exchange.hereOrComing().get(chunk)
-                && (!from.crossRack || mayCrossRacks.test(chunk));
+                && (from.crossRack
+                        ? mayCrossRacks.test(chunk) && (!from.crossZone || stripes.mayImport(chunk))
+                        : !from.isSlow || !hasFasterSource(from, chunk));
     }
 
     /**
-     * Picks a needed chunk that the neighbour has: the rarest of a small sample or, across racks, the first leased one.
+     * Picks a needed chunk that the neighbour has: the rarest of a small sample or, from another rack or a slow neighbour, the first one allowed.
      * Returns -1 if there is none.
      */
     private int choose(Neighbour from) {
-        if (from.crossRack) {
+        if (from.crossRack || from.isSlow) {
             for (int chunk = next(from, 0); chunk >= 0; chunk = next(from, chunk + 1)) {
-                if (mayCrossRacks.test(chunk)) {
+                if (isWanted(from, chunk)) {
                     return chunk;
                 }
             }
@@ -246,6 +255,7 @@ final class NeighbourReads {
         Read read = new Read(context.random().nextLong(), from, first, end, context.nowNanos());
         reads.put(read.id, read);
         context.readBegan(from.id);
+        context.link().began(from.id);
         askedAtNanos = context.nowNanos();
         count(from, end - first);
         exchange.reads().reserve(read.id, first, end);
@@ -260,6 +270,7 @@ final class NeighbourReads {
         if (read != null) {
             read.progressedAtNanos = context.nowNanos();
             read.from.activeAtNanos = context.nowNanos();
+            stripes.progressed(read.from);
         }
         return read != null;
     }
@@ -305,7 +316,11 @@ final class NeighbourReads {
         release(read);
         Neighbour from = read.from;
         switch (outcome) {
-            case DONE -> from.busyAnswers = 0;
+            case DONE -> {
+                from.busyAnswers = 0;
+                from.isSlow &=
+                        context.isMuchSlower(read.askedAtNanos, read.end - read.first - 1, window.delayMeanNanos());
+            }
             case NOT_HELD -> {
                 if (missing < read.end) {
                     mesh.lacks(from, missing);
@@ -314,18 +329,25 @@ final class NeighbourReads {
             case BUSY -> {
                 long pauseMinNanos = (PAUSE_NANOS * Math.ceilDiv(unit, CHUNKS_PER_PAUSE * connections))
                         << Math.min(from.busyAnswers++, PAUSE_DOUBLINGS_MAX);
+                // On a slow link, an upload takes much longer than that pause.
+                long slowLinkNanos =
+                        window.delayMeanNanos() == 0 ? PAUSE_NANOS * from.busyAnswers : window.delayMeanNanos() / 2;
                 from.pausedUntilNanos = context.nowNanos()
-                        + Math.clamp(pauseNanos, pauseMinNanos, PAUSE_MAX_NANOS)
+                        + Math.clamp(Math.max(pauseNanos, slowLinkNanos), pauseMinNanos, PAUSE_MAX_NANOS)
                                 / ReadWindow.pauseDivisor(mesh, connections);
             }
-            case CUT -> from.pausedUntilNanos = context.nowNanos() + PAUSE_NANOS;
-            case REFUSED -> from.pausedUntilNanos = context.nowNanos() + PAUSE_MAX_NANOS;
+            case CUT, REFUSED -> {
+                from.hasFailed = true;
+                from.pausedUntilNanos =
+                        context.nowNanos() + (outcome == SwarmEvent.Outcome.CUT ? PAUSE_NANOS : PAUSE_MAX_NANOS);
+            }
         }
         return true;
     }
 
     private void release(Read read) {
         context.readEnded(read.from.id);
+        context.link().ended(read.from.id);
         arrived(read, read.left);
         exchange.reads().release(read.id);
     }
@@ -346,6 +368,8 @@ final class NeighbourReads {
 
     /** @return the neighbours whose reads have stalled for too long */
     List<MemberId> tick() {
+        mesh.neighbours()
+                .forEach(neighbour -> neighbour.isUninteresting &= !neighbour.isSlow); // a faster source may be gone
         List<MemberId> slow = new ArrayList<>();
         for (Read read : new ArrayList<>(reads.values())) {
             long stalledNanos = context.nowNanos() - read.progressedAtNanos;
@@ -360,11 +384,32 @@ final class NeighbourReads {
                 }
             } else if (stalledNanos > stallMaxNanos) {
                 slow.add(read.from.id);
+            } else if (isMuchSlower(read)) {
+                read.from.isSlow = true;
+                cancel(read);
             } else if (stalledNanos > window.maxWaitNanos() && !read.isDuplicated && !read.from.crossRack) {
                 duplicate(read);
             }
         }
         return slow;
+    }
+
+    /** Returns whether a read advances much more slowly than those before it, and another neighbour could take over. */
+    private boolean isMuchSlower(Read read) {
+        return !read.from.crossRack
+                && window.delayMeanNanos() > 0
+                && context.isMuchSlower(read.askedAtNanos, read.end - read.first - read.left, window.delayMeanNanos())
+                && hasFasterSource(read.from, exchange.here().nextClear(read.first));
+    }
+
+    private boolean hasFasterSource(Neighbour slow, int chunk) {
+        return mesh.neighbours().stream()
+                .anyMatch(other -> other != slow
+                        && !other.isSlow
+                        && !other.hasFailed
+                        && !other.crossRack
+                        && other.has.get(chunk)
+                        && exchange.isAccountable(other));
     }
 
     /**

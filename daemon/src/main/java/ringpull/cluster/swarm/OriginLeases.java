@@ -58,6 +58,10 @@ final class OriginLeases {
         return !tasks.isEmpty();
     }
 
+    boolean isReading() {
+        return tasks.values().stream().anyMatch(task -> task.isReading);
+    }
+
     List<RunLease> leases() {
         return tasks.values().stream()
                 .filter(task -> task.end > task.lease.first()) // skip leases of a blob that turned out empty
@@ -82,7 +86,7 @@ final class OriginLeases {
 
         return refused
                         || context.nowNanos() < pausedUntilNanos
-                        || (source.isEmpty() && context.rack().isEmpty())
+                        || (source.isEmpty() && registration.scope().isEmpty())
                 ? 0
                 : count.limit(context.nowNanos());
     }

@@ -90,13 +90,32 @@ public sealed interface PullMessage {
         }
     }
 
-    /** The reason why an origin does not deliver a blob. */
+    /** A home's instruction on the use of the origin. */
+    enum OriginAdvice {
+        /** The home runs an earlier release, so each puller decides for itself. */
+        UNSUPPORTED,
+        NONE,
+        /** Compare the holders with the origin, for the whole swarm. */
+        PROBE,
+        /** Another puller has found the origin much faster. */
+        USE,
+        /** Other pullers are receiving their leases, however slowly. */
+        WAIT;
+
+        boolean allowsProbe() {
+            return this == PROBE || this == USE;
+        }
+    }
+
+    /** The reason why a source does not deliver a blob. */
     enum Trouble {
         NONE,
         /** The origin is rate limiting or has a transient failure. */
         BUSY,
         /** The origin permanently refuses this blob to this member. */
-        REFUSED
+        REFUSED,
+        /** The puller has measured that the origin is much faster than the holders. */
+        SLOW_HOLDERS
     }
 
     /**
@@ -122,7 +141,8 @@ public sealed interface PullMessage {
             List<ChunkRun> queriedRuns,
             List<ChunkRun> inOtherRacks,
             boolean isRefusedByOrigin,
-            List<ChunkRun> leasedToOtherRacks)
+            List<ChunkRun> leasedToOtherRacks,
+            OriginAdvice advice)
             implements PullMessage {}
 
     /**

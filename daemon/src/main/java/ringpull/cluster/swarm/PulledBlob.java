@@ -12,6 +12,7 @@ import ringpull.core.blob.Digest;
 /** A home's state for one blob: its size, its pullers and their leases. */
 final class PulledBlob {
     private static final double BEHIND_SHARE = 0.6;
+    private static final double LAGGING_SHARE = 0.2;
     private static final int BEHIND_CHUNKS = 2;
 
     private final Digest digest;
@@ -27,6 +28,7 @@ final class PulledBlob {
 
     private int withHolders;
     private int withOrigin;
+    private int withSlowHolders;
 
     /** The chunks that those others hold, in total. */
     private long heldChunks;
@@ -106,6 +108,7 @@ final class PulledBlob {
         } else if (!report.source().isEmpty()) {
             withHolders += report.usesHolders() ? change : 0;
             withOrigin += report.usesHolders() ? 0 : change;
+            withSlowHolders += report.trouble() == PullMessage.Trouble.SLOW_HOLDERS ? change : 0;
             heldChunks += (long) change * report.heldChunks();
         }
     }
@@ -115,8 +118,22 @@ final class PulledBlob {
      * the others would have to wait for whatever it is leased.
      */
     boolean isBehind(PullerRecord puller) {
+        return hasLessThan(BEHIND_SHARE, puller);
+    }
+
+    /** Returns whether a puller is so far behind that its chunks are sooner read again than passed on. Its report must be fresh. */
+    boolean isLagging(PullerRecord puller) {
+        return puller.hadLease && hasLessThan(LAGGING_SHARE, puller);
+    }
+
+    private boolean hasLessThan(double shareOfMean, PullerRecord puller) {
         double mean = (double) heldChunks / Math.max(1, withHolders + withOrigin);
-        return !puller.isRack() && puller.report.heldChunks() + BEHIND_CHUNKS < BEHIND_SHARE * mean;
+        return !puller.isRack() && puller.report.heldChunks() + BEHIND_CHUNKS < shareOfMean * mean;
+    }
+
+    /** Returns whether a puller has found the origin much faster than the holders. */
+    boolean hasSlowHolders() {
+        return withSlowHolders > 0;
     }
 
     int finished() {

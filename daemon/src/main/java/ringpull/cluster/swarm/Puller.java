@@ -19,11 +19,12 @@ final class Puller {
     private final SwarmContext context;
     private final Digest digest;
     private final String source;
-    private final String scope;
+
     private final long startedAtNanos;
     private final HolderPool holders;
     private final Registration registration;
     final OriginLeases leases;
+    private final Fallback fallback;
     private final Set<MemberId> earlyNeighbours = new LinkedHashSet<>();
     private long sizeBytes = -1;
     private long ladder;
@@ -37,7 +38,7 @@ final class Puller {
     private boolean hasExchanged;
 
     private boolean isPresent;
-    private boolean isAlone;
+
     private boolean isVerified;
     private long verifiedAtNanos;
 
@@ -55,14 +56,15 @@ final class Puller {
         this.context = context;
         digest = start.digest();
         source = start.source();
-        scope = context.rack();
+        String rack = context.ranking().usesRack() ? context.ranking().rackOf(context.self()) : "";
         isShared = start.isShared();
         startedAtNanos = context.nowNanos();
-        holders = new HolderPool(context, !source.isEmpty());
+        holders = new HolderPool(context, rack, !source.isEmpty());
         holders.update(start.holders());
         ladder = start.holders().ladder();
-        registration = new Registration(context, digest, scope);
+        registration = new Registration(context, digest, rack);
         leases = new OriginLeases(context, digest, source, holders, registration);
+        fallback = new Fallback(context, start, holders, registration, leases, this::disconnect);
         mode = chooseMode();
         hasExchanged = mode != Mode.DIRECT;
         sized(start.sizeBytes());
@@ -101,6 +103,7 @@ final class Puller {
 
     /** Must be called when the holders or the number of pullers may have changed. */
     private void updateMode() {
+        fallback.checkOrigin();
         Mode before = mode;
         mode = chooseMode();
         hasExchanged |= mode != Mode.DIRECT;
@@ -124,12 +127,12 @@ final class Puller {
     private PullMessage.Report report() {
         ChunkBits held = transfers == null || !hasExchanged ? null : transfers.exchange.held();
         ChunkBits settled = transfers == null || !hasExchanged ? null : transfers.exchange.settled();
-        boolean takesLeases = mode != Mode.DIRECT && !isAlone && (held == null || !held.full());
+        boolean takesLeases = mode != Mode.DIRECT && !fallback.isAlone() && (held == null || !held.full());
         return new PullMessage.Report(
                 digest,
-                scope,
+                registration.scope(),
                 context.self(),
-                scope,
+                registration.scope(),
                 0,
                 registration.nonce(),
                 holders.isEmpty() ? source : PullMessage.Report.HOLDERS,
@@ -141,7 +144,7 @@ final class Puller {
                 takesLeases ? leases.leaseLimit() : 0,
                 neighboursInRack(),
                 registration.isReregistering(),
-                leases.trouble(),
+                fallback.trouble(),
                 leases.pauseNanos(),
                 List.of(context.self()),
                 registration.silentHomes(),
@@ -152,7 +155,7 @@ final class Puller {
     private int neighboursInRack() {
         return transfers == null
                 ? (int) earlyNeighbours.stream()
-                        .filter(id -> !context.isCrossRack(id))
+                        .filter(id -> !context.isOutside(registration.scope(), id))
                         .count()
                 : transfers.exchange.mesh().inRack();
     }
@@ -164,7 +167,7 @@ final class Puller {
     }
 
     void granted(MemberId from, PullMessage.Grant grant) {
-        if (!isShared || !grant.scope().equals(scope) || !registration.accept(from, grant)) {
+        if (!isShared || !grant.scope().equals(registration.scope()) || !registration.accept(from, grant)) {
             return;
         }
         if (!holders.isEmpty() && sizeBytes >= 0 && grant.sizeBytes() >= 0 && grant.sizeBytes() != sizeBytes) {
@@ -173,6 +176,9 @@ final class Puller {
             registration.leave();
             readMore();
             return;
+        }
+        if (mode == Mode.HOLDER_LEASES && !isPresent) {
+            fallback.followHome();
         }
         updateMode();
         sized(grant.sizeBytes());
@@ -190,7 +196,7 @@ final class Puller {
             grant.neighbours().stream().filter(_ -> hasExchanged).forEach(exchange::connect);
         }
         if (grant.isRefusedByOrigin()) {
-            goAlone("the origin refused every node that requested it");
+            noOrigin("the origin refused every node that requested it");
         }
         readMore();
     }
@@ -208,7 +214,7 @@ final class Puller {
         if (transfers != null || sizeBytes < 0) {
             return;
         }
-        transfers = new Transfers(context, digest, Chunk.count(sizeBytes), holders, leases);
+        transfers = new Transfers(context, digest, registration.scope(), Chunk.count(sizeBytes), holders, leases);
         ChunkExchange exchange = transfers.exchange;
         exchange.ladder(ladder);
         exchange.present(present);
@@ -228,6 +234,28 @@ final class Puller {
             transfers.exchange.ladder(ladder);
         }
         readMore();
+    }
+
+    void measured(SwarmEvent.Totals totals) {
+        if (!isPresent) {
+            fallback.measured(totals, sizeBytes);
+        }
+    }
+
+    void probed(double bytesPerSecond) {
+        if (!isPresent) {
+            fallback.probed(bytesPerSecond);
+        }
+    }
+
+    /** Joins this node's zone, if the pull began while the ring had only one. The blob's home knows a node either as a puller or as a rack. */
+    void joinRack(String rack) {
+        if (registration.scope().isEmpty()
+                && !rack.isEmpty()
+                && rack.equals(context.ranking().rackOf(context.self()))) {
+            leases.cancelAll(transfers);
+            registration.moveTo(rack);
+        }
     }
 
     void want(int chunk) {
@@ -266,7 +294,7 @@ final class Puller {
             leases.ended(read, outcome, pauseNanos, null);
         } else {
             transfers.ended(read, outcome, pauseNanos);
-            if (!scope.isEmpty()) {
+            if (!registration.scope().isEmpty()) {
                 reportIfDue(); // the next lease comes through two homes, so do not wait for a tick
             }
         }
@@ -288,7 +316,7 @@ final class Puller {
 
     void readMore() {
         updateMode();
-        if (transfers == null || isPresent || isAlone) {
+        if (transfers == null || isPresent || fallback.isAlone()) {
             return;
         }
         transfers.holders.hedgeSilent();
@@ -299,7 +327,8 @@ final class Puller {
             leases.holderProgressed(); // a lease that waits for its turn has not stalled
         }
         if (mode == Mode.HOLDER_LEASES && pullers != null) {
-            transfers.holders.readIfStarved(pullers.downloading());
+            transfers.holders.readIfStarved(
+                    pullers.downloading(), registration.advice() == PullMessage.OriginAdvice.WAIT);
         }
         transfers.neighbours.readMore();
         boolean isNew = context.nowNanos() - startedAtNanos
@@ -310,7 +339,7 @@ final class Puller {
         boolean isFed = hasNeighbours()
                 && transfers.holders.silentNanos() < context.timeouts().nanos(Wait.NEIGHBOUR_DATA);
         if (!isShared || (source.isEmpty() && !isFed)) {
-            goAlone("no node that has the blob is left");
+            noOrigin("no node that has the blob is left");
         }
     }
 
@@ -354,6 +383,10 @@ final class Puller {
     /** Stops reading from these members, as holders and as neighbours. */
     void distrust(List<MemberId> members) {
         members.forEach(holders::remove);
+        disconnect(members);
+    }
+
+    private void disconnect(List<MemberId> members) {
         if (transfers != null) {
             members.forEach(transfers.holders::drop);
             members.forEach(transfers.exchange.mesh()::ban);
@@ -382,20 +415,19 @@ final class Puller {
             transfers.exchange.tick();
             if (!isPresent) {
                 transfers.neighbours.tick().stream().distinct().forEach(this::drop);
+                transfers.holders.cancelSlow();
                 transfers.exchange.silent().forEach(this::drop);
                 readMore();
             }
         }
         if (registration.isHomeless() && !leases.busy() && (transfers == null || neighbourCount() == 0)) {
-            goAlone("no node answers as the blob's home");
+            noOrigin("no node answers as the blob's home");
         }
     }
 
-    /** Gives the download up, unless holders can still deliver it. */
-    private void goAlone(String reason) {
-        if (!isAlone && !isPresent && holders.isEmpty() && (transfers == null || transfers.holders.isIdle())) {
-            isAlone = true;
-            context.emit(new SwarmEffect.Alone(digest, reason));
+    private void noOrigin(String reason) {
+        if (!isPresent) {
+            fallback.noOrigin(reason);
         }
     }
 

@@ -18,6 +18,11 @@ final class PullerRecord {
     PullMessage.Report report;
     long reportedAtNanos;
     boolean isRefusedByOrigin;
+    boolean hasUsualNeighbours;
+    boolean hadLease;
+
+    /** Whether it has fallen so far behind that the swarm does not count on its chunks. */
+    boolean isLagging;
 
     /** Whether it has finished and now counts as a holder, whose chunks are leased like those of any other. */
     boolean isRetired;
@@ -38,7 +43,7 @@ final class PullerRecord {
 
     /** Returns the ranges of chunks that this member can serve. The list may be incomplete. */
     List<ChunkRun> have() {
-        return isRetired ? List.of() : report.have();
+        return isRetired || isLagging ? List.of() : report.have();
     }
 
     /** Whether it was asked to report, and has not done so yet. */
@@ -64,7 +69,13 @@ final class PullerRecord {
         return report.scope().isEmpty() && !report.rack().isEmpty();
     }
 
+    /** Returns whether this is a named rack, which may be behind a slow link. Zones count as equally near the origin. */
+    boolean mayBeFar() {
+        return isRack() && !report.rack().endsWith("/");
+    }
+
     void leaseBegan(GrantedLease lease) {
+        hadLease = true;
         if (lease.kind == RunLease.Kind.ORIGIN) {
             firstLeaseAtNanos = Math.min(firstLeaseAtNanos, lease.grantedAtNanos);
         }
@@ -97,7 +108,7 @@ final class PullerRecord {
      * its origin throughput is known.
      */
     int limitLease(int chunks) {
-        return isRack() ? Math.clamp(2L * chunksDownloaded, 1, chunks) : chunks;
+        return mayBeFar() ? Math.clamp(2L * chunksDownloaded, 1, chunks) : chunks;
     }
 
     /**
@@ -106,7 +117,7 @@ final class PullerRecord {
      * with no measurement yet gets one lease, which provides the measurement.
      */
     boolean isNearOrigin(List<PullerRecord> all, long nowNanos) {
-        if (!isRack()) {
+        if (!mayBeFar()) {
             return true;
         }
         if (chunksDownloaded == 0) {
@@ -127,8 +138,8 @@ final class PullerRecord {
     /** Returns whether the puller accepts another origin lease. */
     boolean takesOriginLease(int leasesMax) {
         // A rack's leases increase gradually. Concurrent ones end late, so a near rack would at first seem slow.
-        int limit = isRack() ? Math.clamp(chunksDownloaded, 1, leasesMax) : leasesMax;
-        return readsOrigin() && originLeases() < Math.min(report.leaseLimit(), limit);
+        int limit = mayBeFar() ? Math.clamp(chunksDownloaded, 1, leasesMax) : leasesMax;
+        return !isLagging && readsOrigin() && originLeases() < Math.min(report.leaseLimit(), limit);
     }
 
     int originLeases() {
@@ -156,7 +167,8 @@ final class PullerRecord {
 
     /** Returns whether the puller accepts another cross-rack lease. */
     boolean takesCrossRackLease(int leasesMax) {
-        return report.leaseLimit() > 0
+        return !isLagging
+                && report.leaseLimit() > 0
                 && leases.size() - originLeases() < leasesMax
                 && leases.size() < SwarmLimits.LEASES_PER_PULLER;
     }

@@ -6,8 +6,11 @@ import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.OptionalInt;
 import java.util.Random;
 import java.util.Set;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import ringpull.cluster.ring.MemberId;
 
@@ -69,28 +72,28 @@ final class RackPuller {
 
     /** Returns what is left of the rack's first lease that has a free chunk. The blob's home has sized it for one stream. */
     int nextLeaseChunks(LeaseBook book) {
-        int first = book.nextFree(leased(), 0);
-        return leases.values().stream()
-                .mapToInt(held -> held.lease.end() - first)
-                .filter(chunks -> chunks > 0)
-                .min()
+        return untilNext(leases.values().stream().mapToInt(held -> held.lease.end()), book.nextFree(leased(), 0))
                 .orElse(1);
     }
 
     /** Returns the chunks from the first free one to the next end of another rack's lease, so that one member follows each lease. */
     int nextCrossRackChunks(LeaseBook book) {
-        int first = book.nextFree(inOtherRacks(), 0);
-        return otherLeases.stream()
-                .mapToInt(run -> run.end() - first)
-                .filter(chunks -> chunks > 0)
-                .min()
+        return untilNext(otherLeases.stream().mapToInt(ChunkRun::end), book.nextFree(inOtherRacks(), 0))
                 .orElse(book.chunks());
+    }
+
+    private static OptionalInt untilNext(IntStream ends, int first) {
+        return ends.map(end -> end - first).filter(chunks -> chunks > 0).min();
     }
 
     /** Returns the number of other racks in which the blob is being downloaded. */
     int otherRacks() {
         PullerCounts racks = registration.pullers();
         return racks == null ? 0 : Math.max(0, racks.downloading() - 1);
+    }
+
+    PullMessage.OriginAdvice advice() {
+        return registration.advice();
     }
 
     boolean isRefusedByOrigin() {
@@ -112,11 +115,16 @@ final class RackPuller {
         return new ChunkBits(book == null ? 0 : book.chunks());
     }
 
-    /** Returns a small random sample of members of other racks. */
+    /** Returns a small random sample of members of other racks, and one of those in this zone. */
     List<MemberId> contacts() {
         List<MemberId> some = new ArrayList<>(contacts);
         Collections.shuffle(some, Random.from(context.random()));
-        return some.subList(0, Math.min(CONTACTS_PER_GRANT, some.size()));
+        Stream<MemberId> inZone = some.stream()
+                .filter(member ->
+                        Ranking.areInOneZone(blob.scope(), context.ranking().rackOf(member)));
+        return Stream.concat(inZone.limit(CONTACTS_PER_GRANT), some.stream().limit(CONTACTS_PER_GRANT))
+                .distinct()
+                .toList();
     }
 
     /** Schedules an early report, because a puller is waiting for a lease and none is available. */
@@ -200,7 +208,8 @@ final class RackPuller {
                 some.add(contact.id);
             }
         }
-        PullMessage.Trouble trouble = PullMessage.Trouble.NONE;
+        PullMessage.Trouble trouble =
+                blob.hasSlowHolders() ? PullMessage.Trouble.SLOW_HOLDERS : PullMessage.Trouble.NONE;
         long pauseNanos = 0;
         boolean isRefused = !pullers.isEmpty();
         for (PullerRecord puller : pullers) {
@@ -218,7 +227,7 @@ final class RackPuller {
                 blob.digest(),
                 "",
                 context.self(),
-                context.rack(),
+                blob.scope(),
                 0,
                 registration.nonce(),
                 blob.source(),
@@ -258,7 +267,7 @@ final class RackPuller {
                 contacts.remove(contacts.iterator().next());
             }
             grant.neighbours().stream()
-                    .filter(member -> !context.ranking().rackOf(member).equals(context.rack()))
+                    .filter(member -> !context.ranking().rackOf(member).equals(blob.scope()))
                     .forEach(contacts::add);
         }
         queriedRuns = grant.queriedRuns();

@@ -1,6 +1,7 @@
 package ringpull.cluster.swarm;
 
 import java.util.List;
+import java.util.SplittableRandom;
 import ringpull.cluster.ring.MemberId;
 import ringpull.core.blob.Digest;
 
@@ -24,4 +25,19 @@ public interface Ranking {
 
     /** Returns the rack of a member, or an empty string if it has no rack or is unknown. */
     String rackOf(MemberId member);
+
+    /** Returns whether this member should pull together with its rack, if it has one. */
+    default boolean usesRack() {
+        return true;
+    }
+
+    /** Compares two racks, whose names have the form {@code zone/rack}. */
+    static boolean areInOneZone(String rack, String other) {
+        return other.regionMatches(0, rack, 0, rack.indexOf('/') + 1);
+    }
+
+    /** Hashes two numbers, with the same result on every member. */
+    static long mix(int first, int second) {
+        return new SplittableRandom(((long) first << Integer.SIZE) + second).nextLong();
+    }
 }

@@ -29,9 +29,10 @@ final class Registration {
 
     private final SwarmContext context;
     private final Digest digest;
-    private final String scope;
+
     private final Set<MemberId> silentHomes = new LinkedHashSet<>();
 
+    private String scope;
     private @Nullable MemberId home;
     private long nonce;
     private long grantedNonce;
@@ -40,6 +41,7 @@ final class Registration {
     private int attempts;
     private boolean isReregistering;
     private @Nullable PullerCounts pullers;
+    private PullMessage.OriginAdvice advice = PullMessage.OriginAdvice.NONE;
     private long homelessSinceNanos;
 
     /** @param scope the rack whose home receives the reports; empty for the blob's home */
@@ -51,6 +53,10 @@ final class Registration {
         grantedNonce = nonce;
         reportDueAtNanos = context.nowNanos();
         homelessSinceNanos = context.nowNanos();
+    }
+
+    String scope() {
+        return scope;
     }
 
     /** Returns the nonce of the latest report. */
@@ -72,6 +78,10 @@ final class Registration {
     @Nullable
     PullerCounts pullers() {
         return pullers;
+    }
+
+    PullMessage.OriginAdvice advice() {
+        return advice;
     }
 
     /** Returns whether a grant is overdue by {@link Wait#HOME_SEARCH}, in addition to the jitter for a new home. */
@@ -161,6 +171,7 @@ final class Registration {
         silentHomes.clear();
         isReregistering = true;
         pullers = grant.pullers();
+        advice = grant.advice();
         long intervalNanos = Math.clamp(
                 grant.reportIntervalNanos(),
                 SwarmLimits.REPORT_INTERVAL_MIN_NANOS,
@@ -192,5 +203,15 @@ final class Registration {
         if (to != null) {
             context.send(to, new PullMessage.Bye(digest, true));
         }
+    }
+
+    /** Leaves the current home, and reports to the home of this rack from now on. */
+    void moveTo(String rack) {
+        leave();
+        scope = rack;
+        home = null;
+        attempts = 0;
+        silentHomes.clear();
+        reportSoon();
     }
 }

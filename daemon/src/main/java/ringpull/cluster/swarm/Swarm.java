@@ -96,6 +96,8 @@ public final class Swarm {
             case SwarmEvent.Opened opened -> with(opened.digest(), p -> p.opened(opened.present()));
             case SwarmEvent.Sized sized -> with(sized.digest(), p -> p.sized(sized.sizeBytes()));
             case SwarmEvent.Streams e -> with(e.digest(), p -> p.leases.streams(e));
+            case SwarmEvent.Totals e -> measured(e);
+            case SwarmEvent.OriginProbed e -> with(e.digest(), p -> p.probed(e.bytesPerSecond()));
             case SwarmEvent.Progressed moved -> with(moved.digest(), p -> p.progressed(moved.read()));
             case SwarmEvent.ChunksReceived e ->
                 onChunk(e.digest(), e.run().end() - 1, t -> t.received(e.read(), e.run(), e.isChecked()));
@@ -120,6 +122,7 @@ public final class Swarm {
 
     private void start(SwarmEvent.Start start) {
         stop(start.digest()); // an earlier pull may linger although its blob has been removed
+
         context.emit(new SwarmEffect.Started(start.digest(), start.pull()));
         if (pullers.size() >= SwarmLimits.BLOBS_MAX) {
             pullers.entrySet().stream()
@@ -132,6 +135,15 @@ public final class Swarm {
             pullers.put(start.digest(), new Puller(context, start));
         } else {
             context.emit(new SwarmEffect.Alone(start.digest(), "too many blobs are being downloaded"));
+        }
+    }
+
+    private void measured(SwarmEvent.Totals totals) {
+        Puller puller = pullers.get(totals.digest());
+        if (puller == null) {
+            context.emit(new SwarmEffect.Alone(totals.digest(), "the swarm did not start"));
+        } else {
+            puller.measured(totals);
         }
     }
 
@@ -160,7 +172,10 @@ public final class Swarm {
 
     private void received(MemberId from, PullMessage message) {
         switch (message) {
-            case PullMessage.Report report -> homes.report(report);
+            case PullMessage.Report report -> {
+                with(report.digest(), p -> p.joinRack(report.scope()));
+                homes.report(report);
+            }
             case PullMessage.Grant grant -> {
                 if (!homes.granted(from, grant)) {
                     with(grant.digest(), p -> p.granted(from, grant));

@@ -9,16 +9,19 @@ import java.util.Map;
 import java.util.random.RandomGenerator;
 import ringpull.cluster.ring.MemberId;
 import ringpull.core.limits.Timeouts;
+import ringpull.core.limits.Wait;
 
 /** State shared by the components of a swarm: this member's identity, the current time and the pending effects. */
 final class SwarmContext {
     private static final int TIMEOUT_FACTOR_MAX = 6;
+    private static final int SLOW_FACTOR = 8;
     private static final long TICK_MIN_NANOS = 2 * SwarmLimits.MILLIS;
     private static final long TICK_MAX_NANOS = 20 * SwarmLimits.MILLIS;
 
     /** Number of active reads per serving member, across all blobs. */
     private final Map<MemberId, Integer> reads = new HashMap<>();
 
+    private final LinkWindow link = new LinkWindow();
     private final Timeouts timeouts;
 
     private final MemberId self;
@@ -45,14 +48,9 @@ final class SwarmContext {
         return self;
     }
 
-    String rack() {
-        return ranking.rackOf(self);
-    }
-
-    /** Returns whether this member is in a rack, and the other member is not in the same one. */
-    boolean isCrossRack(MemberId member) {
-        String own = rack();
-        return !own.isEmpty() && !ranking.rackOf(member).equals(own);
+    /** Returns whether a member is outside the rack for which this node pulls, if there is one. */
+    boolean isOutside(String rack, MemberId member) {
+        return !rack.isEmpty() && !ranking.rackOf(member).equals(rack);
     }
 
     Ranking ranking() {
@@ -112,6 +110,16 @@ final class SwarmContext {
         return timeoutNanos * Math.clamp(downloads, 1, TIMEOUT_FACTOR_MAX);
     }
 
+    /** Returns whether a read that has received so many chunks is worth moving to a member that needs this time per chunk. */
+    boolean isMuchSlower(long startedAtNanos, int chunks, long nanosPerChunk) {
+        long tookNanos = nowNanos - startedAtNanos;
+        return tookNanos > timeouts.nanos(Wait.SLOW_READ) && tookNanos / (chunks + 1) / SLOW_FACTOR > nanosPerChunk;
+    }
+
+    int downloads() {
+        return downloads;
+    }
+
     void downloads(int count) {
         downloads = count;
     }
@@ -126,5 +134,9 @@ final class SwarmContext {
 
     void readEnded(MemberId from) {
         reads.computeIfPresent(from, (_, count) -> count == 1 ? null : count - 1);
+    }
+
+    LinkWindow link() {
+        return link;
     }
 }

@@ -67,6 +67,16 @@ public sealed interface SwarmEffect {
     /** Verify the whole blob, now that all chunks have been received. */
     record Present(Digest digest) implements Work {}
 
+    /** Time a read of the blob's first bytes from the origin, then report {@link SwarmEvent.OriginProbed}. */
+    record ProbeOrigin(Digest digest, int bytes) implements Work {}
+
+    /** Record that the origin replaces the holders. Other downloads should avoid the {@code blamed} ones too. */
+    record LeftHolders(Digest digest, List<MemberId> blamed) implements Work {}
+
     /** Continue the download without the swarm, because no holder is left and no home can help. */
-    record Alone(Digest digest, String reason) implements Work {}
+    record Alone(Digest digest, String reason, boolean blamesHome) implements Work {
+        public Alone(Digest digest, String reason) {
+            this(digest, reason, false);
+        }
+    }
 }

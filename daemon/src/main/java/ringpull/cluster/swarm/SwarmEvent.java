@@ -23,7 +23,7 @@ public sealed interface SwarmEvent {
     /** There are more holders, or this node has gained or lost its ladder. */
     record HoldersChanged(Digest digest, HolderSet holders) implements SwarmEvent {}
 
-    /** These members sent wrong chunks or are too slow, and must no longer be read from in this pull. */
+    /** These members sent wrong chunks, and must no longer be read from in this pull. */
     record Distrusted(Digest digest, List<MemberId> members) implements SwarmEvent {}
 
     /** A client is waiting for this chunk. */
@@ -43,6 +43,29 @@ public sealed interface SwarmEvent {
 
     /** The number of origin streams that this pull asks for, or that it must not exceed, has changed. */
     record Streams(Digest digest, StreamDemand demand, int limit) implements SwarmEvent {}
+
+    /**
+     * The totals of a download, about twice a second.
+     *
+     * @param bytes what this node has received or, if that is more, what the holders have sent to the whole swarm
+     * @param nodeBytes what members have sent to all downloads of this node
+     * @param originBytes what this node has read from the origin under leases
+     * @param idleNanos the time since a read last advanced
+     * @param mayProbe whether the origin is known, and this node's rate limit does not explain a low rate
+     * @param isLimited whether this node or a holder has a rate limit
+     */
+    record Totals(
+            Digest digest,
+            long bytes,
+            long nodeBytes,
+            long originBytes,
+            long idleNanos,
+            boolean mayProbe,
+            boolean isLimited)
+            implements SwarmEvent {}
+
+    /** The result of {@link SwarmEffect.ProbeOrigin}; 0 if the probe has failed. */
+    record OriginProbed(Digest digest, double bytesPerSecond) implements SwarmEvent {}
 
     /** A read has received data. */
     record Progressed(Digest digest, long read) implements SwarmEvent {}

@@ -11,11 +11,11 @@ final class Transfers {
     private final Digest digest;
     private final OriginLeases leases;
 
-    Transfers(SwarmContext context, Digest digest, int chunks, HolderPool pool, OriginLeases leases) {
+    Transfers(SwarmContext context, Digest digest, String rack, int chunks, HolderPool pool, OriginLeases leases) {
         this.context = context;
         this.digest = digest;
         this.leases = leases;
-        exchange = new ChunkExchange(context, digest, chunks, new Mesh(context, chunks));
+        exchange = new ChunkExchange(context, digest, chunks, new Mesh(context, rack, chunks));
         neighbours = new NeighbourReads(context, digest, exchange, leases::bringsFromOtherRack);
         holders = new HolderReads(context, digest, exchange, pool);
     }
@@ -36,6 +36,7 @@ final class Transfers {
     void received(long read, ChunkRun run, boolean isChecked) {
         exchange.rate().received(run.count(), context.nowNanos());
         holders.received(read, run.count());
+        context.link().received(run.count(), context.nowNanos());
         progressed(read);
         boolean isFromMember = neighbours.received(read, run) || holders.has(read);
         if (isChecked) {

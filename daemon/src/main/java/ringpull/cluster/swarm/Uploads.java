@@ -69,8 +69,12 @@ public final class Uploads {
         return turns;
     }
 
+    static int perReader(int readsAtOnce) {
+        return readsAtOnce / 2;
+    }
+
     private boolean hasItsShare(Waiting read) {
-        return byReader.getOrDefault(read.reader, 0) >= read.readsAtOnce / 2;
+        return byReader.getOrDefault(read.reader, 0) >= perReader(read.readsAtOnce);
     }
 
     private boolean hasRoom(Waiting read) {

@@ -30,7 +30,7 @@ public final class Hedge<T, E extends Exception> implements AutoCloseable {
     private final Class<E> failureType;
     private final Consumer<? super T> release;
     private final RunningTime clock;
-    private final long silenceNanos;
+    private final Timeouts timeouts;
     private final Queue<Attempt<T, E>> waiting = new ArrayDeque<>();
     private final List<Running> running = new ArrayList<>();
     private final List<Thread> pings = new ArrayList<>();
@@ -100,7 +100,7 @@ public final class Hedge<T, E extends Exception> implements AutoCloseable {
         this.failureType = failureType;
         this.release = release;
         this.clock = timeouts.clock();
-        this.silenceNanos = timeouts.nanos(Wait.SILENCE);
+        this.timeouts = timeouts;
     }
 
     /** Returns the first answer of these sources; empty if none has one. A single source is asked on the calling thread. */
@@ -234,13 +234,16 @@ public final class Hedge<T, E extends Exception> implements AutoCloseable {
 
         /** A source has had 100 ms to answer before it can count as silent. */
         boolean isSilent(long nowNanos) {
-            return nowNanos - startNanos >= POLL_NANOS && attempt.isSilent(nowNanos - quietSinceNanos >= silenceNanos);
+            return nowNanos - startNanos >= POLL_NANOS
+                    && attempt.isSilent(nowNanos - quietSinceNanos >= timeouts.nanos(Wait.SILENCE));
         }
 
         /** Sends one ping for each period of silence, unless there is no other source to ask. */
         void pingIfDue(long nowNanos) {
             long sinceNanos = quietSinceNanos;
-            if (!waiting.isEmpty() && pingedForNanos != sinceNanos && nowNanos - sinceNanos >= silenceNanos / 2) {
+            if (!waiting.isEmpty()
+                    && pingedForNanos != sinceNanos
+                    && nowNanos - sinceNanos >= timeouts.nanos(Wait.SILENCE) / 2) {
                 pingedForNanos = sinceNanos;
                 pings.removeIf(ping -> !ping.isAlive());
                 pings.add(Thread.ofVirtual().name("hedge-ping").start(this::ping));

@@ -11,9 +11,10 @@ import java.util.Map;
  * @param factor multiplies the standard lengths
  * @param exceptions the waits that have another length
  * @param clock measures silence and stalls. Timeouts that a library enforces run in real time
+ * @param congestion lengthens the waits that depend on the load
  */
-public record Timeouts(int factor, Map<Wait, Duration> exceptions, RunningTime clock) {
-    public static final Timeouts STANDARD = new Timeouts(1, Map.of(), RunningTime.PROCESS);
+public record Timeouts(int factor, Map<Wait, Duration> exceptions, RunningTime clock, Congestion congestion) {
+    public static final Timeouts STANDARD = new Timeouts(1, Map.of(), RunningTime.PROCESS, Congestion.NONE);
 
     /**
      * For tests of faults: the standard timeouts in a ring that forms quickly. On one host, a stopped member refuses
@@ -27,8 +28,9 @@ public record Timeouts(int factor, Map<Wait, Duration> exceptions, RunningTime c
             .with(Wait.ELIGIBLE_AFTER, Duration.ofMillis(50));
 
     /** For ordinary tests: the same ring, with timeouts that a busy machine does not reach. */
-    public static final Timeouts STRETCHED =
-            new Timeouts(10, QUICK_RING.exceptions, RunningTime.PROCESS).with(Wait.PROBE, Duration.ofSeconds(20));
+    public static final Timeouts STRETCHED = new Timeouts(
+                    10, QUICK_RING.exceptions, RunningTime.PROCESS, Congestion.NONE)
+            .with(Wait.PROBE, Duration.ofSeconds(20));
 
     /** The system property with which tests select the timeouts of a daemon process. */
     public static final String PROPERTY = "ringpull.timeouts";
@@ -38,7 +40,7 @@ public record Timeouts(int factor, Map<Wait, Duration> exceptions, RunningTime c
         return switch (System.getProperty(PROPERTY, "")) {
             case "short" -> QUICK_RING;
             case "stretched" -> STRETCHED;
-            default -> STANDARD;
+            default -> STANDARD.with(new Congestion(RunningTime.PROCESS));
         };
     }
 
@@ -48,7 +50,8 @@ public record Timeouts(int factor, Map<Wait, Duration> exceptions, RunningTime c
 
     public long nanos(Wait wait) {
         Duration exception = exceptions.get(wait);
-        return exception == null ? factor * wait.standard.toNanos() : exception.toNanos();
+        long nanos = exception == null ? factor * wait.standard.toNanos() : exception.toNanos();
+        return nanos * wait.growth(congestion.factor());
     }
 
     public int millis(Wait wait) {
@@ -59,7 +62,7 @@ public record Timeouts(int factor, Map<Wait, Duration> exceptions, RunningTime c
         Map<Wait, Duration> changed = new EnumMap<>(Wait.class);
         changed.putAll(exceptions);
         changed.put(wait, length);
-        return new Timeouts(factor, Collections.unmodifiableMap(changed), clock);
+        return new Timeouts(factor, Collections.unmodifiableMap(changed), clock, congestion);
     }
 
     /** Returns these timeouts, but with the standard lengths for some waits. */
@@ -72,6 +75,15 @@ public record Timeouts(int factor, Map<Wait, Duration> exceptions, RunningTime c
     }
 
     public Timeouts with(RunningTime other) {
-        return new Timeouts(factor, exceptions, other);
+        return new Timeouts(factor, exceptions, other, congestion);
+    }
+
+    public Timeouts with(Congestion other) {
+        return new Timeouts(factor, exceptions, clock, other);
+    }
+
+    /** Returns timeouts that do not grow with the load, for a client that will not wait longer. */
+    public Timeouts fixed() {
+        return with(Congestion.NONE);
     }
 }

@@ -5,6 +5,8 @@ import static java.time.Duration.ofMinutes;
 import static java.time.Duration.ofSeconds;
 
 import java.time.Duration;
+import java.util.EnumSet;
+import java.util.Set;
 
 /**
  * The daemon's waits whose expiry changes a source, blames a peer or fails a request, with their standard lengths. Code
@@ -136,12 +138,18 @@ public enum Wait {
     STARVED_GRACE(ofMillis(500)),
     /** Any data from the swarm, before the download continues without it. */
     SWARM_STALL(ofSeconds(20)),
+    /** The same while the home reports that other pullers are receiving data. */
+    SWARM_ADVANCING(ofMinutes(2)),
+    /** The least time before a read is compared with those from other members. */
+    SLOW_READ(ofSeconds(1)),
     /** The first interval over which the members' speed is compared with the origin's. */
     SLOW_CHECK(ofSeconds(4)),
     /** The interval that confirms slow members. On a node with busy CPUs, all sources are slow at first. */
     SLOW_RECHECK(ofSeconds(2)),
     /** A blob's turn, while members deliver other blobs quickly enough. */
     SLOW_TURN(ofSeconds(20)),
+    /** Replaces {@link #SLOW_CHECK} for all but one puller of a swarm. */
+    SLOW_SWARM(ofMinutes(1)),
     /** The probe that measures the origin's speed. */
     SLOW_ORIGIN_PROBE(ofSeconds(2)),
 
@@ -261,9 +269,54 @@ public enum Wait {
     /** Progress while no pull is waiting. */
     UNPACK_STALL(ofMinutes(5));
 
+    private static final Set<Wait> GROWING = EnumSet.of(
+            PROBE,
+            PROBE_DIRECT,
+            PROBE_FOR_OTHER,
+            SYNC,
+            DIAL_BACK,
+            SILENCE,
+            PING,
+            PEER_CONNECT,
+            PEER_STALL,
+            SESSION,
+            LADDER,
+            PATH_ANSWER,
+            HOME_CALL,
+            SWARM_ACKNOWLEDGEMENT,
+            FIRST_GRANT,
+            GRANT,
+            HOME_SEARCH,
+            HOME_PROBE,
+            HOME_WITNESS,
+            LEASE_STALL,
+            LEASEHOLDER_SILENCE,
+            READ_HEDGE_MIN,
+            READ_HEDGE_INITIAL,
+            READ_STALL,
+            CROSS_RACK_STALL,
+            NEIGHBOUR_SILENCE,
+            NEIGHBOUR_DATA,
+            STARVED_MIN,
+            STARVED_GRACE,
+            SWARM_STALL,
+            SLOW_READ,
+            SLOW_CHECK,
+            SLOW_RECHECK,
+            SLOW_TURN,
+            SLOW_SWARM);
+
     final Duration standard;
 
     Wait(Duration standard) {
         this.standard = standard;
+    }
+
+    /** Returns the factor for this wait at a level of {@link Congestion}. A manifest must still arrive within containerd's 30 s. */
+    int growth(int congestion) {
+        if (congestion == 1 || !GROWING.contains(this)) {
+            return 1;
+        }
+        return this == SILENCE || this == HOME_CALL ? Math.min(congestion, 4) : congestion;
     }
 }

@@ -234,7 +234,7 @@ public final class Parts implements AutoCloseable {
                 sources.add(Hedge.Attempt.silentIf(() -> false, () -> home.read(cache, wanted, run, trace)));
             }
             wanted.source().ifPresent(source -> sources.add(() -> readOrigin(cache, source, run, trace)));
-            Optional<byte[]> bytes = Hedge.first(sources, IOException.class, _ -> {}, timeouts);
+            Optional<byte[]> bytes = Hedge.first(sources, IOException.class, _ -> {}, timeouts.fixed());
             if (bytes.isPresent()) {
                 cache.arrived(run, bytes.get());
                 return;

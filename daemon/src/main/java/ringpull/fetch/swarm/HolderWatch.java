@@ -14,6 +14,7 @@ import java.util.stream.Collectors;
 import ringpull.cluster.ring.Holders.Holder;
 import ringpull.cluster.ring.Member;
 import ringpull.cluster.ring.MemberId;
+import ringpull.cluster.ring.Restriction;
 import ringpull.cluster.swarm.HolderSet;
 import ringpull.cluster.swarm.SwarmEvent;
 import ringpull.core.limits.RunningTime;
@@ -58,8 +59,9 @@ final class HolderWatch {
         return Objects.requireNonNull(members.get(id), "not a holder");
     }
 
-    List<MemberId> all() {
-        return List.copyOf(members.keySet());
+    /** Whether a holder has a rate limit for uploads. */
+    boolean areLimited() {
+        return engine.ring().with(Restriction.LIMITED).stream().anyMatch(members::containsKey);
     }
 
     /**

@@ -3,7 +3,6 @@ package ringpull.fetch.swarm;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
@@ -37,7 +36,7 @@ final class MemberRun {
     private final PullEvents events;
     private final BlobTrace trace;
     private final Set<MemberId> used = ConcurrentHashMap.newKeySet();
-    private final Map<SwarmRead, MemberId> holderReads = new ConcurrentHashMap<>();
+
     private final LongAdder holderBytes = new LongAdder();
     private volatile boolean wasCut;
 
@@ -63,11 +62,6 @@ final class MemberRun {
         return wasCut;
     }
 
-    /** The holders that are being read right now. */
-    Set<MemberId> holdersInUse() {
-        return Set.copyOf(holderReads.values());
-    }
-
     /** The estimated number of bytes that the holders have sent to the whole swarm. */
     long holderBytes() {
         return holderBytes.sum();
@@ -86,7 +80,7 @@ final class MemberRun {
     }
 
     SwarmRead.Ended fromHolder(SwarmRead read, Member holder, int parts) throws IOException, InterruptedException {
-        holderReads.put(read, holder.id());
+
         try {
             return read(read, new ChunkClaim.Sender(holder, true), List.of(), parts);
         } catch (TransferException e) {
@@ -98,8 +92,6 @@ final class MemberRun {
                 trace.fallback(holder.name(), String.valueOf(e.getMessage()));
             }
             return ended;
-        } finally {
-            holderReads.remove(read);
         }
     }
 

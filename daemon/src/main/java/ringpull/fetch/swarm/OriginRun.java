@@ -7,7 +7,6 @@ import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 import ringpull.cluster.swarm.StreamDemand;
@@ -26,7 +25,7 @@ import ringpull.origin.StreamCopy;
 import ringpull.store.PartialBlob;
 
 /** Reads this node's share of a blob from the origin, on behalf of the whole swarm. Thread-safe. */
-final class OriginRun implements SlowMembers.OwnReads {
+final class OriginRun {
 
     /** Limit for a Retry-After that reports an outage and not a rate limit. The pause stops all downloads from that origin. */
     private static final long OUTAGE_PAUSE_MAX_NANOS = TimeUnit.SECONDS.toNanos(2);
@@ -44,7 +43,6 @@ final class OriginRun implements SlowMembers.OwnReads {
     private final ExecutorService threads;
     private final BlobTrace trace;
     private final AtomicLong bytes = new AtomicLong();
-    private final AtomicInteger running = new AtomicInteger();
 
     /**
      * Streams that were interrupted within a chunk, by chunk index. The next read of that chunk resumes at the same
@@ -80,28 +78,19 @@ final class OriginRun implements SlowMembers.OwnReads {
         this.trace = trace;
     }
 
-    @Override
-    public boolean areRunning() {
-        return running.get() > 0;
-    }
-
-    @Override
-    public long bytes() {
+    /** The number of bytes received so far. */
+    long bytes() {
         return bytes.get();
     }
 
     SwarmRead.Ended read(SwarmRead read) throws IOException, InterruptedException {
-        running.incrementAndGet();
-        try {
-            SwarmRead.Ended result = isPresentAlready(read) ? SwarmRead.Ended.of(Outcome.DONE) : readRun(read);
-            if ((result.outcome() == Outcome.BUSY || result.outcome() == Outcome.CUT) && !read.isCancelled()) {
-                streams.backOff();
-                reportStreams();
-            }
-            return result;
-        } finally {
-            running.decrementAndGet();
+
+        SwarmRead.Ended result = isPresentAlready(read) ? SwarmRead.Ended.of(Outcome.DONE) : readRun(read);
+        if ((result.outcome() == Outcome.BUSY || result.outcome() == Outcome.CUT) && !read.isCancelled()) {
+            streams.backOff();
+            reportStreams();
         }
+        return result;
     }
 
     /** After a handover, the first lease is granted before the swarm knows which chunks the file has. */

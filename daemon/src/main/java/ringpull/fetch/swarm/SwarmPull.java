@@ -11,7 +11,6 @@ import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
-import java.util.function.LongSupplier;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import ringpull.cluster.blame.Evidence;
@@ -26,7 +25,6 @@ import ringpull.core.blob.Chunk;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.Source;
 import ringpull.core.limits.FoldedLog;
-import ringpull.core.limits.Wait;
 import ringpull.core.trace.BlobTrace;
 import ringpull.fetch.verify.LadderSearch;
 import ringpull.store.PartialBlob;
@@ -41,6 +39,9 @@ public final class SwarmPull {
 
     private static final long POLL_MILLIS = 500;
 
+    /** A rate limit that allows less than this in a quarter of a second may explain a slow download. */
+    private static final int AMPLE_BYTES = 16 << 20;
+
     private final SwarmEngine engine;
     private final PullPlan plan;
     private final Arrival arrival;
@@ -54,7 +55,7 @@ public final class SwarmPull {
     private final MemberRun members;
     private final Optional<OriginRun> origin;
     private final StatementMaker statements;
-    private final SlowMembers slow;
+
     private final SwarmEvent.Start start;
     private final BlockingQueue<SwarmEffect> inbox = new LinkedBlockingQueue<>();
     private final Map<Long, SwarmRead> reads = new ConcurrentHashMap<>();
@@ -62,7 +63,6 @@ public final class SwarmPull {
     private volatile long wantedOffset;
     private volatile boolean hasStarted;
     private volatile int uploadsMax;
-    private boolean hasLeftHolders;
 
     public SwarmPull(SwarmEngine engine, PullPlan plan, Arrival arrival, Evidence evidence, BlobTrace trace) {
         this.engine = engine;
@@ -80,14 +80,7 @@ public final class SwarmPull {
         origin = repository.map(from -> new OriginRun(
                 from, plan.handover(), engine.origin(), arrival, chunks, events, engine.threads(), trace));
         statements = new StatementMaker(events, engine.client().statements());
-        slow = new SlowMembers(
-                digest,
-                plan.repository(),
-                engine.origin(),
-                engine.download(),
-                engine.threads(),
-                engine.timeouts(),
-                origin.isPresent() ? origin.get() : SlowMembers.OwnReads.NONE);
+
         long sizeBytes =
                 plan.holders().isEmpty() ? -1 : plan.holders().getFirst().sizeBytes();
         start = new SwarmEvent.Start(
@@ -156,13 +149,18 @@ public final class SwarmPull {
                 case SwarmEffect.Present _ -> {
                     return true;
                 }
+                case SwarmEffect.LeftHolders left -> {
+                    trace.fallback("", "the origin is faster than the peers");
+                    left.blamed().forEach(evidence::slow);
+                }
                 case SwarmEffect.Alone alone -> {
+                    if (alone.blamesHome() && plan.isShared() && !members.wasCut()) {
+                        engine.client().home(digest).ifPresent(evidence::slow); // it assigns the reads
+                    }
                     return plan.isShared() && aloneBecause(alone.reason());
                 }
                 case null, default -> {
-                    if (!isWorthWaiting()) {
-                        return false;
-                    }
+                    reportTotals();
                     watchHolders();
                     if (plan.fallback().takesOver(holders.areSilent())) {
                         return false;
@@ -172,30 +170,21 @@ public final class SwarmPull {
         }
     }
 
-    /** Leaves slow holders for the origin, together with the other pullers. Returns false if that did not help either. */
-    private boolean isWorthWaiting() throws InterruptedException {
-        LongSupplier bytes = () -> Math.max(chunks.receivedBytes(), members.holderBytes());
-        if (slow.areFound(
-                bytes, engine.pulls().count(), engine.pulls().memberBytes().sum())) {
-            if (!hasLeftHolders
-                    && !holders.all().isEmpty()
-                    && origin.filter(OriginRun::areRunning).isEmpty()) {
-                hasLeftHolders = true;
-                trace.fallback("", "the origin is faster than the peers");
-                members.holdersInUse().stream().filter(_ -> slow.areToBlame()).forEach(evidence::slow);
-                events.post(new SwarmEvent.Distrusted(digest, holders.all()));
-                events.moved();
-                return true;
-            }
-            if (slow.areToBlame() && plan.isShared() && !members.wasCut()) {
-                engine.client().home(digest).ifPresent(evidence::slow); // it assigns the reads
-            }
-            return aloneBecause("the origin is faster than the swarm");
-        }
-        return events.stillNanos() <= engine.timeouts().nanos(Wait.SWARM_STALL)
-                || !members.holdersInUse().isEmpty()
-                || aloneBecause("the swarm delivered no data for "
-                        + engine.timeouts().of(Wait.SWARM_STALL).toSeconds() + " s");
+    private void reportTotals() throws InterruptedException {
+        events.post(new SwarmEvent.Totals(
+                digest,
+                Math.max(chunks.receivedBytes(), members.holderBytes()),
+                engine.pulls().memberBytes().sum(),
+                origin.map(OriginRun::bytes).orElse(0L),
+                events.stillNanos(),
+                plan.repository().get().isPresent() && engine.download().piece(AMPLE_BYTES) == AMPLE_BYTES,
+                holders.areLimited() || engine.download().piece(Integer.MAX_VALUE) < Integer.MAX_VALUE));
+    }
+
+    private void probe(int bytes) throws InterruptedException {
+        Optional<Source> source = plan.repository().get();
+        events.post(new SwarmEvent.OriginProbed(
+                digest, source.isEmpty() ? 0 : OriginProbe.measure(engine, source.get(), digest, bytes)));
     }
 
     private void watchHolders() throws IOException, InterruptedException {
@@ -272,7 +261,9 @@ public final class SwarmPull {
         switch (effect) {
             case SwarmEffect.Started _ -> {}
             case SwarmEffect.LimitUploads e -> uploadsMax = e.readsAtOnce();
-            case SwarmEffect.Open _, SwarmEffect.Present _, SwarmEffect.Alone _ -> inbox.add(effect);
+            case SwarmEffect.Open _, SwarmEffect.Present _, SwarmEffect.LeftHolders _, SwarmEffect.Alone _ ->
+                inbox.add(effect);
+            case SwarmEffect.ProbeOrigin e -> background(() -> probe(e.bytes()));
             case SwarmEffect.ReadOrigin e ->
                 begin(e.read(), e.run(), read -> origin.orElseThrow().read(read));
             case SwarmEffect.ReadHolder e -> begin(e.read(), e.run(), read -> readHolder(read, e));

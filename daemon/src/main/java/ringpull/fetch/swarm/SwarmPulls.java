@@ -36,10 +36,6 @@ public final class SwarmPulls implements ChunkSource {
         this.store = store;
     }
 
-    int count() {
-        return running.size();
-    }
-
     /** Counts the bytes that all downloads have received from members. */
     LongAdder memberBytes() {
         return memberBytes;

@@ -86,6 +86,9 @@ public final class Throttle implements Background, AutoCloseable {
                 ? now.usual()
                 : now.at(LocalTime.ofInstant(clock.instant(), ZoneId.systemDefault()));
         limiters.upload.setLimit(rates.upload());
+        if (restrictions.has(Restriction.LIMITED) != (rates.upload() > 0)) {
+            restrictions.set(Restriction.LIMITED, rates.upload() > 0);
+        }
         limiters.download.setLimit(rates.download());
         limiters.origin.setLimit(rates.origin());
         limiters.streams.setLimit(now.originStreams());

@@ -59,8 +59,11 @@ public final class Failover<E extends HttpEndpoint> {
                 }
             });
         }
-        Optional<T> answer =
-                Hedge.first(attempts, RuntimeException.class, Failover::release, httpEnvironment.timeouts());
+        Optional<T> answer = Hedge.first(
+                attempts,
+                RuntimeException.class,
+                Failover::release,
+                httpEnvironment.timeouts().fixed());
         if (answer.isPresent()) {
             return answer.get();
         }
@@ -92,7 +95,7 @@ public final class Failover<E extends HttpEndpoint> {
         for (E endpoint : inOrder(_ -> false)) {
             attempts.add(() -> endpoint.isReachable() ? Optional.of(endpoint) : Optional.empty());
         }
-        return Hedge.first(attempts, httpEnvironment.timeouts()).isPresent();
+        return Hedge.first(attempts, httpEnvironment.timeouts().fixed()).isPresent();
     }
 
     /** The configured order, but with doubtful and recently slow endpoints last. */

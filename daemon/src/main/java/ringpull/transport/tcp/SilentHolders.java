@@ -5,6 +5,8 @@ import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.function.LongSupplier;
+import ringpull.core.limits.Timeouts;
+import ringpull.core.limits.Wait;
 
 /**
  * Tracks the holders that send nothing although reads are waiting for them. Any response counts, also a refusal or data for
@@ -16,12 +18,11 @@ final class SilentHolders {
     private static final long REMEMBERED_NANOS = Duration.ofSeconds(5).toNanos();
 
     private final LongSupplier runningTime;
-    private final long silenceNanos;
+    private final Timeouts timeouts;
     private final Map<InetSocketAddress, Reads> byHolder = new HashMap<>();
 
-    SilentHolders(LongSupplier runningTime, Duration silence) {
-        // Slightly shorter, because downloads poll for it twice a second.
-        this.silenceNanos = silence.minusMillis(250).toNanos();
+    SilentHolders(LongSupplier runningTime, Timeouts timeouts) {
+        this.timeouts = timeouts;
         this.runningTime = runningTime;
     }
 
@@ -37,6 +38,8 @@ final class SilentHolders {
         }
 
         private boolean isSilent(long nowNanos) {
+            // Slightly shorter, because downloads poll for it twice a second.
+            long silenceNanos = timeouts.of(Wait.SILENCE).minusMillis(250).toNanos();
             return count > 0
                     ? nowNanos - quietSinceNanos >= silenceNanos
                     : endedAtNanos - quietSinceNanos >= silenceNanos && nowNanos - endedAtNanos < REMEMBERED_NANOS;

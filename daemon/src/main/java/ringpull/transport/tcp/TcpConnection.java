@@ -26,6 +26,8 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
+import ringpull.core.limits.Timeouts;
+import ringpull.core.limits.Wait;
 import ringpull.transport.TransferException;
 import ringpull.transport.session.HolderSessions;
 
@@ -42,8 +44,7 @@ final class TcpConnection extends SimpleChannelInboundHandler<HttpObject> {
     private static final long LATE_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
 
     /**
-     * The divisor of the stall timeout after which a holder without progress counts as slow. The low-water mark is then
-     * turned off for the rest of the response, so that every byte wakes the reader.
+     * The divisor of the stall timeout after which the bytes of a slow holder are read, although they are below the low-water mark.
      */
     private static final int GATHER_ONE_IN = 6;
 
@@ -52,7 +53,8 @@ final class TcpConnection extends SimpleChannelInboundHandler<HttpObject> {
     private final SocketReads reads;
     private final Channel channel;
 
-    private final long stallNanos;
+    private final Timeouts timeouts;
+    private final long checkNanos;
     private final HolderSessions.@Nullable Held session;
     private final LongSupplier nanoTime;
     private @Nullable RequestMac mac;
@@ -68,8 +70,6 @@ final class TcpConnection extends SimpleChannelInboundHandler<HttpObject> {
     /** The remaining bytes of the range, once the holder has begun to send it. */
     private long comingBytes;
 
-    private boolean isSlow;
-
     private long movedBytes;
     private long movedAtNanos;
 
@@ -82,14 +82,15 @@ final class TcpConnection extends SimpleChannelInboundHandler<HttpObject> {
             InetSocketAddress holder,
             Channel channel,
             boolean isEncrypted,
-            long stallNanos,
+            Timeouts timeouts,
             HolderSessions.@Nullable Held session,
             LongSupplier nanoTime) {
         this.holder = holder;
         this.channel = channel;
         this.lowWater = new LowWaterMark(channel, isEncrypted);
         this.reads = new SocketReads(channel, isEncrypted);
-        this.stallNanos = stallNanos;
+        this.timeouts = timeouts;
+        this.checkNanos = timeouts.fixed().nanos(Wait.PEER_STALL) / GATHER_ONE_IN;
         this.session = session;
         this.nanoTime = nanoTime;
     }
@@ -145,9 +146,9 @@ final class TcpConnection extends SimpleChannelInboundHandler<HttpObject> {
         }
         request = next;
         answered = false;
-        isSlow = false;
+
         progressed();
-        timer = channel.eventLoop().schedule(this::check, stallNanos / GATHER_ONE_IN, TimeUnit.NANOSECONDS);
+        timer = channel.eventLoop().schedule(this::check, checkNanos, TimeUnit.NANOSECONDS);
         HttpRequest head =
                 new DefaultFullHttpRequest(HttpVersion.HTTP_1_1, HttpMethod.GET, DataProtocol.path(next.blob()));
         head.headers()
@@ -173,6 +174,7 @@ final class TcpConnection extends SimpleChannelInboundHandler<HttpObject> {
         if (running == null) {
             return;
         }
+        long stallNanos = timeouts.nanos(Wait.PEER_STALL);
         long lateNanos = nanoTime.getAsLong() - movedAtNanos - stallNanos;
         if (lateNanos >= 0 && lateNanos < LATE_NANOS) {
             unreachable("sent nothing, or nearly nothing, for " + TimeUnit.NANOSECONDS.toMillis(stallNanos) + " ms");
@@ -182,22 +184,17 @@ final class TcpConnection extends SimpleChannelInboundHandler<HttpObject> {
             progressed();
         }
         long stillNanos = nanoTime.getAsLong() - movedAtNanos;
-        if (stillNanos >= stallNanos / GATHER_ONE_IN) {
-            stopGathering();
+        if (stillNanos >= checkNanos / 2) {
+            lowWater.expect(0);
         }
-        long waitNanos = Math.min(stallNanos - stillNanos, stallNanos / GATHER_ONE_IN);
+        long waitNanos = Math.min(stallNanos - stillNanos, checkNanos);
         timer = channel.eventLoop().schedule(this::check, waitNanos, TimeUnit.NANOSECONDS);
-    }
-
-    private void stopGathering() {
-        isSlow = true;
-        lowWater.expect(0);
     }
 
     @Override
     public void channelReadComplete(ChannelHandlerContext context) throws IOException {
         reads.readBody(this);
-        lowWater.expect(isSlow ? 0 : comingBytes);
+        lowWater.expect(comingBytes);
     }
 
     /** Whether the next bytes belong to the requested range. */
@@ -321,7 +318,7 @@ final class TcpConnection extends SimpleChannelInboundHandler<HttpObject> {
     }
 
     private void requestEnded() {
-        stopGathering();
+        lowWater.expect(0);
         reads.release();
         comingBytes = 0;
         request = null;

@@ -127,11 +127,10 @@ public final class TcpTransport implements Transport {
         this.loops = netty.loops(Pools.eventLoops(), "receive");
         this.timers = loops.threads().next();
         this.runningTime = timeouts.clock().beatingOn(this::afterBeat);
-        this.silent = new SilentHolders(runningTime, timeouts.of(Wait.SILENCE));
+        this.silent = new SilentHolders(runningTime, timeouts);
         this.loopChoice = new LoopChoice(loops.threads());
         this.bootstrap = new Bootstrap()
                 .channel(netty.connection())
-                .option(ChannelOption.CONNECT_TIMEOUT_MILLIS, timeouts.millis(Wait.PEER_CONNECT))
                 .option(ChannelOption.TCP_NODELAY, true)
                 .option(ChannelOption.SO_KEEPALIVE, true);
         long sweepNanos = limits.idle().toNanos() / 4;
@@ -157,8 +156,7 @@ public final class TcpTransport implements Transport {
         loops.own(channel);
         ChannelPipeline pipeline = channel.pipeline();
         boolean isEncrypted = tls != null && session == null;
-        TcpConnection connection =
-                new TcpConnection(holder, channel, isEncrypted, timeouts.nanos(Wait.PEER_STALL), session, nanoTime);
+        TcpConnection connection = new TcpConnection(holder, channel, isEncrypted, timeouts, session, nanoTime);
         Future<?> handshake = channel.newSucceededFuture();
         if (tls != null && session == null) {
             SslHandler handler = tls.newHandler(channel.alloc());
@@ -266,6 +264,7 @@ public final class TcpTransport implements Transport {
         AtomicReference<Future<?>> handshake = new AtomicReference<>();
         ChannelFuture connecting = bootstrap
                 .clone(loop)
+                .option(ChannelOption.CONNECT_TIMEOUT_MILLIS, timeouts.millis(Wait.PEER_CONNECT))
                 .handler(new ChannelInitializer<Channel>() {
                     @Override
                     protected void initChannel(Channel channel) {

@@ -10,6 +10,7 @@ import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -81,5 +82,18 @@ class ChannelsTest {
                 .as("nobody would close them")
                 .hasSize(MEMBERS)
                 .allMatch(ManagedChannel::isShutdown);
+    }
+
+    @Test
+    void callsToOtherMembersDoNotEvictARetainedConnection() {
+        try (Channels cache = new Channels(null, Runnable::run)) {
+            ManagedChannel retained = cache.retain(new Address("127.0.0.1", 1));
+            List<ManagedChannel> others = IntStream.rangeClosed(0, Channels.CHANNELS_MAX)
+                    .mapToObj(i -> cache.to(new Address("127.0.0.1", 2 + i)))
+                    .toList();
+
+            assertThat(retained.isShutdown()).isFalse();
+            assertThat(others).filteredOn(ManagedChannel::isShutdown).containsExactly(others.getFirst());
+        }
     }
 }

@@ -18,6 +18,10 @@ final class RackLink {
 
     private final SwarmSimulation simulation;
     private final long bytesPerSecond;
+
+    /** The constants describe a slow link. A faster one has larger pieces, and a queue of more packets that drains sooner. */
+    private final long scale;
+
     private final Deque<Crossing> crossings = new ArrayDeque<>();
     private boolean sending;
     private long bytes;
@@ -37,6 +41,7 @@ final class RackLink {
     RackLink(SwarmSimulation simulation, long bytesPerSecond) {
         this.simulation = simulation;
         this.bytesPerSecond = bytesPerSecond;
+        scale = Math.max(1, 10 * bytesPerSecond / Scenario.GIGABIT);
     }
 
     /** Bytes that crossed. */
@@ -56,7 +61,7 @@ final class RackLink {
         }
         sending = true;
         Crossing next = crossings.remove();
-        int piece = Math.min(PIECE_BYTES, next.left);
+        int piece = (int) Math.min(PIECE_BYTES * scale, next.left);
         simulation.after(simulation.nanos(piece, bytesPerSecond), () -> {
             sending = false;
             bytes += piece;
@@ -74,8 +79,8 @@ final class RackLink {
     /** How much longer a control message takes than on an idle link. */
     long messageDelay() {
         int streams = crossings.size() + (sending ? 1 : 0);
-        double lost = Math.min(LOSS_MOST, 1.5 * streams * streams / ((double) QUEUE_PACKETS * QUEUE_PACKETS));
-        long delay = streams == 0 ? 0 : QUEUE;
+        double lost = Math.min(LOSS_MOST, 1.5 * streams * streams / Math.pow((double) QUEUE_PACKETS * scale, 2));
+        long delay = streams == 0 ? 0 : QUEUE / scale;
         for (int i = 0; i < RESENDS_MOST && simulation.random().nextDouble() < lost; i++) {
             delay += RESEND << i;
         }

@@ -5,13 +5,14 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
-/** One link to each rack but the first, where the origin stands. Without a rate they carry as much as is wanted. */
+/** One link to each rack but the first, where the origin stands. With zones, it stands outside all racks. Without a rate they carry as much as is wanted. */
 public final class RackLinks {
     private static final String FIRST = "rack0";
 
     private final SwarmSimulation simulation;
     private final Map<String, RackLink> out = new HashMap<>();
     private final Map<String, RackLink> in = new HashMap<>();
+    private final Map<String, Long> intoZone = new HashMap<>();
     private long betweenMembers;
 
     RackLinks(SwarmSimulation simulation) {
@@ -21,10 +22,14 @@ public final class RackLinks {
     /** From one member's rack into another's. */
     void carry(SimulatedNode from, SimulatedNode to, int length, Runnable moved, Runnable done) {
         betweenMembers += from.rack.equals(to.rack) ? 0 : length;
+        if (!from.zone.equals(to.zone)) {
+            intoZone.merge(to.zone, (long) length, Long::sum);
+        }
         carry(from.rack, to.rack, length, moved, done);
     }
 
     void carryFromOrigin(SimulatedNode to, int length, Runnable done) {
+        intoZone.merge(to.zone, (long) length, Long::sum);
         carry(FIRST, to.rack, length, () -> {}, done);
     }
 
@@ -67,6 +72,11 @@ public final class RackLinks {
     /** Bytes between members of different racks. */
     public long betweenMembers() {
         return betweenMembers;
+    }
+
+    /** The most bytes that have entered one zone, from other zones and from the origin. */
+    public long intoZoneMax() {
+        return intoZone.values().stream().max(Long::compare).orElse(0L);
     }
 
     /** Bytes over all links, both ways, the origin's among them. */

@@ -2,9 +2,7 @@ package ringpull.cluster.swarm.sim;
 
 import java.util.ArrayDeque;
 import java.util.Deque;
-import ringpull.cluster.swarm.ChunkRun;
 import ringpull.cluster.swarm.SwarmEvent;
-import ringpull.core.blob.Chunk;
 
 /** The origin: one link, shared by its streams piece by piece; it can be out of order. */
 public final class SimulatedOrigin {
@@ -21,25 +19,22 @@ public final class SimulatedOrigin {
     private double busyShare;
     private long cutBytes;
     private boolean refuses;
+    private long distanceNanos;
 
     private static final class Stream {
-        final SimulatedNode reader;
+        final SimulatedPull reader;
         final long read;
-        final int life;
         long offset;
-        long end;
         long sent;
 
-        Stream(SimulatedNode reader, long read, long offset, long end) {
+        Stream(SimulatedPull reader, long read, long offset) {
             this.reader = reader;
             this.read = read;
-            this.life = reader.life;
             this.offset = offset;
-            this.end = end;
         }
 
         boolean over() {
-            return !reader.reading(read) || reader.life != life;
+            return !reader.reading(read);
         }
     }
 
@@ -55,6 +50,11 @@ public final class SimulatedOrigin {
     /** From now on it cuts every connection after so many bytes. */
     public void cutBytes(long bytes) {
         cutBytes = bytes;
+    }
+
+    /** Its round trips take so much longer than those between nodes. */
+    public void distance(int millis) {
+        distanceNanos = millis * SwarmSimulation.MILLI;
     }
 
     public void refuse() {
@@ -74,28 +74,26 @@ public final class SimulatedOrigin {
         return openMost;
     }
 
-    void read(SimulatedNode reader, long read, ChunkRun run) {
+    void read(SimulatedPull reader, long read, long offset) {
         requests++;
-        long connect = 2 * simulation.rtt();
-        simulation.after(connect, () -> opened(reader, read, run));
+        long connect = 2 * (simulation.rtt() + distanceNanos);
+        simulation.after(connect, () -> opened(reader, read, offset));
     }
 
-    private void opened(SimulatedNode reader, long read, ChunkRun run) {
+    private void opened(SimulatedPull reader, long read, long offset) {
         if (!reader.reading(read)) {
             return;
         }
         if (refuses) {
-            reader.happen(reader.ended(read, SwarmEvent.Outcome.REFUSED, 0));
+            reader.end(read, SwarmEvent.Outcome.REFUSED, 0);
         } else if (simulation.random().nextDouble() < busyShare) {
             boolean says = simulation.random().nextBoolean();
-            reader.happen(reader.ended(read, SwarmEvent.Outcome.BUSY, says ? SwarmSimulation.SECOND : 0));
+            reader.end(read, SwarmEvent.Outcome.BUSY, says ? SwarmSimulation.SECOND : 0);
         } else {
-            reader.happen(new SwarmEvent.Sized(simulation.digest(), simulation.bytes()));
-            long offset = (long) run.first() * Chunk.SIZE_BYTES + reader.partOf(run.first());
-            long end = Math.min((long) run.end() * Chunk.SIZE_BYTES, simulation.bytes());
+            reader.node.happen(new SwarmEvent.Sized(reader.blob.digest(), reader.blob.bytes()));
             open++;
             openMost = Math.max(openMost, open);
-            streams.add(new Stream(reader, read, offset, end));
+            streams.add(new Stream(reader, read, offset));
             send();
         }
     }
@@ -114,7 +112,11 @@ public final class SimulatedOrigin {
         }
         sending = true;
         Stream next = stream;
-        int length = (int) Math.min(PIECE_BYTES, Math.min(next.end, next.reader.endOf(next.read)) - next.offset);
+        int pieceBytes = Math.min(
+                PIECE_BYTES,
+                SwarmSimulation.pieceBytes(
+                        Math.min(simulation.scenario().originBytes(), next.reader.node.linkBytesPerSecond)));
+        int length = (int) Math.min(pieceBytes - next.offset % pieceBytes, next.reader.endOf(next.read) - next.offset);
         if (cutBytes > 0) {
             length = (int) Math.min(length, cutBytes - next.sent);
         }
@@ -124,7 +126,7 @@ public final class SimulatedOrigin {
         long begun = simulation.now() + simulation.rtt() / 2;
         simulation.after(took, () -> {
             sending = false;
-            simulation.links().carryFromOrigin(next.reader, piece, () -> {
+            simulation.links().carryFromOrigin(next.reader.node, piece, () -> {
                 sent(next, piece, begun);
                 send();
             });
@@ -136,21 +138,23 @@ public final class SimulatedOrigin {
         long offset = stream.offset;
         stream.offset += piece;
         stream.sent += piece;
-        boolean done = stream.offset >= Math.min(stream.end, stream.reader.endOf(stream.read));
+        boolean done = stream.offset >= stream.reader.endOf(stream.read);
         boolean cut = !done && cutBytes > 0 && stream.sent >= cutBytes;
-        if (done || cut) {
-            open--;
-        } else {
-            streams.add(stream);
-        }
-        stream.reader.receive(piece, begun, simulation.now() + simulation.rtt() / 2, () -> {
+        long readyAtNanos = stream.reader.node.receive(piece, begun, simulation.now() + simulation.rtt() / 2, () -> {
             if (!stream.over()) {
                 stream.reader.originBytes(stream.read, offset, piece);
                 if (done || cut) {
-                    stream.reader.happen(stream.reader.ended(
-                            stream.read, done ? SwarmEvent.Outcome.DONE : SwarmEvent.Outcome.CUT, 0));
+                    stream.reader.end(stream.read, done ? SwarmEvent.Outcome.DONE : SwarmEvent.Outcome.CUT, 0);
                 }
             }
         });
+        if (done || cut) {
+            open--;
+        } else {
+            simulation.whenWindowOpens(readyAtNanos, () -> {
+                streams.add(stream);
+                send();
+            });
+        }
     }
 }

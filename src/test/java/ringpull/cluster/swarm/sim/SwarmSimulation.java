@@ -1,6 +1,7 @@
 package ringpull.cluster.swarm.sim;
 
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -13,15 +14,13 @@ import java.util.random.RandomGeneratorFactory;
 import java.util.stream.Stream;
 import ringpull.cluster.ring.MemberId;
 import ringpull.cluster.swarm.PullMessage;
-import ringpull.cluster.swarm.Swarm;
 import ringpull.cluster.swarm.SwarmEffect;
 import ringpull.cluster.swarm.SwarmEvent;
 import ringpull.core.blob.Chunk;
-import ringpull.core.blob.Digest;
 
 /**
- * A swarm of the shipping classes in virtual time. Links carry one chunk after the other, so that what is asked of a busy
- * node waits; the origin shares its link among its streams. The same scenario gives the same trace.
+ * A swarm of the shipping classes in virtual time. Transfers share links piece by piece, and no packet of theirs is lost.
+ * The same scenario gives the same trace.
  */
 public final class SwarmSimulation {
     public static final long SECOND = 1_000_000_000L;
@@ -38,8 +37,11 @@ public final class SwarmSimulation {
     /** How long the ring takes to learn of a new holder. */
     private static final long ANNOUNCEMENT_NANOS = SECOND;
 
+    /** The longest queue before a receiver, beyond which its senders wait. */
+    private static final long QUEUE_NANOS = 150 * MILLI;
+
     private final Scenario scenario;
-    final Digest digest;
+    private final List<SimulatedBlob> blobs = new ArrayList<>();
     private final List<SimulatedNode> nodes = new ArrayList<>();
     private final Map<MemberId, SimulatedNode> byId = new HashMap<>();
     private final RingViews views;
@@ -48,7 +50,8 @@ public final class SwarmSimulation {
     private final SimulatedOrigin origin;
     private final RackLinks links;
 
-    private final List<SimulatedNode> announced = new ArrayList<>();
+    private int blobsAtOnce = 1;
+    private int healthyDone;
     private String source = "registry.example/image";
     private long now;
     private long order;
@@ -70,17 +73,14 @@ public final class SwarmSimulation {
     public SwarmSimulation(Scenario scenario) {
         this.scenario = scenario;
         this.random = random(scenario.seed());
-        this.digest = scenario.bytes() == 0
-                ? Digest.of(new byte[0])
-                : Digest.parse(String.format("sha256:%064x", scenario.seed() * 7919 + 13));
+        blobs.add(SimulatedBlob.of(scenario.bytes(), scenario.seed() * 7919 + 13));
         this.origin = new SimulatedOrigin(this);
         this.links = new RackLinks(this);
         this.views = new RingViews(nodes, byId, scenario.seed());
         for (int i = 0; i < scenario.nodes(); i++) {
             MemberId id = MemberId.random(random);
             String rack = scenario.racks() == 0 ? "" : "rack" + i % scenario.racks();
-            SimulatedNode node =
-                    new SimulatedNode(this, i, id, rack, new Swarm(id, views.of(i), random(random.nextLong())));
+            SimulatedNode node = new SimulatedNode(this, i, id, rack, views.of(i), random(random.nextLong()));
             nodes.add(node);
             byId.put(id, node);
         }
@@ -94,16 +94,16 @@ public final class SwarmSimulation {
         return scenario;
     }
 
-    Digest digest() {
-        return digest;
-    }
-
-    long bytes() {
-        return scenario.bytes();
-    }
-
     public int chunks() {
-        return Chunk.count(scenario.bytes());
+        return blobs.stream().mapToInt(SimulatedBlob::chunks).sum();
+    }
+
+    List<SimulatedBlob> blobs() {
+        return blobs;
+    }
+
+    String source() {
+        return source;
     }
 
     long now() {
@@ -144,7 +144,7 @@ public final class SwarmSimulation {
 
     /** The nodes in the order in which they would be the blob's home. */
     public List<SimulatedNode> homes() {
-        return views.ranked(digest);
+        return views.ranked(blobs.getFirst().digest());
     }
 
     long nanos(long bytes, long bytesPerSecond) {
@@ -163,20 +163,66 @@ public final class SwarmSimulation {
         after((long) (seconds * SECOND), task);
     }
 
-    void done(SimulatedNode node) {
-        done++;
-        after(ANNOUNCEMENT_NANOS, () -> announced.add(node));
+    /** Runs a sender's next step, as soon as the receiver's queue is short enough. */
+    void whenWindowOpens(long readyAtNanos, Runnable task) {
+        if (readyAtNanos - QUEUE_NANOS > now) {
+            at(readyAtNanos - QUEUE_NANOS, task);
+        } else {
+            task.run();
+        }
     }
 
-    /** The holders that the ring knows. */
-    List<SimulatedNode> announced() {
-        return announced;
+    /** Returns the bytes that a link carries for one transfer before the next has its turn: about 20 ms, and at most a chunk. */
+    static int pieceBytes(long bytesPerSecond) {
+        return Integer.highestOneBit(Math.clamp(bytesPerSecond / 32, 4 << 10, Chunk.SIZE_BYTES));
+    }
+
+    void completed(SimulatedNode node, SimulatedBlob blob) {
+        done += node.isComplete ? 1 : 0;
+        healthyDone += node.isComplete && !node.isSlow ? 1 : 0;
+        after(ANNOUNCEMENT_NANOS, () -> blob.announced().add(node));
+    }
+
+    /** Divides the scenario's bytes into blobs of these sizes, of which a client requests some at a time. Call it before the other settings. */
+    public SwarmSimulation withBlobs(List<Long> sizes, int atOnce) {
+        blobs.clear();
+        sizes.forEach(bytes -> blobs.add(SimulatedBlob.of(bytes, random.nextLong())));
+        blobsAtOnce = atOnce;
+        return this;
+    }
+
+    /** The same for blobs of equal size. */
+    public SwarmSimulation withShards(int count, int atOnce) {
+        return withBlobs(Collections.nCopies(count, scenario.bytes() / count), atOnce);
+    }
+
+    /** Divides the racks among zones or, without racks, the nodes. */
+    public SwarmSimulation withZones(int count) {
+        for (SimulatedNode node : count > 1 ? nodes : List.<SimulatedNode>of()) {
+            node.zone = "zone" + (scenario.racks() == 0 ? node.index : node.index % scenario.racks()) % count;
+            node.rack = node.zone + "/" + node.rack;
+        }
+        return this;
+    }
+
+    /** Runs until all pullers but the slow ones have all blobs. Returns false on timeout. */
+    public boolean runUntilHealthyAreDone(double limitSeconds) {
+        long wanted = healthyDone
+                + nodes.stream()
+                        .filter(node -> !node.isComplete && !node.isSlow)
+                        .count();
+        return runUntil(limitSeconds, () -> healthyDone == wanted);
+    }
+
+    /** The mean number of control connections that a node has opened. */
+    public double handshakes() {
+        return nodes.stream().mapToLong(node -> node.handshakes).average().orElse(0);
     }
 
     /** The first nodes have had the blob for a long time. */
     public SwarmSimulation withHolders(int count) {
         nodes.subList(0, count).forEach(SimulatedNode::complete);
-        announced.addAll(nodes.subList(0, count));
+
         return this;
     }
 
@@ -249,23 +295,19 @@ public final class SwarmSimulation {
         if (random.nextDouble() < scenario.loss() || cut.test(from, target)) {
             return;
         }
-        int lived = from.life;
-        after(rtt() / 2 + links.delay(from.rack, target.rack), () -> {
+
+        after(from.connect(to) + rtt() / 2 + links.delay(from.rack, target.rack), () -> {
             if (target.alive) {
                 target.happen(new SwarmEvent.Received(from.id, message));
             } else if (resets) {
-                after(rtt() / 2, () -> {
-                    if (from.life == lived) {
-                        from.happen(new SwarmEvent.Undelivered(to));
-                    }
-                });
+                after(rtt() / 2, () -> from.happen(new SwarmEvent.Undelivered(to)));
             }
         });
     }
 
     /** This node wants the blob now. */
     public void start(SimulatedNode node) {
-        node.start(source);
+        node.start(blobsAtOnce);
     }
 
     /** Nodes that are yet to start. */
@@ -297,7 +339,7 @@ public final class SwarmSimulation {
         node.die();
         after(DETECTION_NANOS, () -> {
             views.gone(node.id);
-            announced.remove(node);
+            blobs.forEach(blob -> blob.announced().remove(node));
             nodes.forEach(other -> other.happen(new SwarmEvent.Down(node.id)));
         });
     }

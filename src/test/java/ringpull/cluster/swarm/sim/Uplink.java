@@ -7,7 +7,7 @@ import ringpull.cluster.swarm.SwarmEvent;
 import ringpull.cluster.swarm.Uploads;
 import ringpull.core.blob.Chunk;
 
-/** The sending side of a node: it admits reads as a daemon does, and sends one chunk after the other. */
+/** The sending side of a node. It admits reads as a daemon does, and they share its link piece by piece. */
 final class Uplink {
     /** One thread receives, decrypts, hashes and writes a connection's bytes, at about 10 Gbit/s. */
     private static final long CONNECTION_BYTES_PER_SECOND = 10 * Scenario.GIGABIT;
@@ -18,20 +18,19 @@ final class Uplink {
     private final SwarmSimulation simulation;
     private final SimulatedNode node;
     private final Deque<Upload> uploads = new ArrayDeque<>();
-    private Uploads admitted = new Uploads();
+    private final Uploads admitted = new Uploads();
     private boolean sending;
     private int waiting;
-
-    /** After this time, every read is served at once. */
-    long admitsUntilNanos;
-
-    int readsAtOnce;
     long bytesPerSecond;
     long uploadedBytes;
     int queueMax;
     int refused;
 
-    private record Upload(SimulatedNode reader, int readerLife, long read, int next, int end, boolean isAdmitted) {}
+    private record Upload(SimulatedPull reader, long read, long offset, boolean isAdmitted) {
+        int chunk() {
+            return (int) (offset / Chunk.SIZE_BYTES);
+        }
+    }
 
     Uplink(SwarmSimulation simulation, SimulatedNode node) {
         this.simulation = simulation;
@@ -39,144 +38,133 @@ final class Uplink {
         bytesPerSecond = simulation.scenario().linkBytes();
     }
 
-    void asked(SimulatedNode reader, int readerLife, long read, ChunkRun run) {
-        if (!node.alive) {
-            if (simulation.resets()) {
-                simulation.after(simulation.rtt() / 2, () -> fail(reader, readerLife, read, SwarmEvent.Outcome.CUT));
-            }
-            return;
-        }
-        Upload upload =
-                new Upload(reader, readerLife, read, run.first(), run.end(), simulation.now() < admitsUntilNanos);
-        if (!upload.isAdmitted) {
-            uploads.add(upload);
-            send();
-            return;
-        }
-        boolean waits = admitted.ask(reader.id, simulation.digest(), readsAtOnce, () -> {
+    void asked(SimulatedPull reader, long read, ChunkRun run) {
+        SimulatedPull own = node.pull(reader.blob);
+        Upload upload = new Upload(
+                reader, read, (long) run.first() * Chunk.SIZE_BYTES, simulation.now() < own.admitsUntilNanos);
+        Runnable turn = () -> {
             uploads.add(upload);
             waiting--;
-        });
-        if (!waits) {
+        };
+        if (!node.alive) {
+            reset(upload);
+        } else if (!upload.isAdmitted) {
+            uploads.add(upload);
+        } else if (admitted.ask(reader.node.id, reader.blob.digest(), own.readsAtOnce, turn)) {
+            waiting++;
+            admitted.next().forEach(Runnable::run);
+            queueMax = Math.max(queueMax, waiting + uploads.size() + (sending ? 1 : 0));
+        } else {
             refused++;
-            simulation.after(simulation.rtt() / 2, () -> fail(reader, readerLife, read, SwarmEvent.Outcome.BUSY));
-            return;
+            fail(upload, SwarmEvent.Outcome.BUSY);
         }
-        waiting++;
-        admitted.next().forEach(Runnable::run);
-        queueMax = Math.max(queueMax, waiting + uploads.size() + (sending ? 1 : 0));
         send();
     }
 
-    static void fail(SimulatedNode reader, int life, long read, SwarmEvent.Outcome outcome) {
-        if (reader.life == life && reader.reading(read)) {
-            reader.happen(reader.ended(read, outcome, outcome == SwarmEvent.Outcome.BUSY ? BUSY_NANOS : 0));
+    private void fail(Upload upload, SwarmEvent.Outcome outcome) {
+        simulation.after(
+                simulation.rtt() / 2,
+                () -> upload.reader.end(upload.read, outcome, outcome == SwarmEvent.Outcome.BUSY ? BUSY_NANOS : 0));
+    }
+
+    private void reset(Upload upload) {
+        if (simulation.resets()) {
+            fail(upload, SwarmEvent.Outcome.CUT);
         }
     }
 
-    /** Sends one chunk, then one of the next reader. */
     private void send() {
-        if (sending) {
-            return;
+        while (!sending && !uploads.isEmpty()) {
+            Upload upload = uploads.remove();
+            if (!node.alive) {
+                reset(upload);
+            } else if (!upload.reader.reading(upload.read)) {
+                over(upload);
+            } else if (!node.pull(upload.reader.blob).served.get(upload.chunk())) {
+                over(upload);
+                fail(upload, SwarmEvent.Outcome.NOT_HELD);
+            } else {
+                sendPiece(upload);
+            }
         }
-        Upload upload = uploads.poll();
-        while (upload != null && (upload.reader.life != upload.readerLife || !upload.reader.reading(upload.read))) {
-            over(upload);
-            upload = uploads.poll();
-        }
-        if (upload == null) {
-            return;
-        }
-        Upload now = upload;
-        long half = simulation.rtt() / 2;
-        if (!node.served.get(now.next)) {
-            over(now);
-            simulation.after(half, () -> fail(now.reader, now.readerLife, now.read, SwarmEvent.Outcome.NOT_HELD));
-            send();
-            return;
-        }
+    }
+
+    private void sendPiece(Upload upload) {
         sending = true;
-        int length = (int) Chunk.range(now.next, simulation.bytes()).length();
-        long begun = simulation.now() + half;
-        int lived = node.life;
+        int length = (int) Math.min(
+                chunkEnd(upload) - upload.offset,
+                SwarmSimulation.pieceBytes(Math.min(bytesPerSecond, upload.reader.node.linkBytesPerSecond)));
+        long begun = simulation.now() + simulation.rtt() / 2;
         long linkNanos = simulation.nanos(length, bytesPerSecond);
         long restNanos = simulation.nanos(length, CONNECTION_BYTES_PER_SECOND) - linkNanos;
-        Runnable carried = () -> {
-            if (lived == node.life) {
-                sent(now, length, begun);
-            }
-        };
+        Runnable carried = () -> sent(upload, length, begun);
         simulation.after(linkNanos, () -> {
-            if (lived != node.life) {
-                return;
-            }
             sending = false;
             uploadedBytes += length;
             simulation
                     .links()
                     .carry(
                             node,
-                            now.reader,
+                            upload.reader.node,
                             length,
-                            () -> moved(now),
+                            () -> upload.reader.moved(upload.read),
                             restNanos > 0 ? () -> simulation.after(restNanos, carried) : carried);
             send();
         });
     }
 
-    private static void moved(Upload upload) {
-        if (upload.reader.life == upload.readerLife && upload.reader.reading(upload.read)) {
-            upload.reader.happen(new SwarmEvent.Progressed(upload.reader.simulation.digest(), upload.read));
-        }
+    private static long chunkEnd(Upload upload) {
+        return Chunk.range(upload.chunk(), upload.reader.blob.bytes()).end();
     }
 
-    private void sent(Upload now, int length, long begun) {
-        boolean last = now.next + 1 == now.end;
-        if (simulation.cut(node, now.reader)) {
-            now.reader.lostReads.add(now.read);
+    private void sent(Upload upload, int length, long begun) {
+        SimulatedPull reader = upload.reader;
+        boolean isLast = upload.offset + length >= reader.endOf(upload.read);
+        long readyAtNanos = 0;
+        if (simulation.cut(node, reader.node)) {
+            reader.lostReads.add(upload.read);
         } else {
-            long ended = simulation.now() + simulation.rtt() / 2;
-            now.reader.receive(length, begun, ended, () -> arrived(now, last));
+            readyAtNanos = reader.node.receive(
+                    length, begun, simulation.now() + simulation.rtt() / 2, () -> arrived(upload, length, isLast));
         }
-        if (last) {
-            over(now);
-        } else {
-            uploads.add(new Upload(now.reader, now.readerLife, now.read, now.next + 1, now.end, now.isAdmitted));
-        }
-        send();
+        Runnable next = () -> {
+            if (isLast) {
+                over(upload);
+            } else {
+                uploads.add(new Upload(reader, upload.read, upload.offset + length, upload.isAdmitted));
+            }
+            send();
+        };
+        simulation.whenWindowOpens(readyAtNanos, next);
     }
 
     private void over(Upload upload) {
         if (upload.isAdmitted) {
-            admitted.end(upload.reader.id, simulation.digest());
+            admitted.end(upload.reader.node.id, upload.reader.blob.digest());
             admitted.next().forEach(Runnable::run);
         }
     }
 
-    private static void arrived(Upload upload, boolean last) {
-        SimulatedNode reader = upload.reader;
-        if (reader.life == upload.readerLife && reader.reading(upload.read)) {
-            reader.deliver(upload.read, upload.next, true);
-            if (!last) {
-                reader.begins(upload.read, upload.next + 1);
-            }
-            if (last && reader.reading(upload.read)) {
-                reader.happen(reader.ended(upload.read, SwarmEvent.Outcome.DONE, 0));
-            }
+    private static void arrived(Upload upload, int length, boolean isLast) {
+        SimulatedPull reader = upload.reader;
+        if (!reader.reading(upload.read)) {
+            return;
+        }
+        reader.memberBytes(upload.read, length);
+        if (upload.offset + length < chunkEnd(upload)) {
+            reader.moved(upload.read);
+            return;
+        }
+        reader.deliver(upload.read, upload.chunk(), true);
+        if (isLast) {
+            reader.end(upload.read, SwarmEvent.Outcome.DONE, 0);
+        } else {
+            reader.begins(upload.read, upload.chunk() + 1);
         }
     }
 
     void die() {
-        if (simulation.resets()) {
-            for (Upload upload : uploads) {
-                simulation.after(
-                        simulation.rtt() / 2,
-                        () -> fail(upload.reader, upload.readerLife, upload.read, SwarmEvent.Outcome.CUT));
-            }
-        }
+        uploads.forEach(this::reset);
         uploads.clear();
-        admitted = new Uploads();
-        waiting = 0;
-        sending = false;
     }
 }

@@ -4,6 +4,7 @@ import com.google.common.base.Throwables;
 import com.google.common.util.concurrent.MoreExecutors;
 import io.grpc.CallOptions;
 import io.grpc.ClientCall;
+import io.grpc.ConnectivityState;
 import io.grpc.ManagedChannel;
 import io.grpc.Status;
 import io.grpc.stub.ClientCalls;
@@ -16,6 +17,7 @@ import org.jspecify.annotations.Nullable;
 import ringpull.cluster.ring.Address;
 import ringpull.cluster.ring.GossipMessage;
 import ringpull.cluster.ring.RingEvent;
+import ringpull.core.limits.Congestion;
 import ringpull.v1.RingGrpc;
 import ringpull.v1.RingMessage;
 
@@ -25,8 +27,15 @@ final class Caller {
     private final SenderVerifier senders;
     private final Consumer<RingEvent> events;
     private final LongSupplier nanoClock;
+    private final Congestion congestion;
 
-    Caller(Channels channels, SenderVerifier senders, Consumer<RingEvent> events, LongSupplier nanoClock) {
+    Caller(
+            Channels channels,
+            SenderVerifier senders,
+            Consumer<RingEvent> events,
+            LongSupplier nanoClock,
+            Congestion congestion) {
+        this.congestion = congestion;
         this.channels = channels;
         this.senders = senders;
         this.events = events;
@@ -50,6 +59,8 @@ final class Caller {
         private final int index;
         private final ManagedChannel channel;
         private final ClientCall<RingMessage, RingMessage> exchange;
+        private final long startNanos = nanoClock.getAsLong();
+        private final boolean wasConnected;
         private @Nullable RingEvent answer;
 
         private Attempt(long call, List<Address> to, RingMessage question, long deadlineNanos, int index) {
@@ -59,6 +70,7 @@ final class Caller {
             this.deadlineNanos = deadlineNanos;
             this.index = index;
             channel = channels.to(to.get(index));
+            wasConnected = channel.getState(false) == ConnectivityState.READY;
             boolean takesAll = index + 1 == to.size() || channels.addresses().isAnswering(to.get(index));
             long shareNanos = (deadlineNanos - nanoClock.getAsLong()) / (takesAll ? 1 : 2);
             exchange = channel.newCall(
@@ -78,6 +90,9 @@ final class Caller {
                 GossipMessage message = RingCodec.decode(wire);
                 senders.check(exchange, message);
                 answer = new RingEvent.Answered(call, message);
+                if (question.hasPing()) {
+                    congestion.responded(to.get(index), nanoClock.getAsLong() - startNanos, wasConnected);
+                }
                 if (to.size() > 1) {
                     channels.addresses().answered(to.get(index), true);
                 }

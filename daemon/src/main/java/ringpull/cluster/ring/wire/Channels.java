@@ -6,17 +6,20 @@ import io.netty.handler.ssl.SslContext;
 import java.io.Closeable;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import ringpull.cluster.ring.Address;
 import ringpull.cluster.ring.RingLimits;
+import ringpull.core.limits.Caches;
 
 /** An LRU cache of connections to other members' control ports. Thread-safe. */
 final class Channels implements Closeable {
-    /** Maximum number of cached connections. */
+    /** Maximum number of cached connections, besides the retained ones. */
     static final int CHANNELS_MAX = 64;
 
     /** HTTP/2 flow-control window. Without a fixed window, gRPC answers messages with pings to measure the link. */
@@ -24,6 +27,7 @@ final class Channels implements Closeable {
 
     private static final int METADATA_BYTES = 8 << 10;
     static final long IDLE_MINUTES = 5;
+    private static final Duration RETAINED_FOR = Duration.ofSeconds(30);
 
     /** Ordered from least to most recently used. */
     private final LinkedHashMap<Address, ManagedChannel> channels = new LinkedHashMap<>(16, 0.75f, true);
@@ -31,6 +35,7 @@ final class Channels implements Closeable {
     private final @Nullable SslContext tls;
     private final Executor executor;
     private final AddressChoice addresses;
+    private final Set<Address> retained = Caches.set(RingLimits.RETAINED_CONNECTIONS, RETAINED_FOR, System::nanoTime);
     private boolean closed;
 
     /** @param tls null for plain text */
@@ -53,11 +58,23 @@ final class Channels implements Closeable {
         if (closed) {
             return connect(address).shutdownNow();
         }
-        ManagedChannel channel = channels.computeIfAbsent(address, this::connect);
-        if (channels.size() > CHANNELS_MAX) {
-            channels.pollFirstEntry().getValue().shutdown();
+        ManagedChannel channel = channels.get(address);
+        if (channel == null) {
+            channel = connect(address);
+            channels.put(address, channel);
+            channels.sequencedKeySet().reversed().stream()
+                    .filter(other -> !retained.contains(other))
+                    .skip(CHANNELS_MAX)
+                    .toList()
+                    .forEach(this::discard);
         }
         return channel;
+    }
+
+    /** Like {@link #to}, and exempts the connection from eviction for a while. */
+    ManagedChannel retain(Address address) {
+        retained.add(address);
+        return to(address);
     }
 
     /** Drops a connection after a failed call, so that the next call reconnects without waiting for gRPC's backoff. */

@@ -104,7 +104,7 @@ public final class RingNode implements Membership, Holders, Rendezvous, Restrict
         bulk = new Channels(port.tls().map(PeerTls::controlClient).orElse(null), workers, addresses);
         effects = new RingEffects(
                 port,
-                new Caller(channels, port.senders(), events::add, nanoClock),
+                new Caller(channels, port.senders(), events::add, nanoClock, timeouts.congestion()),
                 new Dialer(channels, port.senders(), workers, timeouts),
                 seeds,
                 events,
@@ -304,6 +304,11 @@ public final class RingNode implements Membership, Holders, Rendezvous, Restrict
     /** Returns the connection to a member's control port, which all services share. */
     public Channel channel(Member member) {
         return channels.to(address(member));
+    }
+
+    /** Like {@link #channel}, for a long-lived call. Calls to other members do not evict the connection while it is in use. */
+    public Channel retainedChannel(Member member) {
+        return channels.retain(address(member));
     }
 
     /** Returns a second connection to the control port, for long streams that would delay the ring's messages. */

@@ -13,6 +13,7 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import ringpull.cluster.ring.Address;
 import ringpull.cluster.ring.Member;
 import ringpull.cluster.ring.MemberId;
 import ringpull.core.limits.Timeouts;
@@ -241,6 +242,13 @@ final class MemberStream {
          * Records an acknowledgement. Per unacknowledged envelope, either this or {@link #close} returns true, once.
          */
         private synchronized boolean takeAnswer(SwarmHeard heard) {
+            if (isUnanswered) {
+                timeouts.congestion()
+                        .responded(
+                                new Address(member.addresses().getFirst(), member.controlPort()),
+                                nanoClock.getAsLong() - sentAtNanos,
+                                answeredAtNanos != 0);
+            }
             takesQuiet = heard.getTakesQuiet();
             answeredAtNanos = nanoClock.getAsLong();
             isUnconfirmed = false;

@@ -105,6 +105,7 @@ public final class SwarmDecoder {
                 switch (m.getTrouble()) {
                     case SWARM_TROUBLE_BUSY -> PullMessage.Trouble.BUSY;
                     case SWARM_TROUBLE_REFUSED -> PullMessage.Trouble.REFUSED;
+                    case SWARM_TROUBLE_SLOW_HOLDERS -> PullMessage.Trouble.SLOW_HOLDERS;
                     case SWARM_TROUBLE_UNSPECIFIED, UNRECOGNIZED -> PullMessage.Trouble.NONE;
                 },
                 nanos(m.getPauseNanos()),
@@ -127,7 +128,14 @@ public final class SwarmDecoder {
                 runs(m.getAskedList(), SwarmLimits.RUNS_PER_REPORT),
                 runs(m.getAbroadList(), SwarmLimits.RUNS_PER_REPORT),
                 m.getHopeless(),
-                runs(m.getLeasedToOtherRacksList(), SwarmLimits.RUNS_PER_REPORT));
+                runs(m.getLeasedToOtherRacksList(), SwarmLimits.RUNS_PER_REPORT),
+                switch (m.getOriginAdvice()) {
+                    case SWARM_ORIGIN_ADVICE_PROBE -> PullMessage.OriginAdvice.PROBE;
+                    case SWARM_ORIGIN_ADVICE_WAIT -> PullMessage.OriginAdvice.WAIT;
+                    case SWARM_ORIGIN_ADVICE_USE -> PullMessage.OriginAdvice.USE;
+                    case SWARM_ORIGIN_ADVICE_UNSPECIFIED -> PullMessage.OriginAdvice.UNSUPPORTED;
+                    case SWARM_ORIGIN_ADVICE_NONE, UNRECOGNIZED -> PullMessage.OriginAdvice.NONE;
+                });
     }
 
     private static List<RunLease> leases(List<SwarmLease> leases) {

@@ -25,6 +25,7 @@ import ringpull.v1.SwarmHello;
 import ringpull.v1.SwarmLease;
 import ringpull.v1.SwarmMessage;
 import ringpull.v1.SwarmNeed;
+import ringpull.v1.SwarmOriginAdvice;
 import ringpull.v1.SwarmProbe;
 import ringpull.v1.SwarmReport;
 import ringpull.v1.SwarmStatement;
@@ -109,6 +110,7 @@ public final class SwarmEncoder {
                             case NONE -> SwarmTrouble.SWARM_TROUBLE_UNSPECIFIED;
                             case BUSY -> SwarmTrouble.SWARM_TROUBLE_BUSY;
                             case REFUSED -> SwarmTrouble.SWARM_TROUBLE_REFUSED;
+                            case SLOW_HOLDERS -> SwarmTrouble.SWARM_TROUBLE_SLOW_HOLDERS;
                         });
         if (m.sizeBytes() >= 0) {
             to.setSizeBytes(m.sizeBytes());
@@ -129,6 +131,14 @@ public final class SwarmEncoder {
                 .addAllAsked(numbers(m.queriedRuns()))
                 .addAllAbroad(numbers(m.inOtherRacks()))
                 .addAllLeasedToOtherRacks(numbers(m.leasedToOtherRacks()))
+                .setOriginAdvice(
+                        switch (m.advice()) {
+                            case NONE -> SwarmOriginAdvice.SWARM_ORIGIN_ADVICE_NONE;
+                            case UNSUPPORTED -> SwarmOriginAdvice.SWARM_ORIGIN_ADVICE_UNSPECIFIED;
+                            case PROBE -> SwarmOriginAdvice.SWARM_ORIGIN_ADVICE_PROBE;
+                            case WAIT -> SwarmOriginAdvice.SWARM_ORIGIN_ADVICE_WAIT;
+                            case USE -> SwarmOriginAdvice.SWARM_ORIGIN_ADVICE_USE;
+                        })
                 .setHopeless(m.isRefusedByOrigin());
         if (m.sizeBytes() >= 0) {
             to.setSizeBytes(m.sizeBytes());

@@ -16,7 +16,7 @@ import ringpull.core.blob.Digest;
 
 /**
  * The swarm's view of the ring: the members that support swarms, by ID. Rack names are qualified with the zone, to
- * distinguish racks of the same name in different zones.
+ * distinguish racks of the same name in different zones. The members of a zone that have no rack name count as one rack.
  */
 public final class SwarmMembers implements Ranking {
     private static final long REFRESH_NANOS = TimeUnit.SECONDS.toNanos(1);
@@ -65,7 +65,9 @@ public final class SwarmMembers implements Ranking {
         Member self = ring.self();
         List<Member> order = rack.isEmpty()
                 ? rendezvous.order(digest, among)
-                : rendezvous.orderInRack(digest, self.zone(), self.rack(), among);
+                : rendezvous.orderInRack(digest, self.zone(), self.rack(), among).stream()
+                        .filter(member -> rackOf(member).equals(rack))
+                        .toList();
         return takingPart(order, limit);
     }
 
@@ -87,13 +89,27 @@ public final class SwarmMembers implements Ranking {
         return member.transports().contains(SwarmNode.TRANSPORT);
     }
 
+    /** A ring in one zone needs no second level of homes. A member that is never a home may be the only one in its zone. */
+    @Override
+    public boolean usesRack() {
+        Member self = ring.self();
+        return !self.rack().isEmpty()
+                || (!self.zone().isEmpty()
+                        && self.weight() > 0
+                        && ring.members().stream()
+                                .anyMatch(state -> state.status().counts()
+                                        && !state.member().zone().equals(self.zone())));
+    }
+
     @Override
     public String rackOf(MemberId id) {
         return find(id).map(SwarmMembers::rackOf).orElse("");
     }
 
     private static String rackOf(Member member) {
-        return member.rack().isEmpty() ? "" : member.zone() + "/" + member.rack();
+        return member.rack().isEmpty() && !member.transports().contains(SwarmNode.ZONE_TRANSPORT)
+                ? ""
+                : member.zone() + "/" + member.rack();
     }
 
     /** Looks up a live member or this member itself. */

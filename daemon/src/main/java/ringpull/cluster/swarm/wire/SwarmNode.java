@@ -18,6 +18,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import ringpull.cluster.ring.Member;
 import ringpull.cluster.ring.MemberId;
+import ringpull.cluster.ring.RingLimits;
 import ringpull.cluster.ring.wire.RingNode;
 import ringpull.cluster.swarm.PullMessage;
 import ringpull.cluster.swarm.Swarm;
@@ -35,13 +36,13 @@ public final class SwarmNode implements Closeable {
     /** The transport name that a member announces to indicate that it supports swarms. */
     public static final String TRANSPORT = "swarm";
 
+    /** Announced by a member that has a zone but no rack, and pulls together with its zone. Earlier releases ignore the zone. */
+    public static final String ZONE_TRANSPORT = "swarm-zone";
+
     /** Capacity of the event queue of the swarm thread. */
     private static final int EVENTS_MAX = 65_536;
 
     private static final long IDLE_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
-
-    /** Maximum number of streams for which idle calls stay open. It is below the number of cached connections. */
-    private static final int STREAMS_OPEN_MAX = 48;
 
     /** Time after the start in which the members of a new ring become eligible. */
     private static final long FORMING_NANOS = TimeUnit.SECONDS.toNanos(10);
@@ -234,7 +235,7 @@ public final class SwarmNode implements Closeable {
 
         @Override
         public Channel channel(Member member) {
-            return ring.channel(member);
+            return ring.retainedChannel(member);
         }
 
         @Override
@@ -248,7 +249,7 @@ public final class SwarmNode implements Closeable {
 
         @Override
         public boolean mayStayOpen() {
-            return streams.size() <= STREAMS_OPEN_MAX;
+            return streams.size() <= RingLimits.RETAINED_CONNECTIONS;
         }
 
         @Override

@@ -1,0 +1,41 @@
+package ringpull.cluster.swarm;
+
+import java.util.HashMap;
+import java.util.Map;
+import ringpull.cluster.ring.MemberId;
+
+/**
+ * Limits the reads from neighbours, across all blobs, to what this node's link delivers. On a slow or busy link, more reads would only
+ * lose packets, and each chunk would arrive and be passed on later.
+ */
+final class LinkWindow {
+    private static final int READS_MIN = 3;
+
+    /** Keeps one slow member from filling the window. */
+    private static final int COUNTED_PER_MEMBER = 2;
+
+    /** One more read runs for each chunk that arrives in this time. */
+    private static final double SECONDS = 0.5;
+
+    private final ChunkRate rate = new ChunkRate();
+    private final Map<MemberId, Integer> byMember = new HashMap<>();
+    private int reads;
+
+    boolean hasRoom(long nowNanos) {
+        return reads < READS_MIN + SECONDS * rate.perSecond(nowNanos);
+    }
+
+    void began(MemberId from) {
+        reads += byMember.merge(from, 1, Integer::sum) <= COUNTED_PER_MEMBER ? 1 : 0;
+    }
+
+    void ended(MemberId from) {
+        reads -= byMember.getOrDefault(from, 0) <= COUNTED_PER_MEMBER ? 1 : 0;
+        byMember.computeIfPresent(from, (_, count) -> count == 1 ? null : count - 1);
+    }
+
+    /** Records chunks from any source. */
+    void received(int chunks, long nowNanos) {
+        rate.received(chunks, nowNanos);
+    }
+}

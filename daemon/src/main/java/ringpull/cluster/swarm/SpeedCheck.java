@@ -1,0 +1,162 @@
+package ringpull.cluster.swarm;
+
+import org.jspecify.annotations.Nullable;
+import ringpull.core.blob.Chunk;
+import ringpull.core.limits.Wait;
+
+/**
+ * Compares the rate at which members deliver a blob with that of its origin. If the origin or this node's link is slow, the members are
+ * slow too, so the origin's rate is measured: from this node's own reads, or with a probe. Two consecutive checks must agree.
+ */
+final class SpeedCheck {
+    /** How many times faster the origin must be. */
+    private static final int GAIN_MIN = 4;
+
+    /** Below this rate a puller may also leave the swarm, because its home may be the cause. */
+    private static final long TRICKLE_BYTES_PER_SECOND = 1 << 20;
+
+    /** Members that have averaged this rate since the start are not blamed: they may just have many readers. */
+    private static final long BUSY_BYTES_PER_SECOND = 256 << 10;
+
+    /** One connection to an origin cannot show a gain over this rate. */
+    private static final long AMPLE_BYTES_PER_SECOND = 256 << 20;
+
+    /** A download that ends sooner is not worth a probe. */
+    private static final int SECONDS_LEFT_MIN = 10;
+
+    /** The first probe may be slow because it connects. Together, these probes read less than 1 % of a blob of 50 MiB or more. */
+    private static final int PROBES = 2;
+
+    private static final int PROBE_ONE_IN = 250;
+    private static final int PROBE_BYTES_MIN = 256 << 10;
+    private static final int PROBE_BYTES_MAX = 16 << 20;
+
+    private final SwarmContext context;
+    private final long startedAtNanos;
+    private final double jitter;
+    private SwarmEvent.@Nullable Totals checked;
+    private long checkedAtNanos;
+    private double bytesPerSecond;
+    private double probesBelowBytesPerSecond = AMPLE_BYTES_PER_SECOND;
+
+    /** The chunks that may be on their way to other pullers, which pass on only whole ones. */
+    private int unseenChunks;
+
+    private int probesInVain;
+    private int intervals = 1;
+    private boolean isProbing;
+    private boolean seemsSlow;
+
+    SpeedCheck(SwarmContext context, double jitter) {
+        this.context = context;
+        this.jitter = jitter;
+        startedAtNanos = context.nowNanos();
+        checkedAtNanos = startedAtNanos;
+    }
+
+    /**
+     * Runs a check if one is due, which may start a probe. Returns true if the members are slow.
+     *
+     * @param sizeBytes the size of the blob if this puller checks the holders for the swarm, otherwise 0
+     * @param others the number of other pullers. One of many checks for itself only after a long time with nearly no data
+     */
+    boolean measured(SwarmEvent.Totals totals, long sizeBytes, int others, boolean readsOrigin) {
+        boolean followsSwarm = others > 1 && sizeBytes == 0;
+        unseenChunks = Math.clamp(others, 0, SwarmLimits.STREAMS_PER_BLOB);
+        if (checked == null) {
+            checked = new SwarmEvent.Totals(totals.digest(), 0, totals.nodeBytes(), 0, 0, true, false);
+        }
+        SwarmEvent.Totals before = checked;
+        long tookNanos = context.nowNanos() - checkedAtNanos;
+        if (isProbing || !totals.mayProbe() || tookNanos < intervalNanos(followsSwarm)) {
+            return false;
+        }
+        checked = totals;
+        checkedAtNanos = context.nowNanos();
+        double ownRate = perSecond(totals.bytes() - before.bytes(), tookNanos);
+        // The downloads share this node's link and, most likely, the members' links.
+        double sharedRate = ownRate * Math.max(1, context.downloads());
+        boolean hasMissedTurn = sharedRate < TRICKLE_BYTES_PER_SECOND
+                && checkedAtNanos - startedAtNanos >= context.timeouts().nanos(Wait.SLOW_TURN);
+        bytesPerSecond = hasMissedTurn
+                ? sharedRate
+                : Math.max(sharedRate, perSecond(totals.nodeBytes() - before.nodeBytes(), tookNanos));
+        boolean mayGain = !totals.isLimited()
+                && bytesPerSecond < probesBelowBytesPerSecond
+                && sizeBytes - totals.bytes() > SECONDS_LEFT_MIN * ownRate;
+        if (bytesPerSecond >= (followsSwarm ? BUSY_BYTES_PER_SECOND : TRICKLE_BYTES_PER_SECOND) && !mayGain) {
+            seemsSlow = false;
+            return false;
+        }
+        if (readsOrigin) {
+            double originRate = perSecond(totals.originBytes() - before.originBytes(), tookNanos);
+            return compare(
+                    originRate < TRICKLE_BYTES_PER_SECOND
+                            ? 0
+                            : originRate); // a slow origin's chunk may be half received
+        }
+        isProbing = true;
+        context.emit(new SwarmEffect.ProbeOrigin(
+                totals.digest(),
+                isTrickle()
+                        ? PROBE_BYTES_MIN
+                        : Math.clamp(sizeBytes / PROBE_ONE_IN, PROBE_BYTES_MIN, PROBE_BYTES_MAX)));
+        return false;
+    }
+
+    private long intervalNanos(boolean followsSwarm) {
+        if (seemsSlow) {
+            return context.timeouts().nanos(Wait.SLOW_RECHECK);
+        }
+        return intervals
+                * (followsSwarm
+                        ? (long) (jitter * context.timeouts().nanos(Wait.SLOW_SWARM))
+                        : context.timeouts().nanos(Wait.SLOW_CHECK));
+    }
+
+    /**
+     * Completes a check. Returns true if the members are slow.
+     *
+     * @param bytes the total by now, because the members may have recovered during the probe
+     */
+    boolean probed(double originBytesPerSecond, long bytes) {
+        if (!isProbing || checked == null) {
+            return false;
+        }
+        isProbing = false;
+        bytesPerSecond = Math.max(
+                bytesPerSecond,
+                perSecond(bytes - checked.bytes(), context.timeouts().nanos(Wait.SLOW_ORIGIN_PROBE)));
+        return compare(originBytesPerSecond);
+    }
+
+    private boolean compare(double originBytesPerSecond) {
+
+        double unseenRate = perSecond((long) unseenChunks * Chunk.SIZE_BYTES, checkedAtNanos - startedAtNanos);
+        boolean isSlow = originBytesPerSecond > GAIN_MIN * (bytesPerSecond + unseenRate);
+        if (!isSlow && ++probesInVain >= PROBES) {
+            probesBelowBytesPerSecond = Math.max(bytesPerSecond, originBytesPerSecond) / GAIN_MIN;
+            intervals *= isTrickle() ? 2 : 1;
+        }
+        boolean isConfirmed = seemsSlow && isSlow;
+        seemsSlow = isSlow && !isConfirmed;
+        return isConfirmed;
+    }
+
+    /** Whether nearly nothing arrived before the last check. */
+    boolean isTrickle() {
+        return bytesPerSecond < TRICKLE_BYTES_PER_SECOND;
+    }
+
+    /** Whether other downloads should avoid the slow members too. A node that avoids a home pulls that home's blobs without a swarm. */
+    boolean areToBlame() {
+        return checked != null
+                && !checked.isLimited()
+                && context.timeouts().congestion().factor() == 1
+                && perSecond(checked.bytes(), checkedAtNanos - startedAtNanos) < BUSY_BYTES_PER_SECOND;
+    }
+
+    private static double perSecond(long bytes, long nanos) {
+        return (double) bytes * SwarmLimits.SECONDS / Math.max(1, nanos);
+    }
+}

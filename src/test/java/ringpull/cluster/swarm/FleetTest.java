@@ -1,0 +1,73 @@
+package ringpull.cluster.swarm;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+import ringpull.cluster.swarm.sim.Fleet;
+import ringpull.cluster.swarm.sim.Scenario;
+import ringpull.cluster.swarm.sim.SwarmSimulation;
+
+/** Whole jobs on slow links, in zones, and with slow nodes, in virtual time. */
+class FleetTest {
+    private static final long MIB = 1 << 20;
+
+    @ParameterizedTest
+    @CsvSource({"14, 0, 0, 20", "24, 0, 0, 10", "20, 1, 0, 10", "18, 0, 3, 10"})
+    void slowLinksDoNotMultiplyTheWork(int pullers, int holders, int racks, int mbit) {
+        Fleet.Result result = new Fleet(pullers, holders, racks, 1, mbit, 1, 96 * MIB, 0, 1).run();
+
+        assertThat(result.copies()).isLessThan(1.1);
+        assertThat(result.overIdeal()).isLessThan(1.6);
+    }
+
+    @Test
+    void pullersWaitForAnOriginThatNeedsHalfAMinuteForEachChunk() {
+        SwarmSimulation swarm = new SwarmSimulation(Scenario.of(20, 8 * MIB).origin(100_000)).startAll();
+
+        assertThat(swarm.runUntilHealthyAreDone(150)).as(swarm.describe()).isTrue();
+        assertThat(swarm.nodes()).allMatch(node -> node.alone().isEmpty());
+    }
+
+    @ParameterizedTest
+    @CsvSource({"0, 0, 1.3", "0, 1, 1.3", "6, 1, 1.7"})
+    void aboutOneCopyEntersEachZone(int racks, int holders, double overIdeal) {
+        Fleet.Result result = new Fleet(36, holders, racks, 3, 1_000, 2, 256 * MIB, 0, 1).run();
+
+        assertThat(result.zoneCopies()).isBetween(1.0, 1.2);
+        assertThat(result.overIdeal()).isLessThan(overIdeal);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"12, 0, 1", "12, 1, 1", "24, 0, 3"})
+    void slowPullerDoesNotDelayTheOthers(int pullers, int holders, int zones) {
+        Fleet.Result result = new Fleet(pullers, holders, 0, zones, 1_000, 1, 512 * MIB, 1, 1).run();
+
+        assertThat(result.overIdeal()).isLessThan(1.3);
+        assertThat(result.copies()).isLessThan(1.1);
+    }
+
+    @Test
+    void blobsShareTheirConnections() {
+        assertThat(new Fleet(100, 0, 0, 1, 1_000, 12, 2 * MIB, 0, 1).run().handshakesPerNode())
+                .isLessThan(50);
+    }
+
+    @ParameterizedTest
+    @ValueSource(longs = {3, 5, 7, 59, 72})
+    void seededShapeMeetsTheGoal(long seed) {
+        assertThat(Fleet.random(seed).run()).as("%s", Fleet.random(seed)).matches(Fleet.Result::isGood);
+    }
+
+    @ParameterizedTest
+    @ValueSource(longs = {1, 2, 3})
+    void secondZoneAppearsDuringAPull(long seed) {
+        SwarmSimulation swarm = new SwarmSimulation(Scenario.of(12, 256 * MIB).seed(seed)).startInWaves(2, 1);
+        swarm.inSeconds(0.5, () -> swarm.withZones(2));
+
+        assertThat(swarm.runUntilHealthyAreDone(10)).as(swarm.describe()).isTrue();
+        assertThat(swarm.egress()).isLessThan(1.2);
+    }
+}

@@ -1,0 +1,139 @@
+package ringpull.cluster.swarm;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Random;
+import java.util.function.IntToLongFunction;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import ringpull.core.blob.Digest;
+import ringpull.core.limits.Timeouts;
+
+class SpeedCheckTest {
+    private static final long MIB = 1 << 20;
+    private static final Digest DIGEST = Digest.of(new byte[1]);
+    private static final int NEVER = -1;
+
+    private final SwarmContext context =
+            new SwarmContext(TestRing.member(1), new TestRing(1), new Random(1), Timeouts.STANDARD);
+    private final SpeedCheck check = new SpeedCheck(context, 1);
+    private final List<Integer> probedAt = new ArrayList<>();
+    private IntToLongFunction originRate = _ -> 100 * MIB;
+    private long sizeBytes = 10_000 * MIB;
+    private long otherBlobsRate;
+    private long ownOriginRate;
+    private long bytesDuringProbe;
+    private int others;
+    private boolean mayProbe = true;
+    private boolean isLimited;
+
+    /** Returns the second in which members with this rate are found slow. */
+    private int foundAt(IntToLongFunction rate) {
+        long bytes = 0;
+        for (int second = 1; second <= 70; second++) {
+            context.advance(second * SwarmLimits.SECONDS);
+            bytes += rate.applyAsLong(second);
+            boolean isSlow = check.measured(
+                    new SwarmEvent.Totals(
+                            DIGEST,
+                            bytes,
+                            bytes + second * otherBlobsRate,
+                            second * ownOriginRate,
+                            0,
+                            mayProbe,
+                            isLimited),
+                    sizeBytes,
+                    others,
+                    ownOriginRate > 0);
+            if (!context.takeEffects().isEmpty()) {
+                probedAt.add(second);
+                isSlow = check.probed((double) originRate.applyAsLong(second), bytes + bytesDuringProbe);
+            }
+            if (isSlow) {
+                return second;
+            }
+        }
+        return NEVER;
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "30, false, 6, true",
+        "2000, false, 6, false",
+        "30, true, 6, false",
+        "2000, true, -1, false",
+        "30000, false, -1, false"
+    })
+    void membersAreComparedWithTheOrigin(long kibPerSecond, boolean limited, int second, boolean areToBlame) {
+        isLimited = limited;
+
+        assertThat(foundAt(_ -> kibPerSecond << 10)).isEqualTo(second);
+        assertThat(check.areToBlame()).isEqualTo(areToBlame);
+        assertThat(probedAt).hasSizeLessThanOrEqualTo(2);
+    }
+
+    @Test
+    void membersThatSlowDownLaterAreFound() {
+        assertThat(foundAt(second -> second <= 40 ? 50 * MIB : 5 * MIB)).isEqualTo(46);
+    }
+
+    @Test
+    void slowStartIsIgnored() {
+        assertThat(foundAt(second -> second <= 4 ? 0 : 50 * MIB)).isEqualTo(NEVER);
+    }
+
+    @Test
+    void recoveryDuringTheProbeCounts() {
+        bytesDuringProbe = 100 * MIB;
+
+        assertThat(foundAt(_ -> 0)).isEqualTo(NEVER);
+    }
+
+    @Test
+    void blobsThatShareALinkAreNotSlow() {
+        context.downloads(6);
+
+        assertThat(foundAt(_ -> 10 * MIB)).isEqualTo(NEVER);
+    }
+
+    @Test
+    void blobWaitsForItsTurnForALimitedTime() {
+        otherBlobsRate = 500 * MIB;
+
+        assertThat(foundAt(_ -> 0)).isEqualTo(22);
+    }
+
+    @Test
+    void probesOfAFailingOriginBackOff() {
+        originRate = second -> second < 30 ? 0 : 100 * MIB;
+
+        assertThat(foundAt(_ -> 0)).isEqualTo(34);
+        assertThat(probedAt).containsExactly(4, 8, 16, 32, 34);
+    }
+
+    @Test
+    void ownReadsReplaceTheProbe() {
+        ownOriginRate = 5 * MIB;
+
+        assertThat(foundAt(_ -> 0)).isEqualTo(6);
+        assertThat(probedAt).isEmpty();
+    }
+
+    @Test
+    void oneOfManyPullersWaitsForTheSwarmFirst() {
+        others = 10;
+        sizeBytes = 0;
+
+        assertThat(foundAt(_ -> 0)).isEqualTo(62);
+    }
+
+    @Test
+    void blobWithoutAnOriginIsNotChecked() {
+        mayProbe = false;
+
+        assertThat(foundAt(_ -> 0)).isEqualTo(NEVER);
+    }
+}
