@@ -93,7 +93,17 @@ final class SwarmSim {
     }
 
     String measure() throws IOException {
-        boolean seed = run.text("--case", "").equals("seed");
+        return switch (run.text("--case", "")) {
+            case "" -> oneBlob(false);
+            case "seed" -> oneBlob(true);
+            case "fleet" -> new FleetSim(run).fleet(0);
+            case "limping" -> new FleetSim(run).fleet(2);
+            case "sweep" -> new FleetSim(run).sweep();
+            default -> throw new IOException("--case takes seed, fleet, limping or sweep");
+        };
+    }
+
+    private String oneBlob(boolean seed) throws IOException {
         int nodes = (int) run.number("--nodes", 200);
         long bytes = seed ? 120_000_000_000L : run.size("--size", "1GiB");
         long link = run.mbit("--rate", seed ? "25gbit" : "1gbit") * BYTES_PER_MBIT;

@@ -1,0 +1,77 @@
+package ringpull.bench;
+
+import java.io.IOException;
+import ringpull.cluster.swarm.sim.Fleet;
+
+/** The cases of {@code swarm-sim} in which nodes in racks and zones pull several shards. */
+final class FleetSim {
+    private final Run run;
+
+    FleetSim(Run run) {
+        this.run = run;
+    }
+
+    /** One node has the shards. */
+    String fleet(int slowPercent) throws IOException {
+        int nodes = (int) run.number("--nodes", 200);
+        Fleet fleet = new Fleet(
+                nodes - 1,
+                1,
+                (int) run.number("--racks", 12),
+                (int) run.number("--zones", 3),
+                run.mbit("--rate", "100gbit"),
+                (int) run.number("--shards", 32),
+                run.size("--size", "4100MiB"),
+                Math.ceilDiv(nodes * slowPercent, 100),
+                run.number("--seed", 1));
+        Fleet.Result result = finish(fleet);
+        print(fleet, result);
+        return Bench.format(
+                "{\"makespan\":%.3f,\"egress\":%.3f,\"zone_copies\":%.3f,\"handshakes_per_node\":%.0f}",
+                result.overIdeal(), result.copies(), result.zoneCopies(), result.handshakesPerNode());
+    }
+
+    /** Prints the shapes that miss the goal. */
+    String sweep() throws IOException {
+        long first = run.number("--seed", 1);
+        long shapes = run.number("--shapes", 500);
+        int above = 0;
+        double makespan = 0;
+        double egress = 0;
+        for (long seed = first; seed < first + shapes; seed++) {
+            Fleet fleet = Fleet.random(seed);
+            Fleet.Result result = finish(fleet);
+            makespan = Math.max(makespan, (result.seconds() - 1) / result.idealSeconds());
+            egress = Math.max(egress, result.copies());
+            if (!result.isGood()) {
+                above++;
+                print(fleet, result);
+            }
+        }
+        Bench.print(
+                "%d of %d shapes miss the goal; at worst %.2f x ideal plus 1 s, and %.2f copies",
+                above, shapes, makespan, egress);
+        return Bench.format(
+                "{\"shapes\":%d,\"above_goal\":%d,\"worst_makespan\":%.3f,\"worst_egress\":%.3f}",
+                shapes, above, makespan, egress);
+    }
+
+    private static Fleet.Result finish(Fleet fleet) throws IOException {
+        Fleet.Result result = fleet.run();
+        if (Double.isInfinite(result.seconds())) {
+            throw new IOException("not all nodes have the shards: " + fleet);
+        }
+        return result;
+    }
+
+    private static void print(Fleet fleet, Fleet.Result result) {
+        Bench.print(
+                "%s%n  %.2f s = %.2f x ideal, %.2f copies, %.2f into one zone, %.0f handshakes per node",
+                fleet,
+                result.seconds(),
+                result.overIdeal(),
+                result.copies(),
+                result.zoneCopies(),
+                result.handshakesPerNode());
+    }
+}
