@@ -13,6 +13,7 @@ import java.util.Objects;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
+import ringpull.core.limits.Timeouts;
 
 class LeaseBookTest {
     private static final int CHUNKS = 1_000;
@@ -38,7 +39,7 @@ class LeaseBookTest {
     }
 
     private @Nullable GrantedLease divide() {
-        return book.divide(puller(2), RunLease.Kind.ORIGIN, ++id, 1_000 * MILLIS);
+        return book.divide(puller(2), RunLease.Kind.ORIGIN, ++id, 1_000 * MILLIS, Timeouts.STANDARD);
     }
 
     private void brings(GrantedLease lease, int next, long now) {
@@ -89,6 +90,9 @@ class LeaseBookTest {
         book.end(quick, 1_000 * MILLIS);
         brings(slow, slow.first + 1, 1_000 * MILLIS);
 
+        assertThat(book.divide(puller(2), RunLease.Kind.ORIGIN, ++id, 1_000 * MILLIS, Timeouts.STRETCHED))
+                .as("under load, the report may just be late")
+                .isNull();
         GrantedLease half = Objects.requireNonNull(divide());
 
         assertThat(half.first).isEqualTo(slow.end).isBetween(slow.next + 1, end - 1);

@@ -101,7 +101,9 @@ final class Home {
 
     private void updateLagging(PullerRecord puller) {
         boolean wasLagging = puller.isLagging;
-        puller.isLagging = blob.isLagging(puller);
+        puller.isLagging = context.nowNanos() - puller.leasedSinceNanos
+                        > context.timeouts().nanos(Wait.SLOW_READ) / 2
+                && blob.isLagging(puller);
         if (puller.isLagging && (!wasLagging || !puller.leases.isEmpty())) {
             leases.gone(puller);
             isRecountDue = true;

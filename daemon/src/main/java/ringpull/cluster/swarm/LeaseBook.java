@@ -19,9 +19,6 @@ final class LeaseBook {
     /** Minimum number of remaining chunks for a lease to be worth splitting. */
     private static final int DIVIDED_CHUNKS_MIN = 4;
 
-    /** If a chunk takes longer, a new request costs little in comparison, and idle pullers share whatever is left of a lease. */
-    private static final long SLOW_CHUNK_NANOS = 2 * SwarmLimits.SECONDS;
-
     private static final int ORIGIN_STREAMS_MAX = SwarmLimits.STREAMS_PER_BLOB + RegistryHome.ADDED_STREAMS_PER_BLOB;
 
     private final ChunkBits covered;
@@ -245,15 +242,19 @@ final class LeaseBook {
      * qualifies.
      */
     @Nullable
-    GrantedLease divide(PullerRecord puller, RunLease.Kind kind, long id, long nowNanos) {
+    GrantedLease divide(PullerRecord puller, RunLease.Kind kind, long id, long nowNanos, Timeouts timeouts) {
+        long slowNanos = timeouts.nanos(Wait.SLOW_READ);
         GrantedLease slowest = null;
         for (GrantedLease g : leases.values()) {
-            // The reported progress can be one interval old. On a fast link, a whole lease takes less.
-            long tookNanos = nowNanos - g.grantedAtNanos - SwarmLimits.REPORT_INTERVAL_MIN_NANOS;
+            // The reported progress can be one interval old, or more under load. Chunks that were read since then would
+            // be read twice.
+            long tookNanos = nowNanos - g.grantedAtNanos - slowNanos / 2;
             long chunkNanos = tookNanos / (g.next - g.first + 1);
             int left = g.end - g.next;
+            // If a chunk takes seconds, a new request costs little in comparison, and idle pullers share whatever is
+            // left.
             boolean slow = (nanosPerChunk > 0 && chunkNanos > 3 * nanosPerChunk && left >= DIVIDED_CHUNKS_MIN)
-                    || (chunkNanos > SLOW_CHUNK_NANOS && left > 1 && puller.leases.isEmpty());
+                    || (chunkNanos > 2 * slowNanos && left > 1 && puller.leases.isEmpty());
             if (g.kind == kind
                     && g.puller != puller
                     && slow

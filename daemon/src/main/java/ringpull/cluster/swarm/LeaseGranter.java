@@ -138,7 +138,7 @@ final class LeaseGranter {
                 : originLeaseChunks(book, puller, book.free(allowed), near * each);
         GrantedLease lease = book.grant(puller, RunLease.Kind.ORIGIN, allowed, chunks, id, nowNanos);
         if (lease == null && book.orphans().isEmpty()) {
-            lease = book.divide(puller, RunLease.Kind.ORIGIN, id, nowNanos);
+            lease = book.divide(puller, RunLease.Kind.ORIGIN, id, nowNanos, context.timeouts());
             if (lease != null) {
                 notifyOwnerOfDividedLease(book, lease);
             }

@@ -123,7 +123,7 @@ final class PulledBlob {
 
     /** Returns whether a puller is so far behind that its chunks are sooner read again than passed on. Its report must be fresh. */
     boolean isLagging(PullerRecord puller) {
-        return puller.hadLease && hasLessThan(LAGGING_SHARE, puller);
+        return hasLessThan(LAGGING_SHARE, puller);
     }
 
     private boolean hasLessThan(double shareOfMean, PullerRecord puller) {

@@ -19,7 +19,9 @@ final class PullerRecord {
     long reportedAtNanos;
     boolean isRefusedByOrigin;
     boolean hasUsualNeighbours;
-    boolean hadLease;
+
+    /** The time of its first lease of any kind. */
+    long leasedSinceNanos = SwarmLimits.NEVER;
 
     /** Whether it has fallen so far behind that the swarm does not count on its chunks. */
     boolean isLagging;
@@ -75,7 +77,7 @@ final class PullerRecord {
     }
 
     void leaseBegan(GrantedLease lease) {
-        hadLease = true;
+        leasedSinceNanos = Math.min(leasedSinceNanos, lease.grantedAtNanos);
         if (lease.kind == RunLease.Kind.ORIGIN) {
             firstLeaseAtNanos = Math.min(firstLeaseAtNanos, lease.grantedAtNanos);
         }

@@ -140,7 +140,7 @@ public enum Wait {
     SWARM_STALL(ofSeconds(20)),
     /** The same while the home reports that other pullers are receiving data. */
     SWARM_ADVANCING(ofMinutes(2)),
-    /** The least time before a read is compared with those from other members. */
+    /** The least time before a read is compared with those from other members. A home compares leases after half of it. */
     SLOW_READ(ofSeconds(1)),
     /** The first interval over which the members' speed is compared with the origin's. */
     SLOW_CHECK(ofSeconds(4)),
