@@ -61,7 +61,10 @@ final class SequentialVerifier implements AutoCloseable {
         }
     }
 
-    private void hashWhatIsPresent() {
+    private synchronized void hashWhatIsPresent() {
+        if (ended) {
+            return;
+        }
         try {
             Verification hashing = verification();
             while (!ended && hashedBytes < partial.presentPrefixBytes()) {
@@ -74,7 +77,6 @@ final class SequentialVerifier implements AutoCloseable {
         } catch (DigestMismatch e) {
             outcome.refuted(e);
         } catch (IOException e) {
-            // close() may close the file during a read, which is not an error.
             if (!ended) {
                 ended = true;
                 outcome.unreadable(e);
@@ -115,10 +117,12 @@ final class SequentialVerifier implements AutoCloseable {
         }
     }
 
-    /** Stops hashing. No result is reported after the current step has ended. */
+    /** Stops hashing, and waits for the current step. Its rung or result would otherwise count for the next attempt. */
     @Override
     public void close() throws IOException {
         ended = true;
-        file.close();
+        synchronized (this) {
+            file.close();
+        }
     }
 }
