@@ -12,6 +12,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 import ringpull.cluster.ring.Address;
 import ringpull.cluster.ring.RingLimits;
@@ -35,15 +36,20 @@ final class Channels implements Closeable {
     private final @Nullable SslContext tls;
     private final Executor executor;
     private final AddressChoice addresses;
-    private final Set<Address> retained = Caches.set(RingLimits.RETAINED_CONNECTIONS, RETAINED_FOR, System::nanoTime);
+    private final Set<Address> retained;
     private boolean closed;
 
-    /** @param tls null for plain text */
+    /**
+     * For short use: retained connections do not expire.
+     *
+     * @param tls null for plain text
+     */
     Channels(@Nullable SslContext tls, Executor executor) {
-        this(tls, executor, new AddressChoice(List.of()));
+        this(tls, executor, new AddressChoice(List.of()), () -> 0);
     }
 
-    Channels(@Nullable SslContext tls, Executor executor, AddressChoice addresses) {
+    Channels(@Nullable SslContext tls, Executor executor, AddressChoice addresses, LongSupplier nanoTime) {
+        this.retained = Caches.set(RingLimits.RETAINED_CONNECTIONS, RETAINED_FOR, nanoTime);
         this.tls = tls;
         this.executor = executor;
         this.addresses = addresses;

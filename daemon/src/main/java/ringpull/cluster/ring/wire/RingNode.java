@@ -100,8 +100,8 @@ public final class RingNode implements Membership, Holders, Rendezvous, Restrict
         tickNanos = timeouts.nanos(Wait.PUSH_INTERVAL) * 2 / 5;
         inventory.forEach(this::hold);
         AddressChoice addresses = new AddressChoice(self.addresses());
-        channels = new Channels(port.tls().map(PeerTls::controlClient).orElse(null), workers, addresses);
-        bulk = new Channels(port.tls().map(PeerTls::controlClient).orElse(null), workers, addresses);
+        channels = new Channels(port.tls().map(PeerTls::controlClient).orElse(null), workers, addresses, nanoClock);
+        bulk = new Channels(port.tls().map(PeerTls::controlClient).orElse(null), workers, addresses, nanoClock);
         effects = new RingEffects(
                 port,
                 new Caller(channels, port.senders(), events::add, nanoClock, timeouts.congestion()),
