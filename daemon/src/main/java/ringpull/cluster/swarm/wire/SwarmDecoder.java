@@ -105,8 +105,8 @@ public final class SwarmDecoder {
                 switch (m.getTrouble()) {
                     case SWARM_TROUBLE_BUSY -> PullMessage.Trouble.BUSY;
                     case SWARM_TROUBLE_REFUSED -> PullMessage.Trouble.REFUSED;
-                    case SWARM_TROUBLE_SLOW_HOLDERS -> PullMessage.Trouble.SLOW_HOLDERS;
-                    case SWARM_TROUBLE_UNSPECIFIED, UNRECOGNIZED -> PullMessage.Trouble.NONE;
+                    case SWARM_TROUBLE_UNSPECIFIED, UNRECOGNIZED ->
+                        m.getSlowHolders() ? PullMessage.Trouble.SLOW_HOLDERS : PullMessage.Trouble.NONE;
                 },
                 nanos(m.getPauseNanos()),
                 members(m.getContactsList(), SwarmLimits.MEMBERS_PER_MESSAGE),

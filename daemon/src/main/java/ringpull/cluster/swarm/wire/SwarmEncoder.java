@@ -105,12 +105,12 @@ public final class SwarmEncoder {
                 .setPauseNanos(m.pauseNanos())
                 .addAllContacts(all(m.contacts(), SwarmEncoder::bytes))
                 .addAllSilent(all(m.silentHomes(), SwarmEncoder::bytes))
+                .setSlowHolders(m.trouble() == PullMessage.Trouble.SLOW_HOLDERS)
                 .setTrouble(
                         switch (m.trouble()) {
-                            case NONE -> SwarmTrouble.SWARM_TROUBLE_UNSPECIFIED;
+                            case NONE, SLOW_HOLDERS -> SwarmTrouble.SWARM_TROUBLE_UNSPECIFIED;
                             case BUSY -> SwarmTrouble.SWARM_TROUBLE_BUSY;
                             case REFUSED -> SwarmTrouble.SWARM_TROUBLE_REFUSED;
-                            case SLOW_HOLDERS -> SwarmTrouble.SWARM_TROUBLE_SLOW_HOLDERS;
                         });
         if (m.sizeBytes() >= 0) {
             to.setSizeBytes(m.sizeBytes());
