@@ -10,6 +10,8 @@ import java.time.InstantSource;
 import java.util.BitSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.Semaphore;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -29,6 +31,7 @@ import ringpull.fetch.TestHolders;
 import ringpull.store.PartialBlob;
 import ringpull.store.TestBlob;
 import ringpull.store.rocksdb.RocksBlobStore;
+import ringpull.transport.Await;
 
 class BlobVerifierTest {
     private static final int BYTES = (int) LadderSearch.BLOB_BYTES_MIN;
@@ -36,7 +39,7 @@ class BlobVerifierTest {
     @TempDir
     Path directory;
 
-    private static final class Nobody implements VerificationListener {
+    private static class Nobody implements VerificationListener {
         @Override
         public void release(BitSet chunks) {}
 
@@ -93,6 +96,46 @@ class BlobVerifierTest {
             assertThat(verifier.verdict(nanos -> {}))
                     .isInstanceOf(isDamaged ? VerificationResult.Refuted.class : VerificationResult.Verified.class);
             assertThat(verifier.ladder().isPresent()).isEqualTo(!isDamaged);
+            verifier.close();
+        }
+    }
+
+    @Test
+    void resultOfAnAbandonedAttemptDoesNotCountForTheNext() throws Exception {
+        TestBlob blob = TestBlob.of(3, 100);
+        Semaphore finish = new Semaphore(0);
+        Nobody slow = new Nobody() {
+            @Override
+            public void verified() {
+                finish.acquireUninterruptibly();
+            }
+        };
+        try (RocksBlobStore store = RocksBlobStore.open(directory, Config.Store.UNLIMITED, InstantSource.system());
+                HashThreads hashing = new HashThreads("proof");
+                PartialBlob partial = store.receive(blob.digest(), 100)) {
+            BlobVerifier verifier = new BlobVerifier(slow, search(blob), hashing, System::nanoTime);
+            verifier.begin(partial);
+            blob.write(partial, 0, 100);
+            partial.received(new ByteRange(0, 100));
+            verifier.received();
+            Await.until("the hash thread has its result", finish::hasQueuedThreads);
+
+            FutureTask<Boolean> restart = new FutureTask<>(() -> {
+                verifier.close();
+                partial.reset();
+                verifier.begin(partial);
+                return true;
+            });
+            Thread download = Thread.ofPlatform().start(restart);
+            Await.until(
+                    "the restart waits or has ended",
+                    () -> restart.isDone() || download.getState() == Thread.State.BLOCKED);
+            finish.release();
+            restart.get();
+            partial.write(0, ByteBuffer.allocate(100));
+            partial.received(new ByteRange(0, 100));
+
+            assertThat(verifier.verdict(_ -> {})).isInstanceOf(VerificationResult.Refuted.class);
             verifier.close();
         }
     }

@@ -184,7 +184,11 @@ public final class LadderVerifier implements AutoCloseable {
     public void matched(int chunk, LadderVerification.Link link) {
         link.record();
         if (credible && verification.isVerified(chunk)) {
-            verification.extend(partial.rungs());
+            synchronized (vouched) {
+                if (!closed) { // the next attempt must hash its own bytes
+                    verification.extend(partial.rungs());
+                }
+            }
             BitSet one = new BitSet();
             one.set(chunk);
             release(one);
