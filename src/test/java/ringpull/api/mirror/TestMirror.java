@@ -25,6 +25,7 @@ import ringpull.catalog.hub.ScriptedHub;
 import ringpull.catalog.name.NoArrivals;
 import ringpull.core.config.Config;
 import ringpull.core.config.TestConfig;
+import ringpull.core.limits.Congestion;
 import ringpull.core.limits.Timeouts;
 import ringpull.core.limits.Wait;
 import ringpull.core.metrics.Meters;
@@ -42,9 +43,11 @@ public final class TestMirror implements AutoCloseable {
     public final ScriptedHub hub = new ScriptedHub();
     public final ScriptedAccess access = new ScriptedAccess();
     public final AtomicReference<Instant> now = new AtomicReference<>(Instant.parse("2026-01-01T00:00:00Z"));
+    public final Congestion congestion = new Congestion(() -> 0);
     public final Journal journal = new Journal(now::get);
     /** The scripted store and origin answer at once, but their threads may start late on a busy machine. */
-    private static final Timeouts TIMEOUTS = Timeouts.STANDARD.with(Wait.CLIENT_CALL_MIN, Duration.ofSeconds(5));
+    private final Timeouts timeouts =
+            Timeouts.STANDARD.with(Wait.CLIENT_CALL_MIN, Duration.ofSeconds(5)).with(congestion);
 
     public final Path directory;
     final MirrorServer.Context context;
@@ -77,7 +80,7 @@ public final class TestMirror implements AutoCloseable {
     private TestMirror(Path directory, Config.Handoff handoff, ClientConnection.Limits limits, boolean epoll)
             throws IOException {
         this.directory = directory;
-        ExchangeContext shared = new ExchangeContext(blobs, blobs, handoff, meters, journal, AccessLog.OFF, TIMEOUTS);
+        ExchangeContext shared = new ExchangeContext(blobs, blobs, handoff, meters, journal, AccessLog.OFF, timeouts);
         Config.Mirror settings = TestConfig.of("mirror.port = 0", "mirror.exclude = ['*.never.test']")
                 .mirror();
         PrivateImages images = access.images(blobs);

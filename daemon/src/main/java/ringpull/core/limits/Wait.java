@@ -247,6 +247,8 @@ public enum Wait {
 
     /** The next byte for lazy-pulling and model hub clients, which time out after five to ten seconds. */
     LAZY_CLIENT(ofSeconds(4)),
+    /** The longest that load may delay response headers. containerd waits 30 s for them. */
+    CLIENT_HEADERS(ofSeconds(27)),
     /** The least wait for the store or a keep-alive piece. Only tests with very short client timeouts need one. */
     CLIENT_CALL_MIN(Duration.ZERO),
     /** One member's response to a command. */

@@ -216,6 +216,21 @@ class MirrorHandoffTest {
     }
 
     @Test
+    void overloadExtendsTheHeaderTimeout() throws Exception {
+        try (TestMirror mirror = new TestMirror(directory, SHORT, LONG)) {
+            arriving(mirror);
+            List.of("a", "b", "c")
+                    .forEach(member -> mirror.congestion.responded(
+                            member, Duration.ofSeconds(1).toNanos(), true));
+            long startNanos = System.nanoTime();
+
+            assertThat(mirror.get(path).statusCode()).isEqualTo(404);
+
+            assertThat(Duration.ofNanos(System.nanoTime() - startNanos)).isGreaterThan(SHORT.multipliedBy(10));
+        }
+    }
+
+    @Test
     void row9HeadersOr404InTimeEvenIfALookupBlocks() throws Exception {
         CountDownLatch never = new CountDownLatch(1);
         CountDownLatch interrupted = new CountDownLatch(2);

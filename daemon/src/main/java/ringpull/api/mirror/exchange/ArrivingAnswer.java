@@ -10,6 +10,7 @@ import ringpull.core.blob.BlobFile;
 import ringpull.core.blob.ByteRange;
 import ringpull.core.blob.Chunk;
 import ringpull.core.blob.Reason;
+import ringpull.core.limits.Wait;
 import ringpull.fetch.Fetch;
 
 /**
@@ -105,7 +106,7 @@ final class ArrivingAnswer implements AutoCloseable {
             if (state == Fetch.State.FAILED) {
                 throw wanted.unknown(fetch.failureReason(), fetch.failureDetail());
             }
-            long left = wanted.headersDueNanos() - System.nanoTime();
+            long left = wanted.headersDueNanos() + (size.isEmpty() ? overloadNanos() : 0) - System.nanoTime();
             if (left <= 0) {
                 return headAtTimeout(size);
             }
@@ -121,6 +122,14 @@ final class ArrivingAnswer implements AutoCloseable {
             }
             changes.await(originTried || size.isEmpty() ? left : Math.min(left, Math.max(1, keepAlive.leftNanos())));
         }
+    }
+
+    /** Returns how much longer to wait for an overloaded ring. After a 404, every client would add its own download to the load. */
+    private long overloadNanos() {
+        long usualNanos = context.handoff().headerWait().toNanos();
+        long limitNanos = Math.min(
+                context.timeouts().nanos(Wait.CLIENT_HEADERS), wanted.maxWait().toNanos());
+        return Math.max(0, Math.min(usualNanos * context.timeouts().congestion().factor(), limitNanos) - usualNanos);
     }
 
     /** The offset of the first requested byte, which may depend on the blob's size. */
