@@ -1,6 +1,9 @@
 package ringpull.bench;
 
 import java.io.IOException;
+import java.util.Iterator;
+import java.util.List;
+import java.util.stream.LongStream;
 import ringpull.cluster.swarm.sim.Fleet;
 
 /** The cases of {@code swarm-sim} in which nodes in racks and zones pull several shards. */
@@ -24,11 +27,15 @@ final class FleetSim {
                 run.size("--size", "4100MiB"),
                 Math.ceilDiv(nodes * slowPercent, 100),
                 run.number("--seed", 1));
-        Fleet.Result result = finish(fleet);
+        Fleet.Result result = finished(fleet, fleet.run());
         print(fleet, result);
         return Bench.format(
-                "{\"makespan\":%.3f,\"egress\":%.3f,\"zone_copies\":%.3f,\"handshakes_per_node\":%.0f}",
-                result.overIdeal(), result.copies(), result.zoneCopies(), result.handshakesPerNode());
+                "{\"makespan\":%.3f,\"egress\":%.3f,\"holder_egress\":%.3f,\"zone_copies\":%.3f,\"handshakes_per_node\":%.0f}",
+                result.overIdeal(),
+                result.copies(),
+                result.holderCopies(),
+                result.zoneCopies(),
+                result.handshakesPerNode());
     }
 
     /** Prints the shapes that miss the goal. */
@@ -38,9 +45,14 @@ final class FleetSim {
         int above = 0;
         double makespan = 0;
         double egress = 0;
-        for (long seed = first; seed < first + shapes; seed++) {
-            Fleet fleet = Fleet.random(seed);
-            Fleet.Result result = finish(fleet);
+        double holderEgress = 0;
+        List<Fleet> fleets =
+                LongStream.range(first, first + shapes).mapToObj(Fleet::random).toList();
+        Iterator<Fleet.Result> results =
+                fleets.parallelStream().map(Fleet::run).toList().iterator();
+        for (Fleet fleet : fleets) {
+            Fleet.Result result = finished(fleet, results.next());
+            holderEgress = Math.max(holderEgress, result.holderCopies());
             makespan = Math.max(makespan, (result.seconds() - 1) / result.idealSeconds());
             egress = Math.max(egress, result.copies());
             if (!result.isGood()) {
@@ -49,15 +61,15 @@ final class FleetSim {
             }
         }
         Bench.print(
-                "%d of %d shapes miss the goal; at worst %.2f x ideal plus 1 s, and %.2f copies",
-                above, shapes, makespan, egress);
+                "%d of %d shapes miss the goal; at worst %.2f x ideal plus 1 s, %.2f copies from the origin, and %.2f"
+                        + " from holders",
+                above, shapes, makespan, egress, holderEgress);
         return Bench.format(
-                "{\"shapes\":%d,\"above_goal\":%d,\"worst_makespan\":%.3f,\"worst_egress\":%.3f}",
-                shapes, above, makespan, egress);
+                "{\"shapes\":%d,\"above_goal\":%d,\"worst_makespan\":%.3f,\"worst_egress\":%.3f,\"worst_holder_egress\":%.3f}",
+                shapes, above, makespan, egress, holderEgress);
     }
 
-    private static Fleet.Result finish(Fleet fleet) throws IOException {
-        Fleet.Result result = fleet.run();
+    private static Fleet.Result finished(Fleet fleet, Fleet.Result result) throws IOException {
         if (Double.isInfinite(result.seconds())) {
             throw new IOException("not all nodes have the shards: " + fleet);
         }
@@ -66,11 +78,13 @@ final class FleetSim {
 
     private static void print(Fleet fleet, Fleet.Result result) {
         Bench.print(
-                "%s%n  %.2f s = %.2f x ideal, %.2f copies, %.2f into one zone, %.0f handshakes per node",
+                "%s%n  %.2f s = %.2f x ideal, %.2f copies from the origin, %.2f from holders, %.2f into one zone, %.0f"
+                        + " handshakes per node",
                 fleet,
                 result.seconds(),
                 result.overIdeal(),
                 result.copies(),
+                result.holderCopies(),
                 result.zoneCopies(),
                 result.handshakesPerNode());
     }

@@ -19,7 +19,7 @@ class FleetTest {
     void slowLinksDoNotMultiplyTheWork(int pullers, int holders, int racks, int mbit) {
         Fleet.Result result = new Fleet(pullers, holders, racks, 1, mbit, 1, 96 * MIB, 0, 1).run();
 
-        assertThat(result.copies()).isLessThan(1.1);
+        assertThat(result.copies() + result.holderCopies()).isLessThan(1.1);
         assertThat(result.overIdeal()).isLessThan(1.6);
     }
 
@@ -32,7 +32,7 @@ class FleetTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"0, 0, 1.3", "0, 1, 1.3", "6, 1, 1.7"})
+    @CsvSource({"0, 0, 1.3", "0, 1, 1.3", "6, 1, 1.3"})
     void aboutOneCopyEntersEachZone(int racks, int holders, double overIdeal) {
         Fleet.Result result = new Fleet(36, holders, racks, 3, 1_000, 2, 256 * MIB, 0, 1).run();
 
@@ -46,7 +46,7 @@ class FleetTest {
         Fleet.Result result = new Fleet(pullers, holders, 0, zones, 1_000, 1, 512 * MIB, 1, 1).run();
 
         assertThat(result.overIdeal()).isLessThan(1.3);
-        assertThat(result.copies()).isLessThan(1.1);
+        assertThat(result.copies() + result.holderCopies()).isLessThan(1.1);
     }
 
     @Test
@@ -56,7 +56,7 @@ class FleetTest {
     }
 
     @ParameterizedTest
-    @ValueSource(longs = {3, 5, 7, 59, 72})
+    @ValueSource(longs = {3, 5, 7, 55, 59, 69, 72, 74, 346})
     void seededShapeMeetsTheGoal(long seed) {
         assertThat(Fleet.random(seed).run()).as("%s", Fleet.random(seed)).matches(Fleet.Result::isGood);
     }

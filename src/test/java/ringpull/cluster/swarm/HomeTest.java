@@ -58,6 +58,15 @@ class HomeTest {
     }
 
     @Test
+    void lateReportIsIgnoredButANewRegistrationIsNot() {
+        hears(0, of(0).nonce(1L << 50));
+
+        assertThat(hears(0, of(0).nonce((1L << 50) - 1))).isEmpty();
+        assertThat(recipients(hears(0, of(0).nonce(7)), PullMessage.Grant.class))
+                .contains(member(0));
+    }
+
+    @Test
     void whoIsLeftIsAskedOnceForAllThatDiedTogether() {
         for (int i = 0; i < PULLERS; i++) {
             hears(i, of(i).have(new ChunkRun(i, i + 1)));

@@ -122,6 +122,16 @@ final class HolderPool {
                 Comparator.<Holder>comparingInt(holder -> holder.distance).thenComparingLong(holder -> holder.rank));
     }
 
+    /** Returns the rack of the holders; empty unless they are all in the same one. */
+    String onlyRack() {
+        List<String> racks = usable.stream()
+                .map(holder -> context.ranking().rackOf(holder.id))
+                .distinct()
+                .limit(2)
+                .toList();
+        return racks.size() == 1 ? racks.getFirst() : "";
+    }
+
     /** Returns the holders that are being read. */
     List<MemberId> inUse() {
         return known.values().stream()

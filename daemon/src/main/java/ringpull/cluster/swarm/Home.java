@@ -68,7 +68,7 @@ final class Home {
             if (report.isReregistering()) {
                 leases.takeOver();
             }
-        } else if (report.nonce() < puller.report.nonce()) {
+        } else if (puller.hasNewerReportThan(report)) {
             return;
         }
         boolean hasLost = report.heldChunks() < puller.report.heldChunks();

@@ -118,14 +118,14 @@ final class LeaseGranter {
         List<PullerRecord> pullers = blob.pullers();
         int near = puller.isRack()
                 ? (int) pullers.stream()
-                        .filter(other -> other.isNearOrigin(pullers, nowNanos))
+                        .filter(other -> other.shouldReadOrigin(pullers, nowNanos))
                         .count()
                 : pullers.size();
         int least = Math.clamp(Math.ceilDiv(STREAMS_MIN, Math.max(1, near)), 1, LEASES_PER_PULLER);
         int each = puller.isRack() ? Math.max(1, Math.ceilDiv(streams(), Math.max(1, near))) : least;
         boolean isUsual = puller.takesOriginLease(each) && hasUsualStream(book, each);
         if (!(isUsual || (puller.takesAddedLease() && hasAddedStream(book, puller.hasGained(least))))
-                || !puller.isNearOrigin(pullers, nowNanos)
+                || !puller.shouldReadOrigin(pullers, nowNanos)
                 || (blob.isBehind(puller) && !book.leases().isEmpty())) {
             return false;
         }
@@ -180,14 +180,15 @@ final class LeaseGranter {
         }
         boolean isFilling = (blob.usesHolders() || blob.pullers().size() > 1)
                 && context.nowNanos() - blob.joinedAtNanos() < FILLING_NANOS;
-        int sharers = isFilling ? SHARERS_WHILE_FILLING : Math.min(streams(), usualStreams);
+        int sharers = Math.min(streams(), usualStreams);
         if (demand.isForSeveral()) {
             int wanted = Math.max(puller.wantedStreams(), (int) book.count(RunLease.Kind.ORIGIN));
             sharers = Math.max(sharers, Math.min(wanted, book.chunks() / CHUNKS_PER_ADDED_STREAM));
         }
         LeaseLength length =
                 puller.report.usesHolders() ? LeaseLength.fromMembers(book) : LeaseLength.fromOrigin(book, demand);
-        return length.chunks(book.chunks(), free, sharers);
+        return length.chunks(
+                book.chunks(), isFilling ? Math.min(free, free * sharers / SHARERS_WHILE_FILLING) : free, sharers);
     }
 
     /** Shortens leases that were meant for few streams. They would end long after all others. */

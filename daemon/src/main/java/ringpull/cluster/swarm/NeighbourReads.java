@@ -4,7 +4,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.function.IntPredicate;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import ringpull.cluster.ring.MemberId;
 import ringpull.core.blob.Digest;
@@ -34,6 +34,9 @@ final class NeighbourReads {
     /** The pause grows with the unit of exchange, by one step for so many chunks per connection. */
     private static final int CHUNKS_PER_PAUSE = 3;
 
+    /** Readers in other racks pause for longer. Their slow reads would otherwise take the slots that the neighbour's own rack needs. */
+    private static final long CROSS_RACK_PAUSE_READS = 4;
+
     private static final int PAUSE_DOUBLINGS_MAX = 1;
     private static final long PAUSE_MAX_NANOS = 5 * SwarmLimits.SECONDS;
 
@@ -42,8 +45,8 @@ final class NeighbourReads {
     private final ChunkExchange exchange;
     private final Mesh mesh;
 
-    /** Whether a chunk may be read from another rack. */
-    private final IntPredicate mayCrossRacks;
+    /** The runs that may be read from other racks. */
+    private final Supplier<List<ChunkRun>> crossRackRuns;
 
     private final ReadWindow window;
     private final ZoneStripes stripes;
@@ -88,13 +91,18 @@ final class NeighbourReads {
         }
     }
 
-    NeighbourReads(SwarmContext context, Digest digest, ChunkExchange exchange, IntPredicate mayCrossRacks) {
+    NeighbourReads(
+            SwarmContext context,
+            Digest digest,
+            ChunkExchange exchange,
+            Supplier<List<ChunkRun>> crossRackRuns,
+            String holderRack) {
         this.context = context;
         this.digest = digest;
         this.exchange = exchange;
         this.mesh = exchange.mesh();
-        this.mayCrossRacks = mayCrossRacks;
-        stripes = new ZoneStripes(context, mesh);
+        this.crossRackRuns = crossRackRuns;
+        stripes = new ZoneStripes(context, mesh, exchange.chunks(), holderRack);
         window = new ReadWindow(exchange.rate(), context.timeouts());
     }
 
@@ -143,17 +151,18 @@ final class NeighbourReads {
             if (from == null) {
                 return false;
             }
-            int chunk = choose(from);
-            if (chunk < 0) {
+            ChunkRun run = choose(from);
+            if (run == null) {
                 from.isUninteresting = true;
             } else {
+                int chunk = run.first();
                 int ownLeft = perNeighbour - from.chunksInFlight;
                 int left = from.crossRack ? Math.min(crossRackLeft, ownLeft) : ownLeft;
                 int share = Math.max(windowChunks / 8, mesh.isSmall() ? CHUNKS_IN_SMALL_MESH : 1);
                 int endMax =
                         (chunk + Math.max(unit, Math.clamp(Math.min(share, left), 1, CHUNKS_PER_READ))) / unit * unit;
                 int end = chunk + 1;
-                while (end < endMax && end < exchange.chunks() && isWanted(from, end)) {
+                while (end < endMax && end < run.end() && isWanted(from, end)) {
                     end++;
                 }
                 read(from, chunk, end);
@@ -213,26 +222,38 @@ final class NeighbourReads {
         return from.has.get(chunk)
                 && !exchange.hereOrComing().get(chunk)
                 && (from.crossRack
-                        ? mayCrossRacks.test(chunk) && (!from.crossZone || stripes.mayImport(chunk))
+                        ? !from.crossZone || stripes.mayImport(chunk)
                         : !from.isSlow || !hasFasterSource(from, chunk));
     }
 
-    /**
-     * Picks a needed chunk that the neighbour has: the rarest of a small sample or, from another rack or a slow neighbour, the first one allowed.
-     * Returns -1 if there is none.
-     */
-    private int choose(Neighbour from) {
-        if (from.crossRack || from.isSlow) {
-            for (int chunk = next(from, 0); chunk >= 0; chunk = next(from, chunk + 1)) {
-                if (isWanted(from, chunk)) {
-                    return chunk;
-                }
-            }
-            return -1;
+    /** Picks a needed chunk that the neighbour has, and returns it with those that may follow in the same read. Null if there is none. */
+    private @Nullable ChunkRun choose(Neighbour from) {
+        if (!from.crossRack) {
+            return from.isSlow ? fromFirstWanted(from, 0, exchange.chunks()) : fromRarest(from);
         }
+        ChunkRun best = null;
+        for (ChunkRun leased : crossRackRuns.get()) {
+            ChunkRun run = fromFirstWanted(from, leased.first(), leased.end());
+            if (run != null && (best == null || run.first() < best.first())) {
+                best = run;
+            }
+        }
+        return best;
+    }
+
+    private @Nullable ChunkRun fromFirstWanted(Neighbour from, int first, int end) {
+        for (int chunk = next(from, first); chunk >= 0 && chunk < end; chunk = next(from, chunk + 1)) {
+            if (isWanted(from, chunk)) {
+                return new ChunkRun(chunk, end);
+            }
+        }
+        return null;
+    }
+
+    private @Nullable ChunkRun fromRarest(Neighbour from) {
         int first = next(from, 0);
         if (first < 0) {
-            return -1;
+            return null;
         }
         int best = -1;
         for (int i = 0; i < SAMPLES; i++) {
@@ -244,7 +265,7 @@ final class NeighbourReads {
                 best = chunk;
             }
         }
-        return best;
+        return new ChunkRun(best, exchange.chunks());
     }
 
     private int next(Neighbour from, int chunk) {
@@ -332,6 +353,10 @@ final class NeighbourReads {
                 // On a slow link, an upload takes much longer than that pause.
                 long slowLinkNanos =
                         window.delayMeanNanos() == 0 ? PAUSE_NANOS * from.busyAnswers : window.delayMeanNanos() / 2;
+                if (from.crossRack) {
+                    slowLinkNanos = Math.max(
+                            slowLinkNanos, CROSS_RACK_PAUSE_READS * from.busyAnswers * window.delayMeanNanos());
+                }
                 from.pausedUntilNanos = context.nowNanos()
                         + Math.clamp(Math.max(pauseNanos, slowLinkNanos), pauseMinNanos, PAUSE_MAX_NANOS)
                                 / ReadWindow.pauseDivisor(mesh, connections);

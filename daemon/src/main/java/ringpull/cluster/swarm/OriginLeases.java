@@ -6,6 +6,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import ringpull.core.blob.Digest;
 
@@ -122,11 +123,22 @@ final class OriginLeases {
 
     /** Returns the leased runs that are to be read from holders.  */
     List<ChunkRun> forHolders() {
-        return tasks.values().stream()
-                .filter(task -> !task.isReading && task.next < task.end)
-                .filter(task -> task.lease.kind() == RunLease.Kind.ORIGIN || holders.servesRack())
-                .map(task -> new ChunkRun(task.next, task.end))
-                .toList();
+        return rest(task -> !task.isReading && (task.lease.kind() == RunLease.Kind.ORIGIN || holders.servesRack()));
+    }
+
+    /** Returns the leased runs that are to be read from neighbours in other racks. */
+    List<ChunkRun> forOtherRacks() {
+        return holders.servesRack() ? List.of() : rest(task -> task.lease.kind() == RunLease.Kind.CROSS_RACK);
+    }
+
+    private List<ChunkRun> rest(Predicate<Task> condition) {
+        List<ChunkRun> runs = new ArrayList<>();
+        for (Task task : tasks.values()) {
+            if (task.next < task.end && condition.test(task)) {
+                runs.add(new ChunkRun(task.next, task.end));
+            }
+        }
+        return runs;
     }
 
     /** Moves the leases to the holders or to the origin, if holders have appeared or failed since the last call. */
@@ -161,19 +173,6 @@ final class OriginLeases {
             }
         }
         claimChunks(exchange);
-    }
-
-    boolean bringsFromOtherRack(int chunk) {
-        if (holders.servesRack()) {
-            return false;
-        }
-
-        for (Task task : tasks.values()) {
-            if (task.lease.kind() == RunLease.Kind.CROSS_RACK && chunk >= task.next && chunk < task.end) {
-                return true;
-            }
-        }
-        return false;
     }
 
     /** @param sizeBytes size of the blob, or -1 if unknown */

@@ -1,5 +1,6 @@
 package ringpull.cluster.swarm;
 
+import java.util.IntSummaryStatistics;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -10,8 +11,13 @@ final class PullerRecord {
     /** A rack whose origin throughput is lower than another's by this factor is assumed to be behind a slow link. */
     private static final int FAR_FACTOR = 3;
 
+    /** The leases of racks with equal links differ in speed by up to this factor, because of the queues on the way. */
+    private static final int SIMILAR_FACTOR = 8;
+
     /** A shorter measurement shows the delay of reports rather than the link. */
     private static final long MEASUREMENT_NANOS = 200 * SwarmLimits.MILLIS;
+
+    private static final long REPORTS_MAX = 1L << 32;
 
     final MemberId id;
     final Map<Long, GrantedLease> leases = new LinkedHashMap<>();
@@ -38,6 +44,9 @@ final class PullerRecord {
     private long firstLeaseAtNanos = SwarmLimits.NEVER;
     private long lastLeaseEndedAtNanos;
 
+    /** The sum of the durations of those leases. */
+    private long leasedNanos;
+
     PullerRecord(PullMessage.Report report) {
         this.id = report.puller();
         this.report = report;
@@ -46,6 +55,12 @@ final class PullerRecord {
     /** Returns the ranges of chunks that this member can serve. The list may be incomplete. */
     List<ChunkRun> have() {
         return isRetired || isLagging ? List.of() : report.have();
+    }
+
+    /** Nonces count up from a random number. A distant one belongs to a new registration, such as that of a rack which had been idle. */
+    boolean hasNewerReportThan(PullMessage.Report other) {
+        long behind = report.nonce() - other.nonce();
+        return behind > 0 && behind < REPORTS_MAX;
     }
 
     /** Whether it was asked to report, and has not done so yet. */
@@ -87,6 +102,7 @@ final class PullerRecord {
         if (lease.kind == RunLease.Kind.ORIGIN) {
             chunksDownloaded += lease.next - lease.first;
             lastLeaseEndedAtNanos = nowNanos;
+            leasedNanos += nowNanos - lease.grantedAtNanos;
         }
     }
 
@@ -117,13 +133,26 @@ final class PullerRecord {
      * Returns whether a rack should download from the origin. A rack behind a slow link receives the chunks from other
      * racks over that link anyway, and anything it downloaded itself would have to cross the link a second time. A rack
      * with no measurement yet gets one lease, which provides the measurement.
+     *
+     * <p>Racks with similar rates take turns at the holders. The holders' own rack would otherwise read most chunks, and send each
+     * over its uplink several times.
      */
-    boolean isNearOrigin(List<PullerRecord> all, long nowNanos) {
+    boolean shouldReadOrigin(List<PullerRecord> all, long nowNanos) {
         if (!mayBeFar()) {
             return true;
         }
         if (chunksDownloaded == 0) {
             return leases.isEmpty();
+        }
+        if (report.usesHolders()) {
+            IntSummaryStatistics similar = all.stream()
+                    .filter(other ->
+                            other != this && other.readsOrigin() && !other.report.isFinished() && hasSimilarRate(other))
+                    .mapToInt(other -> other.chunksDownloaded)
+                    .summaryStatistics();
+            if (similar.getCount() > 1) {
+                return chunksDownloaded <= similar.getMax();
+            }
         }
         return lastLeaseEndedAtNanos - firstLeaseAtNanos < MEASUREMENT_NANOS
                 || all.stream()
@@ -132,9 +161,18 @@ final class PullerRecord {
                                 && other.chunksPerSecondMax(nowNanos) > FAR_FACTOR * chunksPerSecond());
     }
 
+    private boolean hasSimilarRate(PullerRecord other) {
+        double ratio =
+                (double) leasedNanos * other.chunksDownloaded / chunksDownloaded / Math.max(1, other.leasedNanos);
+        return ratio < SIMILAR_FACTOR && ratio * SIMILAR_FACTOR > 1;
+    }
+
     /** Returns whether the puller can currently download from the origin, or from holders in its place. */
     boolean readsOrigin() {
-        return (!isRefusedByOrigin || report.usesHolders()) && !report.source().isEmpty() && report.leaseLimit() > 0;
+        return (!isRefusedByOrigin || report.usesHolders())
+                && !report.source().isEmpty()
+                && report.leaseLimit() > 0
+                && !isRetired;
     }
 
     /** Returns whether the puller accepts another origin lease. */

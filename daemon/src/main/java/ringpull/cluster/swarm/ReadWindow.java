@@ -37,6 +37,9 @@ final class ReadWindow {
     /** On a fast link, a rack's members together request what the rack receives in this time. */
     private static final long CROSS_RACK_NANOS = 200 * SwarmLimits.MILLIS;
 
+    /** They request at least so many chunks, if these arrive within a second. */
+    private static final int CROSS_RACK_CHUNKS_MIN = 8;
+
     private final ChunkRate rate = new ChunkRate();
     private final Timeouts timeouts;
     private final RecentRate recent;
@@ -85,7 +88,10 @@ final class ReadWindow {
     /** Returns how many of them may be requested from other racks. */
     int crossRackChunks(int windowChunks, Mesh mesh, long nowNanos) {
         int share = recent.chunksIn(CROSS_RACK_NANOS, nowNanos) / (mesh.inRack() + 1);
-        return Math.max(share, Math.max(1, windowChunks / CROSS_RACK_ONE_IN));
+        int least = Math.ceilDiv(
+                Math.clamp(recent.chunksIn(SwarmLimits.SECONDS, nowNanos), 1, CROSS_RACK_CHUNKS_MIN),
+                mesh.inRack() + 1);
+        return Math.max(share, Math.max(least, windowChunks / CROSS_RACK_ONE_IN));
     }
 
     /** Shortens the pause after a refusal. A rack has few neighbours to choose from, so on a fast link all would soon be paused. */

@@ -5,10 +5,11 @@ import java.util.Set;
 
 /**
  * Decides which chunks a rack reads from other zones, so that about one copy enters its zone. Each stripe of the blob has an order of the
- * racks, and a rack waits for those before it. Nodes that know different racks may read a further copy, but never wait for each other.
+ * racks, and a rack waits for those before it. Nodes that know different racks may read a further copy.
  */
 final class ZoneStripes {
-    private static final int STRIPE_CHUNKS = 16;
+    private static final int STRIPE_CHUNKS_MAX = 16;
+    private static final int STRIPES_MIN = 64;
 
     /** A neighbour is not waited for if it lacks more than a quarter of this node's chunks, and this many more. */
     private static final int BEHIND_CHUNKS = 128;
@@ -18,19 +19,28 @@ final class ZoneStripes {
 
     private final SwarmContext context;
     private final Mesh mesh;
+    private final String holderRack;
+    private final int stripeChunks;
     private Set<String> otherRacks = Set.of();
+    private int neighbours;
+    private long updatedAtNanos;
     private long waitingSinceNanos = SwarmLimits.NEVER;
 
-    ZoneStripes(SwarmContext context, Mesh mesh) {
+    /** @param holderRack comes last in every order, because the holders need its uplink; may be empty */
+    ZoneStripes(SwarmContext context, Mesh mesh, int chunks, String holderRack) {
+        this.holderRack = holderRack;
+        stripeChunks = Integer.highestOneBit(Math.clamp(chunks / STRIPES_MIN, 1, STRIPE_CHUNKS_MAX));
         this.context = context;
         this.mesh = mesh;
     }
 
     /** Finds the racks of this zone that are worth waiting for. There are none while they deliver nothing. */
     void update(int ownChunks, long hopNanos) {
-        if (!mesh.spansRacks() && otherRacks.isEmpty()) {
+        if (mesh.neighbours().size() == neighbours && context.nowNanos() - updatedAtNanos < context.tickNanos()) {
             return;
         }
+        neighbours = mesh.neighbours().size();
+        updatedAtNanos = context.nowNanos();
         Set<String> racks = new HashSet<>();
         if (context.nowNanos() - waitingSinceNanos < HOPS * hopNanos) {
             for (Neighbour neighbour : mesh.neighbours()) {
@@ -49,10 +59,10 @@ final class ZoneStripes {
 
     /** Returns whether to read a needed chunk from another zone. If not, the wait for it begins. */
     boolean mayImport(int chunk) {
-        int stripe = chunk / STRIPE_CHUNKS;
-        long own = Ranking.mix(mesh.rack().hashCode(), stripe);
+        int stripe = chunk / stripeChunks;
+        long own = rank(mesh.rack(), stripe);
         for (String other : otherRacks) {
-            if (Ranking.mix(other.hashCode(), stripe) < own) {
+            if (rank(other, stripe) < own) {
                 waitingSinceNanos = Math.min(waitingSinceNanos, context.nowNanos());
                 return false;
             }
@@ -64,5 +74,9 @@ final class ZoneStripes {
         if (from.crossRack && !from.crossZone && waitingSinceNanos != SwarmLimits.NEVER) {
             waitingSinceNanos = context.nowNanos();
         }
+    }
+
+    private long rank(String rack, int stripe) {
+        return !rack.isEmpty() && rack.equals(holderRack) ? Long.MAX_VALUE : Ranking.mix(rack.hashCode(), stripe);
     }
 }

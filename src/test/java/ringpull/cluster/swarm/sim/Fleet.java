@@ -29,11 +29,17 @@ public record Fleet(
      *
      * @param seconds the time of the slowest healthy puller; infinite if it has not finished
      * @param idealSeconds the time of one copy over one link
-     * @param copies what the origin and the holders have sent
+     * @param copies what the origin has sent
+     * @param holderCopies what the holders have sent
      * @param zoneCopies the most that has entered one zone
      */
     public record Result(
-            double seconds, double idealSeconds, double copies, double zoneCopies, double handshakesPerNode) {
+            double seconds,
+            double idealSeconds,
+            double copies,
+            double holderCopies,
+            double zoneCopies,
+            double handshakesPerNode) {
         public double overIdeal() {
             return seconds / idealSeconds;
         }
@@ -88,7 +94,8 @@ public record Fleet(
         return new Result(
                 isDone ? swarm.slowestSeconds() : Double.POSITIVE_INFINITY,
                 idealSeconds,
-                swarm.egress() + swarm.holderEgress(),
+                swarm.egress(),
+                swarm.holderEgress(),
                 (double) swarm.links().intoZoneMax() / scenario.bytes(),
                 swarm.handshakes());
     }
