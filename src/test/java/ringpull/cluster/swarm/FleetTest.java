@@ -49,6 +49,15 @@ class FleetTest {
         assertThat(result.copies() + result.holderCopies()).isLessThan(1.1);
     }
 
+    @ParameterizedTest
+    @CsvSource({"0, 24, 4, 1.7", "0, 6, 16, 1.7", "1, 24, 4, 1.5"})
+    void smallShardsAreRelayedOnSlowLinks(int holders, int shards, int mib, double overIdeal) {
+        assertThat(new Fleet(8, holders, 0, 1, 80, shards, mib * MIB, 0, 1)
+                        .run()
+                        .overIdeal())
+                .isLessThan(overIdeal);
+    }
+
     @Test
     void blobsShareTheirConnections() {
         assertThat(new Fleet(100, 0, 0, 1, 1_000, 12, 2 * MIB, 0, 1).run().handshakesPerNode())

@@ -30,6 +30,7 @@ final class Announcements {
     private static final double INTERVAL_MIN_CHUNKS = 16;
 
     private static final long INTERVAL_MIN_NANOS = 50 * SwarmLimits.MILLIS;
+    private static final long FAST_LINK_INTERVAL_NANOS = 20 * SwarmLimits.MILLIS;
     private static final long INTERVAL_MAX_NANOS = SwarmLimits.SECONDS;
 
     /** The longest time that a chunk waits to be ready, so that a stalled read hides no chunk. */
@@ -78,7 +79,7 @@ final class Announcements {
         }
         // In a small mesh, all neighbours can get a chunk from the first that has it, so other copies can wait. They
         // are all that this node has to offer until it has had a new chunk of its own.
-        int intervals = mesh.isSmall() && hadNews && !hasNews ? INTERVALS_WITHOUT_NEWS : 1;
+        int intervals = mesh.isSmall() && !mesh.needsRelays() && hadNews && !hasNews ? INTERVALS_WITHOUT_NEWS : 1;
         return addedSinceThen >= Math.max(UNANNOUNCED_MAX, here.size() / IN_LARGE_MESH)
                 || context.nowNanos() - announcedAtNanos >= Math.min(intervals * intervalNanos(), INTERVAL_MAX_NANOS);
     }
@@ -99,7 +100,7 @@ final class Announcements {
 
     long intervalMinNanos() {
         return (long) Math.min(
-                (double) INTERVAL_MIN_NANOS,
+                (double) (context.link().isFast() ? FAST_LINK_INTERVAL_NANOS : INTERVAL_MIN_NANOS),
                 INTERVAL_MIN_CHUNKS * SwarmLimits.SECONDS / rate.perSecond(context.nowNanos()));
     }
 

@@ -15,6 +15,9 @@ final class Home {
     /** Maximum number of pullers that are asked for a report at once, for example after other pullers died. */
     private static final int ASKED_AT_ONCE = 256;
 
+    /** The wait for reports of lost chunks is this short if holders can send them again. */
+    private static final long HOLDER_ORPHANS_NANOS = 100 * SwarmLimits.MILLIS;
+
     private final SwarmContext context;
     private final PulledBlob blob;
     private final StreamBudget budget;
@@ -255,8 +258,10 @@ final class Home {
         isRecountDue = false;
         book.recount(blob.pullers());
         if (!book.orphans().isEmpty()) {
-            orphansUntilNanos =
-                    context.nowNanos() + SwarmLimits.REPORT_INTERVAL_MIN_NANOS + grants.reportIntervalNanos();
+            orphansUntilNanos = context.nowNanos()
+                    + (blob.usesHolders()
+                            ? HOLDER_ORPHANS_NANOS
+                            : SwarmLimits.REPORT_INTERVAL_MIN_NANOS + grants.reportIntervalNanos());
             blob.pullers().stream().limit(ASKED_AT_ONCE).forEach(grants::send);
         }
     }

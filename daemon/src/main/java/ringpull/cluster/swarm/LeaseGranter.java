@@ -104,13 +104,26 @@ final class LeaseGranter {
         }
         ChunkRun run = rackPuller != null
                 ? rackPuller.firstRun()
-                : new ChunkRun(0, puller.mayBeFar() ? 1 : SwarmLimits.CHUNKS_OF_FIRST_LEASE);
+                : new ChunkRun(0, puller.mayBeFar() || expectsOthers(puller) ? 1 : SwarmLimits.CHUNKS_OF_FIRST_LEASE);
         GrantedLease lease =
                 new GrantedLease(id, puller, RunLease.Kind.ORIGIN, run.first(), run.end(), context.nowNanos());
         puller.leases.put(id, lease);
         puller.leaseBegan(lease);
         firstLease = lease;
         return true;
+    }
+
+    /**
+     * Guesses that others will pull this blob too, because this node is downloading. A puller that read whole layers alone would be the first at
+     * each further layer, and would have to upload them all. A lone puller is faster with one request.
+     */
+    private boolean expectsOthers(PullerRecord puller) {
+        return puller.id.equals(context.self()) ? context.link().isInUse() : context.downloads() > 0;
+    }
+
+    private boolean isFilling() {
+        return (blob.usesHolders() || blob.pullers().size() > 1)
+                && context.nowNanos() - blob.joinedAtNanos() < FILLING_NANOS;
     }
 
     private boolean leaseFromOrigin(LeaseBook book, PullerRecord puller, long id) {
@@ -121,7 +134,10 @@ final class LeaseGranter {
                         .filter(other -> other.shouldReadOrigin(pullers, nowNanos))
                         .count()
                 : pullers.size();
-        int least = Math.clamp(Math.ceilDiv(STREAMS_MIN, Math.max(1, near)), 1, LEASES_PER_PULLER);
+        int least = isFilling() && context.link().isSlow()
+                ? 1
+                : Math.clamp(Math.ceilDiv(STREAMS_MIN, Math.max(1, near)), 1, LEASES_PER_PULLER);
+
         int each = puller.isRack() ? Math.max(1, Math.ceilDiv(streams(), Math.max(1, near))) : least;
         boolean isUsual = puller.takesOriginLease(each) && hasUsualStream(book, each);
         if (!(isUsual || (puller.takesAddedLease() && hasAddedStream(book, puller.hasGained(least))))
@@ -178,8 +194,7 @@ final class LeaseGranter {
         if (blob.pullers().size() == 1 && demand.streams() == 1 && puller.report.leaseLimit() == 1) {
             return LeaseLength.ofOnlyStream(book);
         }
-        boolean isFilling = (blob.usesHolders() || blob.pullers().size() > 1)
-                && context.nowNanos() - blob.joinedAtNanos() < FILLING_NANOS;
+
         int sharers = Math.min(streams(), usualStreams);
         if (demand.isForSeveral()) {
             int wanted = Math.max(puller.wantedStreams(), (int) book.count(RunLease.Kind.ORIGIN));
@@ -188,7 +203,7 @@ final class LeaseGranter {
         LeaseLength length =
                 puller.report.usesHolders() ? LeaseLength.fromMembers(book) : LeaseLength.fromOrigin(book, demand);
         return length.chunks(
-                book.chunks(), isFilling ? Math.min(free, free * sharers / SHARERS_WHILE_FILLING) : free, sharers);
+                book.chunks(), isFilling() ? Math.min(free, free * sharers / SHARERS_WHILE_FILLING) : free, sharers);
     }
 
     /** Shortens leases that were meant for few streams. They would end long after all others. */

@@ -17,9 +17,17 @@ final class LinkWindow {
     /** One more read runs for each chunk that arrives in this time. */
     private static final double SECONDS = 0.5;
 
+    /** On a slow link, a chunk takes longer than the pause after a refusal. */
+    private static final long SLOW_NANOS = 60 * SwarmLimits.MILLIS;
+
+    private static final long FAST_NANOS = 4 * SwarmLimits.MILLIS;
+
     private final ChunkRate rate = new ChunkRate();
     private final Map<MemberId, Integer> byMember = new HashMap<>();
     private int reads;
+
+    /** The mean time from a request to its first chunk; 0 until it is measured. */
+    private long delayNanos;
 
     boolean hasRoom(long nowNanos) {
         return reads < READS_MIN + SECONDS * rate.perSecond(nowNanos);
@@ -37,5 +45,21 @@ final class LinkWindow {
     /** Records chunks from any source. */
     void received(int chunks, long nowNanos) {
         rate.received(chunks, nowNanos);
+    }
+
+    void delayed(long nanos) {
+        delayNanos += (Math.min(nanos, 3 * SLOW_NANOS) - delayNanos) / (delayNanos == 0 ? 1 : 4);
+    }
+
+    boolean isSlow() {
+        return delayNanos > SLOW_NANOS;
+    }
+
+    boolean isFast() {
+        return delayNanos > 0 && delayNanos < FAST_NANOS;
+    }
+
+    boolean isInUse() {
+        return reads > 0;
     }
 }

@@ -129,10 +129,10 @@ final class NeighbourReads {
         }
     }
 
-    /** Limits the reads that this node serves, once its mesh has been large. */
+    /** Limits the reads that this node serves, once its mesh has been large or has needed relays. */
     private void limitUploads() {
-        int wanted = ReadWindow.uploads(connections);
-        if (wanted != uploads && (uploads > 0 || !mesh.isSmall())) {
+        int wanted = mesh.needsRelays() ? Uploads.READS_FOR_RELAYS : ReadWindow.uploads(connections);
+        if (wanted != uploads && (uploads > 0 || !mesh.isSmall() || mesh.needsRelays())) {
             uploads = wanted;
             context.emit(new SwarmEffect.LimitUploads(digest, uploads));
         }
@@ -310,6 +310,7 @@ final class NeighbourReads {
         if (!read.hasBegun && !read.from.crossRack) {
             read.hasBegun = true; // time only the first chunk; the rest follow immediately
             window.delayed(context.nowNanos() - read.askedAtNanos);
+            context.link().delayed(context.nowNanos() - read.askedAtNanos);
         }
         window.received(run.count(), context.nowNanos());
         arrived(read, Math.min(run.count(), read.left));

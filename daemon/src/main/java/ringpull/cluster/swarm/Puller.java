@@ -370,10 +370,13 @@ final class Puller {
 
     /** Drops a neighbour and cancels the reads from it. */
     void drop(MemberId member) {
-        if (transfers != null && transfers.exchange.mesh().neighbour(member) != null) {
+        Neighbour gone = transfers == null ? null : transfers.exchange.mesh().neighbour(member);
+        if (transfers != null && gone != null) {
+            boolean isOldContact = gone.crossRack && gone.has.count() == 0; // the home would name it again
+
             transfers.neighbours.drop(member);
             transfers.exchange.mesh().drop(member);
-            if (!isPresent && neighbourCount() < SwarmLimits.NEIGHBOURS_WANTED / 2) {
+            if (!isPresent && !isOldContact && neighbourCount() < SwarmLimits.NEIGHBOURS_WANTED / 2) {
                 registration.reportSoon();
             }
             readMore();

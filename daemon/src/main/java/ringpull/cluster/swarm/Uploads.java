@@ -21,6 +21,9 @@ public final class Uploads {
     /** Number of reads that are served concurrently on a slow link. A fast link has more slots. */
     public static final int READS_AT_ONCE = 4;
 
+    /** The same if the readers have to pass the chunks on; see {@link Mesh#needsRelays}. */
+    static final int READS_FOR_RELAYS = 2;
+
     /**
      * Queue length, enough to keep the link busy. A rejected reader tries another peer, which may have the chunk by
      * then.
