@@ -58,6 +58,13 @@ class FleetTest {
                 .isLessThan(overIdeal);
     }
 
+    @ParameterizedTest
+    @ValueSource(longs = {1, 2, 3, 4})
+    void zonesDoNotWaitForPullersThatHaveFinished(long seed) {
+        assertThat(new Fleet(12, 1, 0, 2, 10_000, 16, 4 * MIB, 0, seed).run().seconds())
+                .isLessThan(0.9);
+    }
+
     @Test
     void blobsShareTheirConnections() {
         assertThat(new Fleet(100, 0, 0, 1, 1_000, 12, 2 * MIB, 0, 1).run().handshakesPerNode())

@@ -277,6 +277,14 @@ final class Home {
         }
     }
 
+    /** A member that ends its own pull remains the home of its rack. */
+    void bye(MemberId member) {
+        PullerRecord puller = blob.puller(member);
+        if (puller != null && !puller.isRack()) {
+            down(member);
+        }
+    }
+
     /** Removes a puller that has died or left the swarm. */
     void down(MemberId member) {
         PullerRecord puller = blob.puller(member);

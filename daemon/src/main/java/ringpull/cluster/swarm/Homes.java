@@ -90,7 +90,7 @@ final class Homes {
     void bye(MemberId from, Digest digest) {
         homes.forEach((key, home) -> {
             if (key.digest.equals(digest)) {
-                home.down(from);
+                home.bye(from);
             }
         });
     }
