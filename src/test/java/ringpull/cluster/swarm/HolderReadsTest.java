@@ -28,7 +28,7 @@ class HolderReadsTest {
     private final TestRing ring = new TestRing(1);
     private final SwarmContext context = new SwarmContext(ring.self, ring, new Random(1), Timeouts.STANDARD);
     private final ChunkExchange exchange = new ChunkExchange(context, BLOB, 1, new Mesh(context, "", 1));
-    private final NeighbourReads neighbours = new NeighbourReads(context, BLOB, exchange, List::of, "");
+    private final NeighbourReads neighbours = new NeighbourReads(context, BLOB, exchange, List::of, () -> "");
     private final HolderPool pool = new HolderPool(context, "", false);
     private final HolderReads holders = new HolderReads(context, BLOB, exchange, pool);
     private long fromNeighbour;
@@ -120,7 +120,7 @@ class HolderReadsTest {
     @Test
     void aChunkThatANeighbourSkippedIsRequestedAgainOnlyWhenTheReadHasEnded() {
         ChunkExchange two = new ChunkExchange(context, BLOB, 2, new Mesh(context, "", 2));
-        NeighbourReads reads = new NeighbourReads(context, BLOB, two, List::of, "");
+        NeighbourReads reads = new NeighbourReads(context, BLOB, two, List::of, () -> "");
         two.hello(member(5), new PullMessage.Hello(BLOB, false, List.of(new ChunkRun(0, 2)), List.of(), 0));
         reads.readMore();
         SwarmEffect.ReadMember read =

@@ -77,10 +77,12 @@ class ThrottleTest implements Restrictions {
         throttle.poll();
         assertThat(limiters.upload().piece(MOST)).isEqualTo(1 << 20);
         assertThat(limiters.origin().piece(MOST)).isEqualTo(2 << 20);
+        assertThat(announced).containsExactly(Restriction.LIMITED);
         assertThat(limiters.download().isLimited()).isFalse();
 
         now = at(6);
         throttle.poll();
+        assertThat(announced).isEmpty();
         assertThat(limiters.upload().isLimited()).isFalse();
     }
 

@@ -261,6 +261,7 @@ final class Home {
             orphansUntilNanos = context.nowNanos()
                     + (blob.usesHolders()
                             ? HOLDER_ORPHANS_NANOS
+                                    * context.timeouts().congestion().factor()
                             : SwarmLimits.REPORT_INTERVAL_MIN_NANOS + grants.reportIntervalNanos());
             blob.pullers().stream().limit(ASKED_AT_ONCE).forEach(grants::send);
         }

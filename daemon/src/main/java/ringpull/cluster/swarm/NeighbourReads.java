@@ -96,7 +96,7 @@ final class NeighbourReads {
             Digest digest,
             ChunkExchange exchange,
             Supplier<List<ChunkRun>> crossRackRuns,
-            String holderRack) {
+            Supplier<String> holderRack) {
         this.context = context;
         this.digest = digest;
         this.exchange = exchange;

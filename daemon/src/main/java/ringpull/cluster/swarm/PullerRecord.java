@@ -1,6 +1,5 @@
 package ringpull.cluster.swarm;
 
-import java.util.IntSummaryStatistics;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -145,13 +144,16 @@ final class PullerRecord {
             return leases.isEmpty();
         }
         if (report.usesHolders()) {
-            IntSummaryStatistics similar = all.stream()
-                    .filter(other ->
-                            other != this && other.readsOrigin() && !other.report.isFinished() && hasSimilarRate(other))
-                    .mapToInt(other -> other.chunksDownloaded)
-                    .summaryStatistics();
-            if (similar.getCount() > 1) {
-                return chunksDownloaded <= similar.getMax();
+            List<PullerRecord> similar = all.stream()
+                    .filter(other -> other != this
+                            && other.readsOrigin()
+                            && other.report.usesHolders()
+                            && !other.report.isFinished()
+                            && hasSimilarRate(other))
+                    .toList();
+            if (similar.size() > 1) {
+                return similar.stream().anyMatch(other -> other.chunksDownloaded >= chunksDownloaded)
+                        || similar.stream().allMatch(other -> other.leases.isEmpty());
             }
         }
         return lastLeaseEndedAtNanos - firstLeaseAtNanos < MEASUREMENT_NANOS

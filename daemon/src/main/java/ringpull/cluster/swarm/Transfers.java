@@ -16,7 +16,7 @@ final class Transfers {
         this.digest = digest;
         this.leases = leases;
         exchange = new ChunkExchange(context, digest, chunks, new Mesh(context, rack, chunks));
-        neighbours = new NeighbourReads(context, digest, exchange, leases::forOtherRacks, pool.onlyRack());
+        neighbours = new NeighbourReads(context, digest, exchange, leases::forOtherRacks, pool::onlyRack);
         holders = new HolderReads(context, digest, exchange, pool);
     }
 

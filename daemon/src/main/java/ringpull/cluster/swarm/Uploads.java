@@ -73,11 +73,12 @@ public final class Uploads {
     }
 
     static int perReader(int readsAtOnce) {
-        return readsAtOnce / 2;
+        return Math.max(READS_AT_ONCE, readsAtOnce) / 2;
     }
 
     private boolean hasItsShare(Waiting read) {
-        return byReader.getOrDefault(read.reader, 0) >= perReader(read.readsAtOnce);
+        return byReader.getOrDefault(read.reader, 0)
+                >= (byBlob.containsKey(read.blob) ? read.readsAtOnce / 2 : perReader(read.readsAtOnce));
     }
 
     private boolean hasRoom(Waiting read) {

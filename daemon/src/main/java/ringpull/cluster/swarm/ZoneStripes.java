@@ -2,6 +2,7 @@ package ringpull.cluster.swarm;
 
 import java.util.HashSet;
 import java.util.Set;
+import java.util.function.Supplier;
 
 /**
  * Decides which chunks a rack reads from other zones, so that about one copy enters its zone. Each stripe of the blob has an order of the
@@ -19,15 +20,16 @@ final class ZoneStripes {
 
     private final SwarmContext context;
     private final Mesh mesh;
-    private final String holderRack;
+    private final Supplier<String> holderRack;
     private final int stripeChunks;
     private Set<String> otherRacks = Set.of();
     private int neighbours;
+    private String lastRack = "";
     private long updatedAtNanos;
     private long waitingSinceNanos = SwarmLimits.NEVER;
 
     /** @param holderRack comes last in every order, because the holders need its uplink; may be empty */
-    ZoneStripes(SwarmContext context, Mesh mesh, int chunks, String holderRack) {
+    ZoneStripes(SwarmContext context, Mesh mesh, int chunks, Supplier<String> holderRack) {
         this.holderRack = holderRack;
         stripeChunks = Integer.highestOneBit(Math.clamp(chunks / STRIPES_MIN, 1, STRIPE_CHUNKS_MAX));
         this.context = context;
@@ -51,10 +53,12 @@ final class ZoneStripes {
                 }
             }
         }
-        if (!racks.containsAll(otherRacks)) {
+        String last = racks.isEmpty() ? "" : holderRack.get();
+        if (!racks.containsAll(otherRacks) || !last.equals(lastRack)) {
             mesh.wantFromOtherRacks();
         }
         otherRacks = racks;
+        lastRack = last;
     }
 
     /** Returns whether to read a needed chunk from another zone. If not, the wait for it begins. */
@@ -77,6 +81,6 @@ final class ZoneStripes {
     }
 
     private long rank(String rack, int stripe) {
-        return !rack.isEmpty() && rack.equals(holderRack) ? Long.MAX_VALUE : Ranking.mix(rack.hashCode(), stripe);
+        return !rack.isEmpty() && rack.equals(lastRack) ? Long.MAX_VALUE : Ranking.mix(rack.hashCode(), stripe);
     }
 }

@@ -11,6 +11,7 @@ import java.util.SplittableRandom;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.MethodSource;
 import ringpull.cluster.ring.MemberId;
 import ringpull.cluster.swarm.ChunkRun;
@@ -58,7 +59,17 @@ class SwarmCodecTest {
                 new PullMessage.Allow("registry.example", DIGEST, 0, 7, 5));
     }
 
+    @ParameterizedTest
+    @EnumSource
+    void troubleSurvivesRoundTrip(PullMessage.Trouble trouble) {
+        messageSurvivesRoundTrip(report(RUNS, trouble));
+    }
+
     private static PullMessage.Report report(List<ChunkRun> have) {
+        return report(have, PullMessage.Trouble.BUSY);
+    }
+
+    private static PullMessage.Report report(List<ChunkRun> have, PullMessage.Trouble trouble) {
         return new PullMessage.Report(
                 DIGEST,
                 "",
@@ -75,7 +86,7 @@ class SwarmCodecTest {
                 4,
                 20,
                 true,
-                PullMessage.Trouble.BUSY,
+                trouble,
                 1_000_000_000,
                 List.of(A),
                 List.of(B),
