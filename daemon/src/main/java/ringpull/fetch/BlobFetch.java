@@ -45,6 +45,7 @@ final class BlobFetch implements Fetch, VerificationListener {
     private volatile boolean isManifest;
     private volatile boolean sizeIsOrigins;
     private volatile long wanted;
+    private volatile OptionalLong listedSizeBytes = OptionalLong.empty();
     private volatile boolean isStreamed;
     private volatile State state = State.RUNNING;
     private volatile String mediaType = "";
@@ -214,6 +215,15 @@ final class BlobFetch implements Fetch, VerificationListener {
             return OptionalLong.of(blob.sizeBytes());
         }
         return state == State.VERIFIED ? OptionalLong.of(released.sizeBytes()) : OptionalLong.empty();
+    }
+
+    void listedSizeBytes(OptionalLong size) {
+        listedSizeBytes = size;
+    }
+
+    @Override
+    public OptionalLong listedSizeBytes() {
+        return listedSizeBytes;
     }
 
     @Override

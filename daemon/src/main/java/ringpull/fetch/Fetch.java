@@ -18,6 +18,11 @@ public interface Fetch {
     /** The blob's size, once a holder or the origin has reported it. */
     OptionalLong sizeBytes();
 
+    /** The size in a manifest that lists the blob. It may be false. */
+    default OptionalLong listedSizeBytes() {
+        return OptionalLong.empty();
+    }
+
     /**
      * Whether the size is confirmed rather than just announced: by an origin, by two members that confirm chunks, or by
      * verification.

@@ -228,6 +228,7 @@ public final class Fetcher implements Blobs, AutoCloseable {
         BlobFetch fetch = new BlobFetch(
                 digest, store, early && !suspects.isNeverEarly(digest), sources.ring()::mayOfferPrivateBlobs);
         fetch.origins().join(request);
+        fetch.listedSizeBytes(manifestSizes.of(digest));
         if (ManifestSizes.isManifest(request)) {
             fetch.markAsManifest();
         }

@@ -25,6 +25,7 @@ public final class ScriptedFetch implements Fetch {
     private volatile OptionalLong size = OptionalLong.empty();
     private volatile String mediaType = "";
     private volatile long released;
+    private volatile OptionalLong listedSize = OptionalLong.empty();
     private volatile long arrived;
     private volatile boolean handedOff;
     private volatile long wanted;
@@ -35,6 +36,16 @@ public final class ScriptedFetch implements Fetch {
     public ScriptedFetch(Path directory, Content content) throws IOException {
         this.content = content;
         this.file = Files.createTempFile(directory, "fetch", "");
+    }
+
+    public ScriptedFetch listedWith(long sizeBytes) {
+        listedSize = OptionalLong.of(sizeBytes);
+        return this;
+    }
+
+    @Override
+    public OptionalLong listedSizeBytes() {
+        return listedSize;
     }
 
     public ScriptedFetch sizeKnown(String type) {

@@ -18,6 +18,8 @@ final class SwarmContext {
     private static final long TICK_MIN_NANOS = 2 * SwarmLimits.MILLIS;
     private static final long TICK_MAX_NANOS = 20 * SwarmLimits.MILLIS;
 
+    private static final long SLOW_LINK_TICK_NANOS = 50 * SwarmLimits.MILLIS;
+
     /** Number of active reads per serving member, across all blobs. */
     private final Map<MemberId, Integer> reads = new HashMap<>();
 
@@ -79,7 +81,7 @@ final class SwarmContext {
     }
 
     void ticked() {
-        tickNanos = TICK_MAX_NANOS;
+        tickNanos = link.isSlow() && link.isInUse() ? SLOW_LINK_TICK_NANOS : TICK_MAX_NANOS;
     }
 
     void emit(SwarmEffect effect) {

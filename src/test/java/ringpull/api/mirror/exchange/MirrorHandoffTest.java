@@ -1,8 +1,13 @@
 package ringpull.api.mirror.exchange;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIOException;
 
 import java.io.IOException;
+import java.io.InputStream;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -219,15 +224,42 @@ class MirrorHandoffTest {
     void overloadExtendsTheHeaderTimeout() throws Exception {
         try (TestMirror mirror = new TestMirror(directory, SHORT, LONG)) {
             arriving(mirror);
-            List.of("a", "b", "c")
-                    .forEach(member -> mirror.congestion.responded(
-                            member, Duration.ofSeconds(1).toNanos(), true));
+            overload(mirror);
             long startNanos = System.nanoTime();
 
             assertThat(mirror.get(path).statusCode()).isEqualTo(404);
 
             assertThat(Duration.ofNanos(System.nanoTime() - startNanos)).isGreaterThan(SHORT.multipliedBy(10));
         }
+    }
+
+    @Test
+    void overloadedMirrorUsesTheManifestsSizeAndAbortsIfItIsFalse() throws Exception {
+        assertThat(bodyWithListedSize(layer.bytes().length)).isEqualTo(layer.bytes());
+        assertThatIOException().isThrownBy(() -> bodyWithListedSize(layer.bytes().length - 1));
+    }
+
+    private byte[] bodyWithListedSize(long sizeBytes) throws Exception {
+        try (TestMirror mirror = new TestMirror(directory, SHORT, LONG);
+                HttpClient http = HttpClient.newBuilder()
+                        .version(HttpClient.Version.HTTP_1_1)
+                        .build()) {
+            ScriptedFetch fetch = arriving(mirror).listedWith(sizeBytes);
+            overload(mirror);
+            URI uri = URI.create("http://127.0.0.1:" + mirror.address().getPort() + path);
+            try (InputStream body = http.send(
+                            HttpRequest.newBuilder(uri).build(), HttpResponse.BodyHandlers.ofInputStream())
+                    .body()) {
+                fetch.sizeKnown("").verify();
+                return body.readAllBytes();
+            }
+        }
+    }
+
+    private static void overload(TestMirror mirror) {
+        List.of("a", "b", "c")
+                .forEach(member -> mirror.congestion.responded(
+                        member, Duration.ofSeconds(1).toNanos(), true));
     }
 
     @Test

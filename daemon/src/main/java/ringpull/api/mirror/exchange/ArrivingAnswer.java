@@ -88,6 +88,7 @@ final class ArrivingAnswer implements AutoCloseable {
 
     private Head awaitHead() throws Refusal, IOException, InterruptedException {
         boolean originTried = wanted.head();
+        long extraNanos = 0;
         while (true) {
             long offset = firstByte(fetch.sizeBytes());
             changes.watch(offset);
@@ -106,9 +107,11 @@ final class ArrivingAnswer implements AutoCloseable {
             if (state == Fetch.State.FAILED) {
                 throw wanted.unknown(fetch.failureReason(), fetch.failureDetail());
             }
-            long left = wanted.headersDueNanos() + (size.isEmpty() ? overloadNanos() : 0) - System.nanoTime();
+            extraNanos = size.isEmpty() ? Math.max(extraNanos, overloadNanos()) : 0;
+            long left = wanted.headersDueNanos() + extraNanos - System.nanoTime();
             if (left <= 0) {
-                return headAtTimeout(size);
+                // A false size aborts the body, so it needs a response that has one.
+                return headAtTimeout(extraNanos > 0 && !wanted.head() ? fetch.listedSizeBytes() : size);
             }
             if (!wanted.head() && keepAlive.leftNanos() <= 0 && size.isPresent()) {
                 Optional<Head> early = earlyHead(size.getAsLong(), !originTried);
