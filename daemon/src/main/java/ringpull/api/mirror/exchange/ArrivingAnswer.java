@@ -10,7 +10,6 @@ import ringpull.core.blob.BlobFile;
 import ringpull.core.blob.ByteRange;
 import ringpull.core.blob.Chunk;
 import ringpull.core.blob.Reason;
-import ringpull.core.limits.Wait;
 import ringpull.fetch.Fetch;
 
 /**
@@ -107,7 +106,7 @@ final class ArrivingAnswer implements AutoCloseable {
             if (state == Fetch.State.FAILED) {
                 throw wanted.unknown(fetch.failureReason(), fetch.failureDetail());
             }
-            extraNanos = size.isEmpty() ? Math.max(extraNanos, overloadNanos()) : 0;
+            extraNanos = size.isEmpty() ? Math.max(extraNanos, context.overloadNanos(wanted)) : 0;
             long left = wanted.headersDueNanos() + extraNanos - System.nanoTime();
             if (left <= 0) {
                 // A false size aborts the body, so it needs a response that has one.
@@ -125,14 +124,6 @@ final class ArrivingAnswer implements AutoCloseable {
             }
             changes.await(originTried || size.isEmpty() ? left : Math.min(left, Math.max(1, keepAlive.leftNanos())));
         }
-    }
-
-    /** Returns how much longer to wait for an overloaded ring. After a 404, every client would add its own download to the load. */
-    private long overloadNanos() {
-        long usualNanos = context.handoff().headerWait().toNanos();
-        long limitNanos = Math.min(
-                context.timeouts().nanos(Wait.CLIENT_HEADERS), wanted.maxWait().toNanos());
-        return Math.max(0, Math.min(usualNanos * context.timeouts().congestion().factor(), limitNanos) - usualNanos);
     }
 
     /** The offset of the first requested byte, which may depend on the blob's size. */

@@ -83,7 +83,8 @@ public record BlobAnswer(ExchangeContext context) {
 
     private Delivery deliver(WantedBlob wanted) throws Refusal, IOException, InterruptedException {
         long leftNanos = Math.max(
-                wanted.headersDueNanos() - System.nanoTime(), context.timeouts().nanos(Wait.CLIENT_CALL_MIN));
+                wanted.headersDueNanos() + context.overloadNanos(wanted) - System.nanoTime(),
+                context.timeouts().nanos(Wait.CLIENT_CALL_MIN));
         return Tasks.inTime(
                         "mirror-deliver", () -> context.blobs().deliver(wanted.blob()), BlobAnswer::release, leftNanos)
                 .orElseThrow(() -> wanted.unknown(Reason.STALLED, "timeout while waiting for the store or the origin"));

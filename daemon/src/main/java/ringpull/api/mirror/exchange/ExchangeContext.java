@@ -5,6 +5,7 @@ import ringpull.core.blob.BlobFile;
 import ringpull.core.blob.ByteRange;
 import ringpull.core.config.Config;
 import ringpull.core.limits.Timeouts;
+import ringpull.core.limits.Wait;
 import ringpull.core.metrics.Meters;
 import ringpull.core.trace.Journal;
 import ringpull.fetch.Blobs;
@@ -47,5 +48,13 @@ public record ExchangeContext(
     /** Returns a context that reads other blobs, such as a private one that the client was granted. */
     public ExchangeContext with(Blobs other) {
         return new ExchangeContext(other, verifier, handoff, meters, journal, accessLog, timeouts, aborted);
+    }
+
+    /** Returns how much longer to wait for headers in an overloaded ring. After a 404, every client would add its own download to the load. */
+    long overloadNanos(WantedBlob wanted) {
+        long usualNanos = handoff.headerWait().toNanos();
+        long limitNanos =
+                Math.min(timeouts.nanos(Wait.CLIENT_HEADERS), wanted.maxWait().toNanos());
+        return Math.max(0, Math.min(usualNanos * timeouts.congestion().factor(), limitNanos) - usualNanos);
     }
 }
