@@ -6,6 +6,7 @@ import java.util.BitSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.LongSupplier;
+import java.util.stream.Stream;
 import ringpull.core.blob.BlobFile;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.Ladder;
@@ -30,6 +31,15 @@ public interface BlobStore extends AutoCloseable {
 
     /** Every complete blob, in no order. */
     List<StoredBlob> list();
+
+    /** Like {@link #find}, but never reads the index. */
+    Optional<BlobSummary> summary(Digest digest);
+
+    /** Every complete blob, in no order. There may be millions, so do not collect them. Concurrent changes may be missed. */
+    Stream<BlobSummary> blobs();
+
+    /** The number and the size of the complete blobs. */
+    Amount total();
 
     /** Every blob that is partly here, in no order. */
     List<PartialInfo> partials();

@@ -13,6 +13,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -249,6 +250,22 @@ public abstract class FileBlobStore implements BlobStore {
     @Override
     public final List<StoredBlob> list() {
         return complete.list();
+    }
+
+    @Override
+    public final Optional<BlobSummary> summary(Digest digest) {
+        return find(digest).map(StoredBlob::summary);
+    }
+
+    @Override
+    public final Stream<BlobSummary> blobs() {
+        return list().stream().map(StoredBlob::summary);
+    }
+
+    @Override
+    public final Amount total() {
+        return new Amount(
+                blobs().count(), blobs().mapToLong(BlobSummary::sizeBytes).sum());
     }
 
     @Override

@@ -22,4 +22,8 @@ public record StoredBlob(Digest digest, long sizeBytes, String mediaType, Set<St
     StoredBlob usedAt(Instant now) {
         return new StoredBlob(digest, sizeBytes, mediaType, sources, now);
     }
+
+    public BlobSummary summary() {
+        return new BlobSummary(digest, sizeBytes, lastUse);
+    }
 }

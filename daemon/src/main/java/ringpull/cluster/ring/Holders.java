@@ -4,7 +4,7 @@ import java.util.List;
 import java.util.Set;
 import ringpull.core.blob.Digest;
 
-/** Looks up which members hold a blob. Uses local memory only and never blocks. */
+/** Looks up which members hold a blob. Only {@link #find} uses the network. */
 public interface Holders {
     /** Announced by members that keep private blobs separate from public ones. Ringpull 0.1.0 does not. */
     String PRIVATE_TRANSPORT = "private";
@@ -29,6 +29,16 @@ public interface Holders {
 
     /** Returns the live members, other than this node, that have announced the blob, in no particular order. */
     List<Holder> holders(Digest digest);
+
+    /**
+     * Like {@link #holders}, but asks other members if it knows none and its view of the inventories is incomplete. May block; concurrent
+     * calls share their requests. Afterwards {@link #holders} returns the result too.
+     *
+     * @param hasOrigin whether the caller has another source, and so waits only briefly
+     */
+    default List<Holder> find(Digest digest, boolean hasOrigin) {
+        return holders(digest);
+    }
 
     /**
      * Returns the distance to a member: 0 in the same rack, 1 in the same zone, 2 otherwise. Members without a
