@@ -161,10 +161,10 @@ public abstract class BlobStoreContract extends PartialBlobContract {
         store.noteSource(blob.digest(), "x".repeat(Source.WIRE_CHARS_MAX + 1));
         assertThat(store.find(blob.digest()).orElseThrow().sources())
                 .containsExactlyInAnyOrder("registry.test/repository", "registry.test/other");
-        for (int i = 0; i < 2 * CompleteBlobs.SOURCES_MAX; i++) {
+        for (int i = 0; i < 2 * BlobDetails.SOURCES_MAX; i++) {
             store.noteSource(blob.digest(), "registry.test/r" + i);
         }
-        assertThat(store.find(blob.digest()).orElseThrow().sources()).hasSize(CompleteBlobs.SOURCES_MAX);
+        assertThat(store.find(blob.digest()).orElseThrow().sources()).hasSize(BlobDetails.SOURCES_MAX);
     }
 
     @Test

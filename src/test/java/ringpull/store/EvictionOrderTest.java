@@ -1,5 +1,9 @@
 package ringpull.store;
 
+import java.util.Comparator;
+
+import java.util.stream.Stream;
+
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.time.Duration;
@@ -23,7 +27,7 @@ class EvictionOrderTest {
     }
 
     private static List<String> order(long bytes, Blob... blobs) {
-        return EvictionOrder.choose(bytes, List.of(blobs).reversed(), NOW, Blob::loss, Blob::copies).stream()
+        return EvictionOrder.choose(new Amount(0, bytes), List.of(blobs).reversed().stream().sorted(Comparator.comparing(Blob::lastUse)).iterator(), Stream.of(blobs).mapToLong(Blob::freedBytes).sum(), NOW, Blob::loss, Blob::copies).stream()
                 .map(Blob::name)
                 .toList();
     }

@@ -1,5 +1,7 @@
 package ringpull.node;
 
+import ringpull.store.BlobStore;
+
 import java.io.IOException;
 import java.time.InstantSource;
 import java.util.List;
@@ -211,7 +213,7 @@ final class FetchSide {
         access.upgrade(
                 tag -> records.own(SharedRecords.imported(tag)).isPresent()
                         || store.find(NameMark.digest(tag)).isPresent(),
-                PublicBlobs.downloadedFrom(store.list()));
+                PublicBlobs.downloadedFrom(store.blobs().limit(BlobStore.CACHED_RECORDS).flatMap(blob -> store.find(blob.digest()).stream()).toList()));
         return access;
     }
 

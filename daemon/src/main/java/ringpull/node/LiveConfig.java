@@ -38,7 +38,7 @@ final class LiveConfig {
         REGISTRIES("[[registry]]"),
         HUB("[hub] endpoints"),
         SEEDS("[ring] seeds"),
-        QUOTA("[store] quota", "[store] min_free"),
+        QUOTA("[store] quota", "[store] min_free", "[store] max_blobs"),
         PREFETCH(
                 "[prefetch] images",
                 "[prefetch] models",

@@ -34,7 +34,10 @@ final class BlobPins {
     /** The disk space that all owners have reserved for files outside the store. Reservations take its monitor, before any other. */
     final AtomicLong outsideBytes = new AtomicLong();
 
-    private final CompleteBlobs complete;
+    /** Counts the changes that may move a blob to the front of the eviction order. */
+final AtomicLong reorderings = new AtomicLong();
+
+private final CompleteBlobs complete;
     private final InstantSource clock;
     private final Map<Digest, Pin> pins = new ConcurrentHashMap<>();
 
@@ -104,7 +107,7 @@ final class BlobPins {
 
     /** The space that pinning these blobs would add. It is 0 if all are stored, because nothing has to be downloaded then. */
     long neededBytes(Map<Digest, Long> blobs) {
-        if (blobs.keySet().stream().allMatch(digest -> complete.find(digest).isPresent())) {
+        if (blobs.keySet().stream().allMatch(complete::has)) {
             return 0;
         }
         return blobs.entrySet().stream()
@@ -136,7 +139,7 @@ final class BlobPins {
             }
             List<PinOwner.Kind> others = new ArrayList<>(pin.owners);
             others.remove(owner);
-            set(digest, new Pin(pin.chargedBytes, List.copyOf(others)));
+            set(digest, new Pin(pin.chargedBytes, List.copyOf(others))); if (owner != PinOwner.Kind.COMMAND) { reorderings.incrementAndGet(); }
         }
     }
 
@@ -146,7 +149,7 @@ final class BlobPins {
 
     private void set(Digest digest, Pin pin) {
         Pin before = pin.owners.isEmpty() ? pins.remove(digest) : pins.put(digest, pin);
-        long totalBytes = pinnedBytes + (pin.owners.isEmpty() ? 0 : pin.chargedBytes);
+        if (pin.owners.isEmpty()) { complete.blobs.unpin(digest); } else if (before == null) { complete.blobs.pin(digest, pin.chargedBytes); } long totalBytes = pinnedBytes + (pin.owners.isEmpty() ? 0 : pin.chargedBytes);
         pinnedBytes = totalBytes - (before == null ? 0 : before.chargedBytes);
         lastingBytes.addAndGet(lastingCharge(pin) - (before == null ? 0 : lastingCharge(before)));
     }
@@ -164,24 +167,21 @@ final class BlobPins {
         if (isPinned(digest)) {
             return load;
         }
-        long reservedBytes = pins.entrySet().stream()
-                .filter(pin -> !begun.contains(pin.getKey())
-                        && complete.find(pin.getKey()).isEmpty())
-                .mapToLong(pin -> pin.getValue().chargedBytes)
-                .sum();
-        return new Quota.Load(load.promisedBytes() + reservedBytes, load.takenBytes(), load.pinnedBytes());
-    }
+        Amount reserved = complete.blobs.reserved();
+for (Digest partial : begun) { Pin pin = pins.get(partial); reserved = pin == null ? reserved : reserved.minusBlob(pin.chargedBytes); }
+return new Quota.Load(load.promised().plus(reserved), load.taken(), load.pinnedBytes()); }
 
-    /** The complete blobs that may be evicted. */
-    Stream<Quota.Candidate> evictable() {
-        return candidates(digest -> !isPinned(digest));
-    }
+/** The size of the unpinned blobs that have no origin. */
+long irreplaceableBytes() { return complete.blobs.total(flags -> (flags & (BlobSummaries.PINNED | BlobSummaries.LINKED | BlobSummaries.HAS_ORIGIN)) == 0).bytes(); }
+
+
 
     /**
-     * The blobs that may be evicted to keep {@code min_free}. A pinned blob is among them only if the daemon can download it again for
+     * The blobs that may be evicted to keep {@code min_free}, oldest first.
+ * A pinned blob is among them only if the daemon can download it again for
      * each of its pins. Other members' copies do not count, because those members may evict them at the same moment.
      */
-    Stream<Quota.Candidate> lastResort() {
+    List<Quota.Candidate> lastResort() {
         Map<Digest, Pin> before = new HashMap<>(pins);
         Map<Digest, Integer> restorablePins = new HashMap<>();
         for (Pins.Pin pin : lasting.get()) {
@@ -195,25 +195,16 @@ final class BlobPins {
                         .forEach(digest -> restorablePins.merge(digest, 1, Integer::sum));
             }
         }
-        return candidates(digest -> {
+        Predicate<Digest> mayGo = digest -> {
             Pin pin = pins.get(digest);
             return pin == null
-                    || (pin.equals(before.get(digest)) && pin.owners.size() == restorablePins.getOrDefault(digest, 0));
-        });
+                    || (pin.equals(before.get(digest)) && pin.owners.size() == restorablePins.getOrDefault(digest, 0)); }; return complete.blobs.oldestFirst(flags -> (flags & BlobSummaries.LINKED) == 0).filter(blob -> mayGo.test(blob.digest())).map(blob -> candidate(blob, mayGo)).toList();
     }
 
-    private Stream<Quota.Candidate> candidates(Predicate<Digest> mayGo) {
-        return complete.list().stream()
-                .filter(blob -> !complete.isLinked(blob.digest()) && mayGo.test(blob.digest()))
-                .map(blob -> new Quota.Candidate(
-                        blob.digest(),
-                        blob.lastUse(),
-                        blob.sizeBytes(),
-                        true,
-                        isPinned(blob.digest()),
-                        BlobOrigins.hasOrigin(blob),
-                        () -> evict(blob, mayGo)));
-    }
+    Quota.Candidate candidate(BlobSummaries.Row blob, Predicate<Digest> mayGo) {
+EvictionOrder.Loss loss = blob.has(BlobSummaries.HAS_ORIGIN) ? EvictionOrder.Loss.DOWNLOAD : EvictionOrder.Loss.CONTENT;
+return new Quota.Candidate(blob.digest(), blob.lastUse(), blob.sizeBytes(), true, blob.has(BlobSummaries.PINNED), blob.has(BlobSummaries.SUPERSEDED) ? EvictionOrder.Loss.NOTHING : loss,
+() -> complete.blobs.find(blob.digest()).equals(Optional.of(blob)), () -> evict(blob, mayGo)); }
 
     /** Removes the store's own copy of a blob, unless it is pinned. */
     synchronized void dropUnlessPinned(Digest digest) throws IOException {
@@ -223,10 +214,10 @@ final class BlobPins {
     }
 
     /** Keeps a blob that was used or pinned after it was chosen, and returns false then. */
-    private synchronized boolean evict(StoredBlob blob, Predicate<Digest> mayGo) throws IOException {
-        Optional<StoredBlob> now = complete.find(blob.digest());
+    private synchronized boolean evict(BlobSummaries.Row blob, Predicate<Digest> mayGo) throws IOException {
+        Optional<BlobSummaries.Row> now = complete.blobs.find(blob.digest());
         if (now.isPresent()) {
-            if (!now.get().lastUse().equals(blob.lastUse()) || !mayGo.test(blob.digest())) {
+            if (!now.get().equals(blob) || !mayGo.test(blob.digest())) {
                 return false;
             }
             complete.drop(blob.digest());

@@ -17,7 +17,10 @@ import ringpull.core.blob.VerifiedBlob;
  * as complete, even after a crash, a power loss or a full disk. Thread-safe.
  */
 public interface BlobStore extends AutoCloseable {
-    /** Returns a complete blob's metadata. Does not count as use. */
+    /** How many records {@link #find} keeps in memory. */
+int CACHED_RECORDS = 32_768;
+
+/** Returns a complete blob's metadata, which it may have to read from the index. Does not count as use. */
     Optional<StoredBlob> find(Digest digest);
 
     /** Opens a complete blob for reading and counts as use; empty if it is not stored. The caller closes the file. */

@@ -1,5 +1,11 @@
 package ringpull.store;
 
+import java.util.Iterator;
+
+import com.google.common.collect.Lists;
+
+import java.util.Collections;
+
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
@@ -29,7 +35,7 @@ import ringpull.store.BlobStore.Listener;
 
 /**
  * The complete blobs of the store. Files, records and notifications change in one order, under this object's monitor; lookups
- * need no lock and no disk access. Last-use times and sources are written to the index in batches.
+ * do not take it. Last-use times and sources are written to the index in batches.
  *
  * <p>A <em>linked</em> blob's file is containerd's, or a reflink of a library file. It takes no space in the store and is
  * read-only. After a start, containerd's blobs are <em>away</em> until its folder is opened: lookups miss them, but their
@@ -38,8 +44,13 @@ import ringpull.store.BlobStore.Listener;
 final class CompleteBlobs {
     private static final FoldedLog log = FoldedLog.of(CompleteBlobs.class);
 
-    /** More sources than these, or longer media types, are not remembered. */
-    static final int SOURCES_MAX = 64;
+    /** How many linked files one {@link #dropRemoved} checks. */
+private static final int LINKS_PER_CHECK = 4_096;
+
+/** How many records {@link #saveUses} writes at a time. */
+private static final int RECORDS_PER_WRITE = 4_096;
+
+/** Longer media types are not remembered. */
 
     static final int TEXT_CHARS_MAX = 512;
 
@@ -48,7 +59,8 @@ final class CompleteBlobs {
     private final Removals removals;
     private final InstantSource clock;
     private final BlobChanges changes = new BlobChanges();
-    private final Map<Digest, StoredBlob> blobs = new ConcurrentHashMap<>();
+    final BlobSummaries blobs;
+private final BlobDetails details;
 
     private final UnrecordedBlobs unrecorded = new UnrecordedBlobs();
 
@@ -61,41 +73,29 @@ final class CompleteBlobs {
     /** Linked blobs whose files are not accessible yet. None of them is in {@link #blobs}. */
     private final Map<Digest, StoredBlob> away = new ConcurrentHashMap<>();
 
-    private long ownBytes;
+    private Iterator<Digest> uncheckedLinks = Collections.emptyIterator();
 
     CompleteBlobs(
-            StoreLayout layout, Index index, Removals removals, InstantSource clock, Collection<StoredBlob> known) {
+            StoreLayout layout, Index index, Removals removals, InstantSource clock, BlobSummaries known) {
         this.layout = layout;
         this.index = index;
         this.removals = removals;
         this.clock = clock;
-        for (StoredBlob blob : known) {
-            boolean isLinked = layout.isLink(blob.digest());
-            if (isLinked && !Files.exists(layout.blob(blob.digest()))) {
-                away.put(blob.digest(), blob);
-                continue;
-            }
-            blobs.put(blob.digest(), blob);
-            if (isLinked) {
-                linked.add(blob.digest());
-            } else {
-                ownBytes += blob.sizeBytes();
-            }
-        }
+        blobs = known;
+details = new BlobDetails(index, known);
+known.stream(flags -> (flags & BlobSummaries.LINKED) != 0).map(BlobSummaries.Row::digest).forEach(digest -> {
+if (Files.exists(layout.blob(digest))) { linked.add(digest); } else { details.find(digest).ifPresent(blob -> away.put(digest, blob)); details.remove(digest); } });
     }
 
     Optional<StoredBlob> find(Digest digest) {
-        return Optional.ofNullable(blobs.get(digest));
-    }
+        return details.find(digest); }
 
-    List<StoredBlob> list() {
-        return List.copyOf(blobs.values());
-    }
+boolean has(Digest digest) { return blobs.has(digest); }
 
-    /** The total size of the blobs that are not linked. */
-    synchronized long ownBytes() {
-        return ownBytes;
-    }
+
+
+    /** The blobs that are not linked. */
+Amount own() { return blobs.total(flags -> (flags & BlobSummaries.LINKED) == 0); }
 
     /** Whether the blob's file belongs to containerd or a library. */
     boolean isLinked(Digest digest) {
@@ -133,13 +133,13 @@ final class CompleteBlobs {
     }
 
     void noteUse(Digest digest) {
-        if (blobs.computeIfPresent(digest, (_, known) -> known.usedAt(clock.instant())) != null) {
+        if (blobs.use(digest, clock.instant())) {
             unsaved.add(digest);
         }
     }
 
     Optional<BlobFile> inspect(Digest digest) throws IOException {
-        StoredBlob blob = blobs.get(digest);
+        StoredBlob blob = find(digest).orElse(null);
         if (blob == null) {
             return Optional.empty();
         }
@@ -181,24 +181,15 @@ final class CompleteBlobs {
     }
 
     void noteSource(Digest digest, String repository) {
-        StoredBlob blob = blobs.get(digest);
+        StoredBlob blob = find(digest).orElse(null);
         if (blob == null || blob.sources().contains(repository) || !isText(repository, Source.WIRE_CHARS_MAX)) {
             return;
         }
-        blobs.computeIfPresent(digest, (d, known) -> {
-            Set<String> sources = new HashSet<>(known.sources());
-            if (sources.size() < SOURCES_MAX) {
-                sources.add(repository);
-            }
-            return new StoredBlob(known.digest(), known.sizeBytes(), known.mediaType(), sources, known.lastUse());
-        });
-        unsaved.add(digest);
+        if (details.addSource(digest, repository)) { unsaved.add(digest); }
     }
 
-    /** Drops the blob if it is away, so that its old record cannot describe a new file. */
-    synchronized void forgetAway(Digest digest) throws IOException {
-        if (away.containsKey(digest)) {
-            drop(digest);
+    /** Drops the blob if it is away or its record is unreadable, so that its old record cannot describe a new file. */
+    synchronized void forgetPrevious(Digest digest) throws IOException { if (drop(digest)) {
             removals.beforeReuse(digest);
         }
     }
@@ -206,8 +197,7 @@ final class CompleteBlobs {
     /** Adds a blob whose file has its final name but may not be synced yet. {@link #record} follows. */
     synchronized void add(StoredBlob blob, Ladder ladder) {
         unrecorded.add(blob.digest(), ladder);
-        blobs.put(blob.digest(), blob);
-        ownBytes += blob.sizeBytes();
+        details.add(blob, 0);
         changes.added(blob);
     }
 
@@ -217,7 +207,7 @@ final class CompleteBlobs {
 
     /** Whether the blob is stored, and survives a power cut. */
     synchronized boolean isRecorded(Digest digest) {
-        return blobs.containsKey(digest) && !unrecorded.has(digest);
+        return has(digest) && !unrecorded.has(digest);
     }
 
     /** Syncs a new blob's file, and removes the blob if that fails. False if the file is gone. */
@@ -252,7 +242,7 @@ final class CompleteBlobs {
             throws IOException {
         Map<StoredBlob, List<byte[]>> records = new HashMap<>();
         for (Digest digest : digests) {
-            StoredBlob blob = blobs.get(digest);
+            StoredBlob blob = find(digest).orElse(null);
             UnrecordedBlobs.Arrived arrived = unrecorded.find(digest);
             if (blob != null && arrived != null && arrived == synced.get(digest)) {
                 records.put(blob, arrived.ladder().pages(0));
@@ -261,7 +251,7 @@ final class CompleteBlobs {
             }
         }
         if (!records.isEmpty()) {
-            index.complete(records);
+            index.complete(records); records.keySet().forEach(details::saved);
             records.keySet().forEach(blob -> unrecorded.remove(blob.digest()));
         }
     }
@@ -277,21 +267,15 @@ final class CompleteBlobs {
     /** Links a verified file of containerd or a library, replacing the store's own copy. Its owner has synced it. */
     synchronized void link(StoredBlob blob, Ladder ladder, Path file) throws IOException {
         Digest digest = blob.digest();
-        StoredBlob before = blobs.get(digest);
+        StoredBlob before = find(digest).orElse(null);
         removals.beforeReuse(digest);
         layout.publishLink(digest, file);
         away.remove(digest);
-        if (linked.add(digest) && before != null) {
-            ownBytes -= blob.sizeBytes();
-        }
-        if (before == null) {
-            blobs.put(digest, blob);
-            changes.added(blob);
-        }
+        linked.add(digest); if (before == null) { details.add(blob, BlobSummaries.LINKED); changes.added(blob); } else { blobs.set(digest, BlobSummaries.LINKED, true); }
 
         unrecorded.add(digest, ladder); // the periodic sync retries if the following steps fail
         layout.syncBlobFolders();
-        index.complete(Map.of(before == null ? blob : before, ladder.pages(0)));
+        StoredBlob record = before == null ? blob : before; index.complete(Map.of(record, ladder.pages(0))); details.saved(record);
         unrecorded.remove(digest);
     }
 
@@ -305,16 +289,16 @@ final class CompleteBlobs {
         if (Files.exists(file) && Files.size(file) == blob.sizeBytes()) {
             away.remove(digest);
             linked.add(digest);
-            blobs.put(digest, blob);
+            details.add(blob, BlobSummaries.LINKED); details.saved(blob);
             changes.added(blob);
         } else {
             drop(digest);
         }
     }
 
-    /** Forgets what containerd has removed. */
+    /** Forgets what containerd has removed. Each call continues where the last one stopped; calls must not overlap. */
     void dropRemoved() {
-        for (Digest digest : linked) {
+        if (!uncheckedLinks.hasNext()) { uncheckedLinks = linked.iterator(); } for (int i = 0; i < LINKS_PER_CHECK && uncheckedLinks.hasNext(); i++) { Digest digest = uncheckedLinks.next();
             try {
                 if (Files.notExists(layout.blob(digest)) && drop(digest)) {
                     log.info("removed {} from the store because containerd deleted it", digest);
@@ -328,7 +312,7 @@ final class CompleteBlobs {
 
     /** True if the blob was stored. */
     synchronized boolean drop(Digest digest) throws IOException {
-        if (!blobs.containsKey(digest) && !away.containsKey(digest)) {
+        if (!has(digest) && !away.containsKey(digest)) {
             return false;
         }
         Files.deleteIfExists(layout.blob(digest));
@@ -340,18 +324,13 @@ final class CompleteBlobs {
     private void forget(Digest digest) {
         away.remove(digest);
         unrecorded.remove(digest);
-        StoredBlob blob = blobs.remove(digest);
-        if (blob != null) {
-            if (!linked.remove(digest)) {
-                ownBytes -= blob.sizeBytes();
-            }
-            changes.removed(digest);
+        linked.remove(digest); if (details.remove(digest)) { changes.removed(digest);
         }
     }
 
     /** Turns the store's own file into a partial one, record first, and returns the record. Empty if there is no such file. */
     synchronized Optional<Index.PartialRecord> demote(Digest digest, BitSet damaged) throws IOException {
-        StoredBlob blob = blobs.get(digest);
+        StoredBlob blob = find(digest).orElse(null);
         if (blob == null || isLinked(digest)) {
             return Optional.empty();
         }
@@ -371,26 +350,28 @@ final class CompleteBlobs {
 
     /** Synchronized with removal, so that no ladder outlives its blob. */
     synchronized void keepLadder(VerifiedBlob verified) throws IOException {
-        if (blobs.containsKey(verified.digest()) && !unrecorded.has(verified.digest())) {
+        if (has(verified.digest()) && !unrecorded.has(verified.digest())) {
             index.ladder(verified.digest(), verified.ladder().pages(0));
         }
     }
 
     /** Writes last-use times and sources to the index. */
-    synchronized void saveUses() throws IOException {
+    void saveUses() throws IOException { for (List<Digest> digests : Lists.partition(List.copyOf(unsaved), RECORDS_PER_WRITE)) { saveUses(digests); } }
+
+private synchronized void saveUses(List<Digest> digests) throws IOException {
         List<StoredBlob> changed = new ArrayList<>();
-        for (Digest digest : List.copyOf(unsaved)) {
+        for (Digest digest : digests) {
             if (unrecorded.has(digest)) {
                 continue; // a record would imply that the file is synced
             }
             unsaved.remove(digest);
-            StoredBlob blob = blobs.get(digest);
+            StoredBlob blob = find(digest).orElse(null);
             if (blob != null) {
                 changed.add(blob);
             }
         }
         if (!changed.isEmpty()) {
-            index.update(changed);
+            index.update(changed); changed.forEach(details::saved);
         }
     }
 }

@@ -1,5 +1,9 @@
 package ringpull.store;
 
+import java.util.function.LongFunction;
+
+import java.util.Iterator;
+
 import java.io.IOException;
 import java.time.InstantSource;
 import java.util.ArrayList;
@@ -27,10 +31,20 @@ public final class Evictions {
     /** If readers save the victims this often in a row, the store exceeds its limit until the next periodic check. */
     private static final int REPLACEMENT_ROUNDS_MAX = 8;
 
-    private static final int SUPERSEDED_MAX = 65_536;
 
     private final InstantSource clock;
-    private volatile @Nullable Set<Digest> superseded;
+    private final BlobSummaries blobs; private final BlobPins pins;
+
+/** All unpinned blobs. */
+final EvictionQueue unpinned;
+
+/** Those that an ordinary user's download may evict. */
+final EvictionQueue withOrigin;
+
+/** Those that the limit on the number of blobs may evict. */
+final EvictionQueue replaceable;
+
+
     private final Map<Group, LongAdder> evictedBytes = new EnumMap<>(Group.class);
     private volatile Predicate<Digest> isHeldElsewhere = _ -> false;
     private volatile Supplier<Function<Digest, EvictionOrder.Copies>> copies = () -> _ -> EvictionOrder.Copies.NONE;
@@ -42,7 +56,10 @@ public final class Evictions {
         PINNED
     }
 
-    Evictions(InstantSource clock) {
+    Evictions(BlobSummaries blobs, BlobPins pins, InstantSource clock) { this.blobs = blobs; this.pins = pins;
+unpinned = new EvictionQueue(BlobSummaries.STORED, blobs, pins, this, clock);
+withOrigin = new EvictionQueue(BlobSummaries.HAS_ORIGIN, blobs, pins, this, clock);
+replaceable = new EvictionQueue(BlobSummaries.HAS_ORIGIN | BlobSummaries.SUPERSEDED, blobs, pins, this, clock);
         this.clock = clock;
         for (Group group : Group.values()) {
             evictedBytes.put(group, new LongAdder());
@@ -60,29 +77,22 @@ public final class Evictions {
     }
 
     /** These blobs have been replaced by newer ones, so they are evicted first once they are cold. Kept only in memory. */
-    public synchronized void supersede(Collection<Digest> blobs) {
-        Set<Digest> all = Objects.requireNonNullElseGet(superseded, () -> Caches.set(SUPERSEDED_MAX));
-        all.addAll(blobs);
-        superseded = all;
-    }
+    public void supersede(Collection<Digest> digests) { setSuperseded(digests, true); }
 
     /** Reverts {@link #supersede} for the blobs of a current version. */
-    public void reinstate(Collection<Digest> blobs) {
-        Set<Digest> all = superseded;
-        if (all != null) {
-            blobs.forEach(all::remove);
-        }
-    }
+    public void reinstate(Collection<Digest> digests) { setSuperseded(digests, false); }
 
-    private EvictionOrder.Loss loss(Quota.Candidate candidate) {
-        Set<Digest> all = superseded;
-        if (all != null && all.contains(candidate.digest())) {
-            return EvictionOrder.Loss.NOTHING;
-        }
-        return candidate.hasOrigin() ? EvictionOrder.Loss.DOWNLOAD : EvictionOrder.Loss.CONTENT;
-    }
+private void setSuperseded(Collection<Digest> digests, boolean isOn) { for (Digest digest : digests) { if (blobs.set(digest, BlobSummaries.SUPERSEDED, isOn)) { pins.reorderings.incrementAndGet(); } } }
 
-    boolean isHeldElsewhere(Digest digest) {
+
+
+    /** Looks up the other members' copies, for one choice of victims. */
+Function<Quota.Candidate, EvictionOrder.Copies> copies() { return copies.get().compose(Quota.Candidate::digest); }
+
+List<Quota.Candidate> choose(Amount needed, Iterator<Quota.Candidate> oldestFirst, long totalBytes) {
+return EvictionOrder.choose(needed, oldestFirst, totalBytes, clock.instant(), Quota.Candidate::loss, copies()); }
+
+boolean isHeldElsewhere(Digest digest) {
         return isHeldElsewhere.test(digest);
     }
 
@@ -91,30 +101,19 @@ public final class Evictions {
         return Objects.requireNonNull(evictedBytes.get(group)).sum();
     }
 
-    /**
-     * Chooses candidates that free this many bytes, or all. Assumes that each frees its size, because many file systems report freed
-     * space with a delay.
-     */
-    List<Quota.Candidate> choose(long bytes, Stream<Quota.Candidate> candidates) {
-        if (bytes <= 0) {
-            return List.of();
-        }
-        Function<Digest, EvictionOrder.Copies> ring = copies.get();
-        return EvictionOrder.choose(
-                bytes, candidates.toList(), clock.instant(), this::loss, candidate -> ring.apply(candidate.digest()));
-    }
+
 
     /**
      * Evicts the victims that were chosen for a new file of this size, and others in place of those that are kept.
      *
-     * @param candidates lists what can be evicted at the time of the call
+     * @param others chooses victims for so many bytes
      */
-    void evictFor(long bytes, List<Quota.Candidate> victims, Supplier<Stream<Quota.Candidate>> candidates) {
+    void evictFor(long bytes, List<Quota.Candidate> victims, LongFunction<List<Quota.Candidate>> others) {
         long wantedBytes = Math.min(
                 bytes, victims.stream().mapToLong(Quota.Candidate::freedBytes).sum());
         long missingBytes = wantedBytes - evict(victims);
         for (int round = 0; missingBytes > 0 && round < REPLACEMENT_ROUNDS_MAX; round++) {
-            missingBytes -= evict(choose(missingBytes, candidates.get()));
+            missingBytes -= evict(others.apply(missingBytes));
         }
     }
 

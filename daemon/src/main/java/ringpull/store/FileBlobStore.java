@@ -28,8 +28,8 @@ import ringpull.core.config.Config;
 import ringpull.host.os.Descriptor;
 
 /**
- * Blobs as plain files, with an {@link Index} of the verified ones. The index is also kept in memory, so lookups need no disk
- * access.
+ * Blobs as plain files, with an {@link Index} of the verified ones. {@link BlobSummaries} keeps a small part of each
+ * record in memory.
  *
  * <p>A blob is completed in this order: rename the file to its digest, sync the file and the directory, sync the record. A
  * crash in between leaves a file without a record or a record without a file; {@link Recovery} has the former verified again
@@ -76,7 +76,7 @@ public abstract class FileBlobStore implements BlobStore {
             throws IOException {
         this.layout = new StoreLayout(directory, names);
         this.index = index;
-        evictions = new Evictions(clock);
+        
 
         removals = new Removals(layout, index);
         PrivateMigration migration = new PrivateMigration(layout, index, removals, names);
@@ -84,11 +84,11 @@ public abstract class FileBlobStore implements BlobStore {
         Index.Contents contents = migration.run(new Recovery(layout, index, removals).run());
         complete = new CompleteBlobs(layout, index, removals, clock, contents.blobs());
         sync = new BlobSync(layout, complete, removals);
-        pins = new BlobPins(complete, clock);
+        pins = new BlobPins(complete, clock); evictions = new Evictions(contents.blobs(), pins, clock);
         Quota quota = new Quota(directory, limits, evictions, pins.outsideBytes);
         partials = new PartialFiles(layout, index, removals, quota, complete, pins, disk, clock, contents.partials());
         tags = new IndexedTags(
-                contents.tags(), index, disk, digest -> complete.find(digest).isPresent());
+                contents.tags(), index, disk, complete::has);
         ladders = new KeptLadders(complete, disk);
         containerdFiles = new ContainerdFiles(layout, complete, partials, pins);
         added = new AddedFiles(layout, partials, complete);
@@ -249,24 +249,27 @@ public abstract class FileBlobStore implements BlobStore {
 
     @Override
     public final List<StoredBlob> list() {
-        return complete.list();
+        return blobs().flatMap(blob -> find(blob.digest()).stream()).toList();
     }
 
     @Override
     public final Optional<BlobSummary> summary(Digest digest) {
-        return find(digest).map(StoredBlob::summary);
+        return complete.blobs.find(digest).map(BlobSummaries.Row::summary);
     }
 
     @Override
     public final Stream<BlobSummary> blobs() {
-        return list().stream().map(StoredBlob::summary);
+        return complete.blobs.stream(_ -> true).map(BlobSummaries.Row::summary);
     }
 
     @Override
     public final Amount total() {
-        return new Amount(
-                blobs().count(), blobs().mapToLong(BlobSummary::sizeBytes).sum());
-    }
+        return complete.blobs.total(_ -> true); }
+
+/** The current limit for the number of blobs. */
+final long blobsMax() throws IOException { return partials.blobsMax(); }
+
+public final boolean isPinned(Digest digest) { return pins.isPinned(digest); }
 
     @Override
     public final List<PartialInfo> partials() {
@@ -324,7 +327,7 @@ public abstract class FileBlobStore implements BlobStore {
 
     @Override
     public final boolean remove(Digest digest) throws IOException {
-        if (complete.find(digest).isEmpty()) {
+        if (!complete.has(digest)) {
             return false;
         }
         boolean removed = disk.call(() -> complete.drop(digest));

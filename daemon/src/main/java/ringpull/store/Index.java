@@ -20,6 +20,9 @@ public interface Index extends AutoCloseable {
     /** Loads the stored records. Called once, before any other method. */
     Contents load() throws IOException;
 
+/** The record of a complete blob. */
+Optional<StoredBlob> blob(Digest digest) throws IOException;
+
     /**
      * Records complete blobs and removes their partial records, in one step. Durable.
      *
@@ -75,9 +78,9 @@ public interface Index extends AutoCloseable {
     void close();
 
     record Contents(
-            List<StoredBlob> blobs, Map<Digest, PartialRecord> partials, Map<ImageName, TagRecords.TagRecord> tags) {
-        Contents with(List<StoredBlob> otherBlobs, Map<Digest, PartialRecord> otherPartials) {
-            return new Contents(otherBlobs, otherPartials, tags);
+            BlobSummaries blobs, Map<Digest, PartialRecord> partials, Map<ImageName, TagRecords.TagRecord> tags) {
+        Contents with( Map<Digest, PartialRecord> otherPartials) {
+            return new Contents(blobs, otherPartials, tags);
         }
     }
 

@@ -171,27 +171,20 @@ final class PartialFiles {
                 file(digest, new Index.PartialRecord(sizeBytes, false, new BitSet(), 0, clock.instant()), false);
         UserShare.checkSize(pins, digest, sizeBytes);
         boolean isForUser = pins.downloadedFor.containsKey(digest);
-        Predicate<Quota.Candidate> mayGo = victim -> !isForUser || victim.hasOrigin();
-        Quota.Victims victims;
+        Evictions evictions = quota.evictions(); EvictionQueue queue = isForUser ? evictions.withOrigin : evictions.unpinned; Quota.Victims victims; Quota.Victims forFile;
         synchronized (lock) {
             Quota.Load load = pins.loadFor(digest, load(), files.keySet());
-            victims = Quota.Victims.of(
-                    quota.victims(
-                            digest.toString(),
-                            sizeBytes,
-                            load,
-                            candidates(_ -> true).filter(mayGo)),
-                    sizeBytes);
-            files.put(digest, file);
+            List<Quota.Candidate> idle = candidates(_ -> true);
+List<Quota.Candidate> forBytes = quota.victims(digest.toString(), sizeBytes, load, queue, idle);
+victims = Quota.Victims.of(forBytes, sizeBytes);
+forFile = Quota.Victims.of(quota.victimsForFile(digest.toString(), load, forBytes, isForUser ? queue : evictions.replaceable, idle), 1);
+victims.later().addAll(forFile.later());
+files.put(digest, file);
         }
         boolean begun = false;
         try {
             Disk.Allocation allocation = disk.call(() -> {
-                quota.evictions()
-                        .evictFor(
-                                sizeBytes,
-                                victims.first(),
-                                () -> candidates(other -> other != file).filter(mayGo));
+                evict(forFile.first()); evictions.evictFor(sizeBytes, victims.first(), bytes -> queue.choose(new Amount(0, bytes), candidates(other -> other != file)));
                 noteEviction(victims.first());
                 removals.beforeReuse(digest);
                 return Disk.create(layout.partial(digest), sizeBytes);
@@ -223,7 +216,7 @@ final class PartialFiles {
         synchronized (admission) {
             synchronized (lock) {
                 List<Quota.Candidate> excess = quota.excess(load(), candidates(_ -> true));
-                victims = Quota.Victims.of(excess.isEmpty() ? quota.overMinFree(load(), pins.lastResort()) : excess, 0);
+                victims = Quota.Victims.of(excess.isEmpty() ? quota.overMinFree(load(), pins::lastResort) : excess, 0);
             }
             evict(victims.first());
         }
@@ -261,56 +254,50 @@ final class PartialFiles {
     }
 
     private Quota.Load load() {
-        long promisedBytes = complete.ownBytes();
+        Amount own = complete.own(); long promisedBytes = own.bytes();
         long takenBytes = promisedBytes;
         for (PartialFile file : files.values()) {
             promisedBytes += file.sizeBytes();
             takenBytes += file.takenBytes();
         }
-        return new Quota.Load(promisedBytes, takenBytes, pins.recentBytes());
+        long blobs = own.blobs() + files.size(); return new Quota.Load(new Amount(blobs, promisedBytes), new Amount(blobs, takenBytes), pins.recentBytes());
     }
 
     /** @param partials selects the partial files to consider */
-    private Stream<Quota.Candidate> candidates(Predicate<PartialFile> partials) {
-        return Stream.concat(
-                pins.evictable(),
-                files.values().stream()
-                        .filter(partials)
-                        .filter(file -> file.isIdle() && !pins.isPinned(file.digest()))
-                        .map(idle -> new Quota.Candidate(
-                                idle.digest(), idle.progress().lastUse(), idle.sizeBytes(), false, false, () -> {
-                                    drop(idle);
-                                    return true;
-                                })));
-    }
+    private List<Quota.Candidate> candidates(Predicate<PartialFile> partials) {
+return files.values().stream().filter(partials).filter(this::isEvictable).map(idle -> new Quota.Candidate(idle.digest(), idle.progress().lastUse(), idle.sizeBytes(), false, false, EvictionOrder.Loss.DOWNLOAD, () -> isEvictable(idle), () -> { drop(idle); return true; })).toList(); }
+
+private boolean isEvictable(PartialFile file) { return file.isIdle() && files.get(file.digest()) == file && !pins.isPinned(file.digest()); }
 
     Capacity capacity() {
         synchronized (lock) {
             Quota.Load load = load();
-            load = new Quota.Load(load.promisedBytes(), load.takenBytes(), pins.pinnedBytes());
+            load = new Quota.Load(load.promised(), load.taken(), pins.pinnedBytes());
             try {
                 return quota.forPins(load);
             } catch (IOException e) {
                 log.warn("cannot read the free space of the file system: {}", e.toString());
-                return new Capacity(Long.MAX_VALUE, load.promisedBytes(), 0, 0, load.pinnedBytes());
+                return new Capacity(Long.MAX_VALUE, load.promised().bytes(), 0, 0, load.pinnedBytes());
             }
         }
     }
 
-    BlobStore.Usage usage() {
+    long blobsMax() throws IOException { synchronized (lock) { return quota.blobsMax(load()); } }
+
+BlobStore.Usage usage() {
         synchronized (lock) {
             Quota.Load load = load();
             long presentBytes = files.values().stream()
                     .mapToLong(file -> file.chunks().presentBytes())
                     .sum();
-            long usedBytes = complete.ownBytes() + presentBytes;
-            long limitBytes = load.promisedBytes();
+            long usedBytes = complete.own().bytes() + presentBytes;
+            long limitBytes = load.promised().bytes();
             try {
                 limitBytes = quota.forBlobs(load).bytes();
             } catch (IOException e) {
                 log.warn("cannot read the free space of the file system: {}", e.toString());
             }
-            return new BlobStore.Usage(usedBytes, load.promisedBytes() - usedBytes, limitBytes);
+            return new BlobStore.Usage(usedBytes, load.promised().bytes() - usedBytes, limitBytes);
         }
     }
 
@@ -325,7 +312,7 @@ final class PartialFiles {
                 clock.instant());
         boolean published = false;
         try {
-            complete.forgetAway(digest);
+            complete.forgetPrevious(digest);
             file.publish(layout);
             published = true;
         } finally {

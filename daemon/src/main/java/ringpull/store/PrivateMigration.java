@@ -65,12 +65,11 @@ final class PrivateMigration {
 
     /** Returns the contents of the store after the conversion. */
     Index.Contents run(Index.Contents before) throws IOException {
-        Map<Digest, StoredBlob> blobs = new HashMap<>();
-        before.blobs().forEach(blob -> blobs.put(blob.digest(), blob));
+        BlobSummaries blobs = before.blobs();
         Map<Digest, Index.PartialRecord> partials = new HashMap<>(before.partials());
         Map<Digest, StoredBlob> converted = new HashMap<>();
-        for (StoredBlob old : before.blobs()) {
-            if (isCandidate(old.digest(), old.sizeBytes()) && !isPublic(old) && !layout.isLink(old.digest())) {
+        List<Digest> candidates = blobs.stream(flags -> (flags & BlobSummaries.LINKED) == 0).filter(blob -> isCandidate(blob.digest(), blob.sizeBytes())).map(BlobSummaries.Row::digest).toList();
+for (Digest digest : candidates) { StoredBlob old = index.blob(digest).orElseThrow(); if (!isPublic(old)) {
                 Optional<StoredBlob> blob = convert(layout.blob(old.digest()), old, ladder(old));
                 if (blob.isPresent()) {
                     removals.add(old.digest());
@@ -92,11 +91,11 @@ final class PrivateMigration {
                 Files.deleteIfExists(layout.partial(name));
             }
         }
-        blobs.putAll(converted);
+        converted.values().forEach(blob -> blobs.put(blob, 0));
         if (!converted.isEmpty()) {
             log.info("converted {} private blobs to the current format", converted.size());
         }
-        return before.with(List.copyOf(blobs.values()), partials);
+        return before.with( partials);
     }
 
     private static boolean isCandidate(Digest digest, long sizeBytes) {

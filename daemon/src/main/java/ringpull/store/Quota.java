@@ -1,5 +1,13 @@
 package ringpull.store;
 
+import java.util.function.BooleanSupplier;
+
+import ringpull.host.os.Disk;
+
+import java.util.stream.Collectors;
+
+import java.util.Set;
+
 import java.io.IOException;
 import java.nio.file.FileStore;
 import java.nio.file.Files;
@@ -46,14 +54,10 @@ final class Quota {
             long freedBytes,
             boolean canWait,
             boolean isPinned,
-            boolean hasOrigin,
+            EvictionOrder.Loss loss, BooleanSupplier isUnchanged,
             Eviction eviction)
             implements EvictionOrder.Entry {
-        /** A partial file, which is never the last copy of anything. */
-        Candidate(
-                Digest digest, Instant lastUse, long freedBytes, boolean canWait, boolean isPinned, Eviction eviction) {
-            this(digest, lastUse, freedBytes, canWait, isPinned, true, eviction);
-        }
+        static Amount total(List<Candidate> candidates) { return new Amount(candidates.size(), candidates.stream().mapToLong(Candidate::freedBytes).sum()); }
     }
 
     /** The candidates to evict before a new file is created, and those to evict afterwards. */
@@ -82,11 +86,11 @@ final class Quota {
     }
 
     /**
-     * @param promisedBytes sizes of all files, whether their bytes have arrived or not
-     * @param takenBytes what these files take of the file system already
+     * @param promised all files, whether their bytes have arrived or not
+     * @param taken what these files take of the file system already
      * @param pinnedBytes the space that pins take or reserve, or recently did
      */
-    record Load(long promisedBytes, long takenBytes, long pinnedBytes) {}
+    record Load(Amount promised, Amount taken, long pinnedBytes) {}
 
     /** The current limit for reservations: the quota, or less if other programs fill the disk. It grows with the pins. */
     Capacity forBlobs(Load load) throws IOException {
@@ -102,7 +106,7 @@ final class Quota {
         Config.Store config = limits.get();
         long sizeBytes = fileSystem.getTotalSpace();
         long freeBytes = fileSystem.getUsableSpace();
-        long sparedBytes = Math.max(0, load.takenBytes + freeBytes - reservedBytes);
+        long sparedBytes = Math.max(0, load.taken.bytes() + freeBytes - reservedBytes);
         long minFreeBytes = minFree.applyAsLong(new DiskLimits(config.minFree(), hasKubelet, sizeBytes, sparedBytes));
         return new Capacity(
                 config.quota().of(sizeBytes),
@@ -117,35 +121,54 @@ final class Quota {
      *
      * @throws StoreFull with the figures
      */
-    List<Candidate> victims(String what, long bytes, Load load, Stream<Candidate> candidates)
-            throws StoreFull, IOException {
+    List<Candidate> victims(String what, long bytes, Load load, EvictionQueue queue, List<Candidate> partials) throws StoreFull, IOException {
         Capacity capacity = forBlobs(load);
         long limitBytes = capacity.bytes();
-        long missingBytes = load.promisedBytes + bytes - limitBytes;
-        List<Candidate> victims = evictions.choose(missingBytes, candidates);
-        missingBytes -= victims.stream().mapToLong(Candidate::freedBytes).sum();
-        if (missingBytes <= 0) {
-            return victims;
-        }
-        throw new StoreFull("not enough space for " + what + ", " + bytes + " bytes: " + load.promisedBytes
+        long excessBytes = load.promised.bytes() + bytes - limitBytes; long missingBytes = excessBytes - queue.total(partials).bytes(); if (missingBytes <= 0) { return queue.choose(new Amount(0, excessBytes), partials); }
+        throw new StoreFull("not enough space for " + what + ", " + bytes + " bytes: " + load.promised.bytes()
                 + " bytes are used or reserved of the current limit of " + limitBytes
                 + ", and after evicting all unused blobs " + missingBytes + " bytes would still be missing: "
                 + capacity.advice(limitBytes + missingBytes));
     }
 
-    /** Chooses blobs to evict because the store exceeds its limit, and all if necessary. */
-    List<Candidate> excess(Load load, Stream<Candidate> candidates) throws IOException {
-        return evictions.choose(load.promisedBytes - forBlobs(load).bytes(), candidates);
-    }
+    /**
+ * Chooses blobs to evict so that the store can take one more file.
+ *
+ * @param chosen the victims that are evicted anyway
+ */
+List<Candidate> victimsForFile(String what, Load load, List<Candidate> chosen, EvictionQueue queue, List<Candidate> partials) throws StoreFull, IOException {
+long limit = blobsMax(load);
+long excess = load.promised.blobs() + 1 - limit;
+if (excess - chosen.size() > queue.total(partials).blobs()) {
+throw new StoreFull("not enough space for " + what + ": the store may have " + limit + " blobs, and that many are pinned or have no origin: remove content with ringpull rm, or "
++ (limit == limits.get().maxBlobs() ? "raise [store] max_blobs" : "free inodes on " + directory)); }
+return beside(chosen, excess, queue, partials); }
+
+/** Chooses further victims, so that there are this many in all. */
+private static List<Candidate> beside(List<Candidate> chosen, long count, EvictionQueue queue, List<Candidate> partials) {
+if (count <= chosen.size()) { return List.of(); }
+Set<Digest> digests = chosen.stream().map(Candidate::digest).collect(Collectors.toSet());
+return queue.choose(new Amount(count, 0), partials).stream().filter(victim -> !digests.contains(victim.digest)).limit(count - chosen.size()).toList(); }
+
+/** The current limit for the number of blobs: {@code max_blobs}, or less if the file system lacks inodes. */
+long blobsMax(Load load) throws IOException {
+Disk.Inodes inodes = Disk.inodes(directory);
+return Math.min(limits.get().maxBlobs(), DiskLimits.filesMax(inodes.total(), inodes.free() + load.taken.blobs(), hasKubelet)); }
+
+/** Chooses blobs to evict because the store exceeds its limits, and all if necessary. */
+List<Candidate> excess(Load load, List<Candidate> partials) throws IOException {
+List<Candidate> victims = new ArrayList<>(evictions.unpinned.choose(new Amount(0, load.promised.bytes() - forBlobs(load).bytes()), partials));
+victims.addAll(beside(victims, load.promised.blobs() - blobsMax(load), evictions.replaceable, partials));
+return victims; }
 
     /** Chooses blobs to evict because the file system has less than {@code min_free}, whatever the quota. */
-    List<Candidate> overMinFree(Load load, Stream<Candidate> candidates) throws IOException {
+    List<Candidate> overMinFree(Load load, Supplier<List<Candidate>> oldestFirst) throws IOException {
         // Reservations outside the store are left out, because they also count the part of a file that is written
         // already.
-        return evictions.choose(
-                load.promisedBytes
-                        - capacity(load, 0, DiskLimits::freeBesidePins).diskBytes(),
-                candidates);
+        long excessBytes = load.promised.bytes() - capacity(load, 0, DiskLimits::freeBesidePins).diskBytes();
+if (excessBytes <= 0) { return List.of(); }
+List<Candidate> candidates = oldestFirst.get();
+return evictions.choose(new Amount(0, excessBytes), candidates.iterator(), Candidate.total(candidates).bytes());
     }
 
     /** The file system refused although the figures allowed it. */

@@ -1,5 +1,7 @@
 package ringpull.store;
 
+import java.nio.file.attribute.BasicFileAttributes;
+
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
@@ -44,69 +46,50 @@ final class Recovery {
     /** Returns the reconciled contents. */
     Index.Contents run() throws IOException {
         Index.Contents recorded = index.load();
-        Map<Digest, Long> files = layout.blobFiles();
+        
         Map<Digest, Index.PartialRecord> partials = new HashMap<>(recorded.partials());
-        List<StoredBlob> complete = complete(recorded.blobs(), files, partials);
+        Map<Digest, Long> files = check(recorded.blobs(), partials);
         removals.sync();
         partials.putAll(found(files));
-        Index.Contents contents = recorded.with(complete, partial(partials));
+        Index.Contents contents = recorded.with( partial(partials));
         removals.sync();
         return contents;
     }
 
-    /**
-     * @param files those that have a record are taken out
-     * @param partials those that are removed from the index with an invalid record are taken out
-     */
-    private List<StoredBlob> complete(
-            List<StoredBlob> records, Map<Digest, Long> files, Map<Digest, Index.PartialRecord> partials)
-            throws IOException {
-        List<StoredBlob> kept = new ArrayList<>();
-        Map<Digest, Digest> names = namesOf(files);
-        for (StoredBlob record : records) {
-            StoredBlob blob = new StoredBlob(
-                    names.getOrDefault(record.digest(), record.digest()),
-                    record.sizeBytes(),
-                    record.mediaType(),
-                    record.sources(),
-                    record.lastUse());
-            Long size = files.remove(blob.digest());
-            boolean isWhole = size != null && size == blob.sizeBytes();
-            if (isWhole ? !hasLostWrites(blob) : size != null && size == StoreLayout.LINK_BYTES) {
-                kept.add(blob);
-                continue;
-            }
+/** Drops the records that do not match their files, also from {@code partials}. Returns the sizes of the files without a record. */
+private Map<Digest, Long> check(BlobSummaries records, Map<Digest, Index.PartialRecord> partials) throws IOException {
+Map<Digest, Long> unrecorded = new HashMap<>();
+Map<Digest, String> damaged = new HashMap<>();
+layout.visitBlobFiles((digest, file) -> {
+BlobSummaries.Row blob = records.find(digest).orElse(null);
+if (blob == null) { unrecorded.put(digest, StoreLayout.sizeOf(file)); }
+else if (file.isSymbolicLink() || (file.size() == blob.sizeBytes() && !hasLostWrites(digest, file, blob.lastUse()))) { records.checked(digest, file.isSymbolicLink()); }
+else { damaged.put(digest, file.size() == blob.sizeBytes() ? "a power cut has damaged its file" : mismatch(file.size(), blob.sizeBytes())); Files.deleteIfExists(layout.blob(digest)); }
+});
+records.stream(flags -> (flags & BlobSummaries.UNCHECKED) != 0).forEach(blob -> damaged.putIfAbsent(blob.digest(), mismatch(null, blob.sizeBytes())));
+damaged.forEach((digest, why) -> { checks.warn("removed {} from the store: {}", digest, why); records.remove(digest); partials.remove(digest); removals.add(digest); });
+return unrecorded; }
 
-            String why = isWhole ? "a power cut has damaged its file" : mismatch(size, blob.sizeBytes());
-            log.warn("removed {} from the store: {}", blob.digest(), why);
-            Files.deleteIfExists(layout.blob(blob.digest()));
-            partials.remove(blob.digest());
-            removals.add(blob.digest());
-        }
-        return kept;
-    }
+
 
     /**
      * Up to release 0.2.0, a power cut could leave the record of a removed blob beside the unsynced file of a later download. Such
      * a file is newer than its record, and has holes. Only then is it hashed: the files of a copied store are all newer, and must
      * not delay the start.
      */
-    private boolean hasLostWrites(StoredBlob blob) {
-        Path path = layout.blob(blob.digest());
-        try {
-            if (Files.getLastModifiedTime(path).toMillis() > blob.lastUse().toEpochMilli()) {
+    private boolean hasLostWrites(Digest digest, BasicFileAttributes attributes, Instant lastUse) { try { if (attributes.lastModifiedTime().toMillis() > lastUse.toEpochMilli()) { Path path = layout.blob(digest);
                 WholeFile.sync(path);
-                if (Disk.hasHole(path, blob.sizeBytes())) {
-                    try (BlobFile file = new BlobFile(blob.digest(), blob.sizeBytes(), FileChannel.open(path))) {
+                if (Disk.hasHole(path, attributes.size())) {
+                    try (BlobFile file = new BlobFile(digest, attributes.size(), FileChannel.open(path))) {
                         var _ = FileVerification.of(file, () -> true);
                     }
                 }
-                Files.setLastModifiedTime(path, FileTime.from(blob.lastUse())); // the next start skips it
+                Files.setLastModifiedTime(path, FileTime.from(lastUse)); // the next start skips it
             }
         } catch (DigestMismatch e) {
             return true;
         } catch (IOException e) {
-            checks.warn("cannot check the file of {}: {}", blob.digest(), e.toString());
+            checks.warn("cannot check the file of {}: {}", digest, e.toString());
         }
         return false;
     }

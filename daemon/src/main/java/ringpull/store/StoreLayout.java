@@ -1,5 +1,7 @@
 package ringpull.store;
 
+import java.util.HashSet;
+
 import java.io.IOException;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
@@ -114,7 +116,7 @@ final class StoreLayout {
     /** The digests of the files in {@link #library}. */
     Set<Digest> inLibrary() throws IOException {
         Files.deleteIfExists(newInLibrary());
-        return files(library, StoreLayout::publicName).keySet();
+        Set<Digest> digests = new HashSet<>(); visit(library, StoreLayout::publicName, (digest, _) -> digests.add(digest)); return digests;
     }
 
     /** The folder of {@link #containerdFile(Digest)}. */
@@ -133,10 +135,7 @@ final class StoreLayout {
         publish(digest);
     }
 
-    /** Whether a complete blob's file is containerd's, or a library's. */
-    boolean isLink(Digest digest) {
-        return Files.isSymbolicLink(blob(digest));
-    }
+
 
     /** Makes a partial file another blob's. */
     void rename(Digest from, Digest to) throws IOException {
@@ -167,37 +166,30 @@ final class StoreLayout {
         WholeFile.sync(privateBlobs);
     }
 
-    /** Sizes of the files in {@code blobs}, or {@link #LINK_BYTES}; files that are not named by a digest are removed. */
-    Map<Digest, Long> blobFiles() throws IOException {
-        return files(blobs, privateBlobs);
-    }
+    /** Receives a regular file or a symbolic link. */
+interface Visitor { void visit(Digest digest, BasicFileAttributes file) throws IOException; }
 
-    /** Like {@link #blobFiles}, for the {@code partial} directory. */
-    Map<Digest, Long> partialFiles() throws IOException {
-        return files(partials, privatePartials);
-    }
+/** Visits the files of complete blobs. Files that are not named by a digest are removed. */
+void visitBlobFiles(Visitor visitor) throws IOException { visit(blobs, StoreLayout::publicName, visitor); visit(privateBlobs, names::ofFile, visitor); }
 
-    private Map<Digest, Long> files(Path publicFolder, Path privateFolder) throws IOException {
-        Map<Digest, Long> sizes = files(publicFolder, StoreLayout::publicName);
-        sizes.putAll(files(privateFolder, names::ofFile));
-        return sizes;
-    }
+/** The sizes of the partial files, or {@link #LINK_BYTES}. Files that are not named by a digest are removed. */
+Map<Digest, Long> partialFiles() throws IOException { Map<Digest, Long> sizes = new HashMap<>();
+Visitor visitor = (digest, file) -> sizes.put(digest, sizeOf(file));
+visit(partials, StoreLayout::publicName, visitor); visit(privatePartials, names::ofFile, visitor); return sizes; }
 
-    private static Optional<Digest> publicName(String fileName) {
+static long sizeOf(BasicFileAttributes file) { return file.isSymbolicLink() ? LINK_BYTES : file.size(); }
+
+private static Optional<Digest> publicName(String fileName) {
         return Digest.tryParse("sha256:" + fileName);
     }
 
-    private static Map<Digest, Long> files(Path directory, Function<String, Optional<Digest>> name) throws IOException {
-        Map<Digest, Long> sizes = new HashMap<>();
+    private static void visit(Path directory, Function<String, Optional<Digest>> name, Visitor visitor) throws IOException {
         try (DirectoryStream<Path> entries = Files.newDirectoryStream(directory)) {
             for (Path entry : entries) {
                 BasicFileAttributes attributes =
                         Files.readAttributes(entry, BasicFileAttributes.class, LinkOption.NOFOLLOW_LINKS);
                 Optional<Digest> digest = name.apply(entry.getFileName().toString());
-                if (digest.isPresent() && attributes.isRegularFile()) {
-                    sizes.put(digest.get(), attributes.size());
-                } else if (digest.isPresent() && attributes.isSymbolicLink()) {
-                    sizes.put(digest.get(), LINK_BYTES);
+                if (digest.isPresent() && (attributes.isRegularFile() || attributes.isSymbolicLink())) { visitor.visit(digest.get(), attributes);
                 } else if (attributes.isDirectory()) {
                     log.warn("ignoring {}: it is not a blob", entry);
                 } else {
@@ -206,6 +198,5 @@ final class StoreLayout {
                 }
             }
         }
-        return sizes;
     }
 }

@@ -19,9 +19,7 @@ public record StoredBlob(Digest digest, long sizeBytes, String mediaType, Set<St
         sources = Set.copyOf(sources);
     }
 
-    StoredBlob usedAt(Instant now) {
-        return new StoredBlob(digest, sizeBytes, mediaType, sources, now);
-    }
+
 
     public BlobSummary summary() {
         return new BlobSummary(digest, sizeBytes, lastUse);

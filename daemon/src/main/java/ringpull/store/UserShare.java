@@ -1,5 +1,13 @@
 package ringpull.store;
 
+import java.util.stream.Collectors;
+
+import java.util.ArrayList;
+
+import java.util.Optional;
+
+import java.time.Instant;
+
 import java.io.IOException;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -21,9 +29,18 @@ public final class UserShare {
     /** The fraction of the quota that all users together may pin, unless one share is larger. */
     private static final double ALL_USERS = 2 / 3.0;
 
-    private final FileBlobStore store;
+    /** One user may have one in this many of the blobs that the store may have. */
+private static final int BLOBS_DIVISOR = 4;
+
+/** A full share evicts one in this many of its blobs ahead of need, so that it need not sort them for each download. */
+private static final int AHEAD_DIVISOR = 256;
+
+private final FileBlobStore store;
     private final BlobPins pins;
     private final LongSupplier limitBytes;
+
+/** At least what the user has downloaded and is still stored. Guarded by the monitor of {@link BlobPins#userOwners}. */
+private Amount downloaded = Amount.NONE;
 
     /** @param sizeBytes what the share was charged */
     record Download(UserShare share, long sizeBytes) {}
@@ -58,22 +75,22 @@ public final class UserShare {
         long freeBytes = Math.min(limitBytes.getAsLong() - sum(pinned, Set.of()), usersBytes()) - neededBytes;
         for (Map.Entry<Digest, Long> blob : blobs.entrySet()) {
             long sizeBytes =
-                    store.find(blob.getKey()).map(StoredBlob::sizeBytes).orElse(blob.getValue());
+                    store.summary(blob.getKey()).map(BlobSummary::sizeBytes).orElse(blob.getValue());
             if (sizeBytes <= freeBytes && admitted.putIfAbsent(blob.getKey(), sizeBytes) == null) {
                 freeBytes -= sizeBytes;
             }
         }
-        if (downloads) {
-            pinned.putAll(admitted);
-            evictBeside(pinned);
-        }
-        List<Digest> missing =
-                admitted.keySet().stream().filter(this::isMissing).toList();
+        Map<Digest, Long> missing = new HashMap<>(admitted);
+missing.keySet().removeIf(digest -> !isMissing(digest));
+if (downloads) {
+Amount limit = new Amount(blobsMax(), limitBytes.getAsLong());
+downloaded = downloaded.plus(amount(missing));
+if (downloaded.minus(limit).isPositive()) { pinned.putAll(admitted); downloaded = evictBeside(pinned, limit); } }
         owner.pinInStore(admitted);
         pins.userOwners.put(owner, this);
-        missing.forEach(digest -> pins.downloadedFor.merge(
+        missing.forEach((digest, sizeBytes) -> pins.downloadedFor.merge(
                 digest,
-                new Download(this, admitted.getOrDefault(digest, 0L)),
+                new Download(this, sizeBytes),
                 (first, next) -> first.sizeBytes >= next.sizeBytes ? first : next));
     }
 
@@ -133,47 +150,49 @@ public final class UserShare {
 
     /** The space that the store can free without evicting a pinned blob, or one without an origin. */
     private long storeBytes() {
-        long keptBytes = pins.evictable()
-                .filter(blob -> !blob.hasOrigin())
-                .mapToLong(Quota.Candidate::freedBytes)
-                .sum();
-        return Math.max(0, store.usage().quotaBytes() - pins.pinnedBytes() - keptBytes);
+        
+        return Math.max(0, store.usage().quotaBytes() - pins.pinnedBytes() - pins.irreplaceableBytes());
     }
 
-    /** Evicts the user's earlier downloads until they fit beside these blobs. Partial files go first. */
-    private void evictBeside(Map<Digest, Long> current) throws StoreFull {
-        Map<Digest, Long> earlier = new HashMap<>();
-        store.partials().forEach(partial -> earlier.put(partial.digest(), partial.sizeBytes()));
-        store.list().stream().forEach(blob -> earlier.put(blob.digest(), blob.sizeBytes()));
+    /** Evicts the user's earlier downloads until they fit beside these blobs. Partial files go first. Returns the new total. */
+    private Amount evictBeside(Map<Digest, Long> current, Amount limit) throws StoreFull {
+Map<Digest, Long> own = new HashMap<>(current);
+own.keySet().removeIf(digest -> !isMissing(digest) && !isOwn(digest));
+Amount needed = amount(own);
+if (needed.blobs() > limit.blobs()) { throw tooMany(limit); }
+List<BlobSummary> all = earlierDownloads(current.keySet());
+List<BlobSummary> earlier = all.stream().filter(blob -> store.isEvictable(blob.digest())).toList();
+Amount left = amount(earlier);
+Amount exempt = amount(all).minus(left);
+Amount room = new Amount(limit.blobs() - needed.blobs(), Math.max(0, limit.bytes() - needed.bytes()));
+int ahead = left.minus(room).isPositive() ? earlier.size() / AHEAD_DIVISOR : 0;
+for (BlobSummary oldest : earlier) {
+if ((left.minus(room).isPositive() || ahead-- > 0) && discard(oldest.digest())) { left = left.minusBlob(oldest.sizeBytes()); } }
+if (left.bytes() > room.bytes()) { throw full(needed.bytes(), left.bytes(), "your earlier downloads that are running, or are only copies,"); }
+if (left.blobs() > room.blobs()) { throw tooMany(limit); }
+return needed.plus(left).plus(exempt); }
 
-        pins.downloadedFor
-                .keySet()
-                .removeIf(digest -> isOwn(digest) && !earlier.containsKey(digest) && !pins.isPinned(digest));
-        earlier.keySet()
-                .removeIf(digest -> !isOwn(digest) || current.containsKey(digest) || !store.isEvictable(digest));
-        Map<Digest, Long> own = new HashMap<>(current);
-        own.keySet().removeIf(digest -> !isMissing(digest) && !isOwn(digest));
-        long ownBytes = sum(own, Set.of());
-        long earlierBytes = sum(earlier, Set.of());
-        long roomBytes = Math.max(0, limitBytes.getAsLong() - ownBytes);
-        Map<Digest, Long> lastUse = new HashMap<>();
-        earlier.keySet()
-                .forEach(digest -> lastUse.put(
-                        digest,
-                        store.find(digest)
-                                .map(blob -> blob.lastUse().toEpochMilli())
-                                .orElse(0L)));
-        for (Map.Entry<Digest, Long> oldest : lastUse.entrySet().stream()
-                .sorted(Comparator.comparingLong(Map.Entry::getValue))
-                .toList()) {
-            if (earlierBytes > roomBytes && discard(oldest.getKey())) {
-                earlierBytes -= earlier.getOrDefault(oldest.getKey(), 0L);
-            }
-        }
-        if (earlierBytes > roomBytes) {
-            throw full(ownBytes, earlierBytes, "your earlier downloads that are running, or are only copies,");
-        }
-    }
+/** The user's other downloads, the least recently used first. Forgets those that are gone. */
+private List<BlobSummary> earlierDownloads(Set<Digest> except) {
+Set<Digest> partial = store.partials().stream().map(BlobStore.PartialInfo::digest).collect(Collectors.toSet());
+List<BlobSummary> earlier = new ArrayList<>();
+pins.downloadedFor.forEach((digest, download) -> {
+if (equals(download.share) && !except.contains(digest)) {
+Optional<BlobSummary> stored = store.summary(digest);
+if (stored.isPresent() || partial.contains(digest) || pins.isPinned(digest)) { earlier.add(stored.orElse(new BlobSummary(digest, download.sizeBytes, Instant.EPOCH))); }
+else { pins.downloadedFor.remove(digest); } } });
+earlier.sort(Comparator.comparing(BlobSummary::lastUse));
+return earlier; }
+
+private long blobsMax() throws StoreFull {
+try { return store.blobsMax() / BLOBS_DIVISOR; } catch (IOException e) { throw diskFailed(e); } }
+
+private static StoreFull tooMany(Amount limit) {
+return new StoreFull("not enough space in your share of the store: it can hold " + limit.blobs() + " blobs. Use pull --to, which bypasses the share, or ask an administrator to raise" + " [store] max_blobs or to free inodes"); }
+
+private static Amount amount(Map<Digest, Long> blobs) { return new Amount(blobs.size(), sum(blobs, Set.of())); }
+
+private static Amount amount(List<BlobSummary> blobs) { return new Amount(blobs.size(), blobs.stream().mapToLong(BlobSummary::sizeBytes).sum()); }
 
     private boolean discard(Digest digest) throws StoreFull {
         if (store.find(digest).filter(blob -> !BlobOrigins.hasOrigin(blob)).isPresent()
@@ -183,10 +202,9 @@ public final class UserShare {
         try {
             return store.discard(digest);
         } catch (IOException e) {
-            throw new StoreFull("cannot free space in your share of the store (" + FileProblem.describe(e)
-                    + "): ask an administrator to check the disk");
-        }
-    }
+            throw diskFailed(e); } }
+
+private static StoreFull diskFailed(IOException e) { return new StoreFull("cannot free space in your share of the store (" + FileProblem.describe(e) + "): ask an administrator to check the disk"); }
 
     private StoreFull full(long neededBytes, long usedBytes, String users) {
         return new StoreFull("not enough space in your share of the store: " + Quantities.bytes(neededBytes)
@@ -214,7 +232,7 @@ public final class UserShare {
     }
 
     private boolean isMissing(Digest digest) {
-        return store.find(digest).isEmpty();
+        return store.summary(digest).isEmpty();
     }
 
     private boolean isOwn(Digest digest) {

@@ -1,5 +1,7 @@
 package ringpull.store.memory;
 
+import ringpull.store.BlobSummaries;
+
 import java.io.IOException;
 import java.util.Collection;
 import java.util.List;
@@ -12,17 +14,18 @@ import ringpull.store.Index;
 import ringpull.store.StoredBlob;
 import ringpull.store.TagRecords.TagRecord;
 
-/** An index that keeps only ladders, in memory. The store itself remembers the rest until it closes. */
+/** An index that keeps only complete blobs and ladders, in memory. The store itself remembers the rest until it closes. */
 final class ForgetfulIndex implements Index {
     private final Map<Digest, Map<Integer, byte[]>> ladders = new ConcurrentHashMap<>();
     private final Map<Digest, Map<Integer, byte[]>> claims = new ConcurrentHashMap<>();
 
-    private volatile boolean closed;
+    private final Map<Digest, StoredBlob> records = new ConcurrentHashMap<>(); private volatile boolean closed;
 
     @Override
     public Contents load() {
-        return new Contents(List.of(), Map.of(), Map.of());
-    }
+        return new Contents(new BlobSummaries(), Map.of(), Map.of()); }
+
+@Override public Optional<StoredBlob> blob(Digest digest) { return Optional.ofNullable(records.get(digest)); }
 
     private void requireOpen() throws IOException {
         if (closed) {
@@ -35,7 +38,7 @@ final class ForgetfulIndex implements Index {
         requireOpen();
         blobs.forEach((blob, pages) -> {
             keep(ladders, blob.digest(), 0, pages);
-            claims.remove(blob.digest());
+            claims.remove(blob.digest()); records.put(blob.digest(), blob);
         });
     }
 
@@ -84,13 +87,13 @@ final class ForgetfulIndex implements Index {
 
     @Override
     public void update(Collection<StoredBlob> blobs) throws IOException {
-        requireOpen();
+        requireOpen(); blobs.forEach(blob -> records.put(blob.digest(), blob));
     }
 
     @Override
     public void remove(Digest digest) throws IOException {
         requireOpen();
-        ladders.remove(digest);
+        ladders.remove(digest); records.remove(digest);
         claims.remove(digest);
     }
 

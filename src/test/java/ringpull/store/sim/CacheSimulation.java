@@ -1,5 +1,9 @@
 package ringpull.store.sim;
 
+import java.util.Comparator;
+
+import ringpull.store.Amount;
+
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.BitSet;
@@ -92,9 +96,7 @@ public final class CacheSimulation {
     }
 
     private List<Copy> inEvictionOrder(Trace.Step step, long bytes) {
-        return EvictionOrder.choose(
-                bytes,
-                stores.get(step.node()).values(),
+        var stored = stores.get(step.node()).values(); return EvictionOrder.choose(new Amount(0, bytes), stored.stream().sorted(Comparator.comparing(EvictionOrder.Entry::lastUse)).iterator(), stored.stream().mapToLong(EvictionOrder.Entry::freedBytes).sum(),
                 step.time(),
                 _ -> EvictionOrder.Loss.DOWNLOAD,
                 copy -> copies(step.node(), copy.blob));

@@ -28,10 +28,10 @@ final class Fingerprint {
     }
 
     static long of(Digest digest) {
-        ByteBuffer bytes = ByteBuffer.wrap(digest.bytes());
+        
         long fingerprint = 0;
-        while (bytes.hasRemaining()) {
-            fingerprint = mix(fingerprint ^ bytes.getLong());
+        for (int i = 0; i < Digest.SIZE_BYTES / Long.BYTES; i++) {
+            fingerprint = mix(fingerprint ^ digest.word(i));
         }
         return fingerprint;
     }

@@ -145,11 +145,17 @@ public record Config(
      * @param quota maximum disk space for blobs
      * @param minFree space to keep free on the file system. If empty, the store chooses it
      * @param scrub interval within which every stored blob is verified again; zero disables scrubbing
+     * @param maxBlobs maximum number of blobs
      */
-    public record Store(Space quota, Optional<Space> minFree, Duration scrub) {
+    public record Store(Space quota, Optional<Space> minFree, Duration scrub, int maxBlobs) {
+public static final int DEFAULT_MAX_BLOBS = 2_000_000;
+
+
         /** A store that may fill the file system, and is never scrubbed. */
         public static final Store UNLIMITED =
                 new Store(new Space.Share(1), Optional.of(new Space.Bytes(0)), Duration.ZERO);
+
+public Store(Space quota, Optional<Space> minFree, Duration scrub) { this(quota, minFree, scrub, DEFAULT_MAX_BLOBS); }
     }
 
     /**

@@ -1,5 +1,7 @@
 package ringpull.core.limits;
 
+import io.netty.util.internal.PlatformDependent;
+
 import java.io.IOException;
 import java.time.Duration;
 import java.util.HashSet;
@@ -19,9 +21,8 @@ import org.jspecify.annotations.Nullable;
  * {@link #current} on the request's threads and is closed when the request ends. Thread-safe.
  */
 public final class MemoryBudget implements AutoCloseable {
-    /** Three eighths of the heap: 96 MiB by default. The heap belongs to the process, and so does this budget. */
-    public static final MemoryBudget PROCESS =
-            new MemoryBudget(Runtime.getRuntime().maxMemory() / 8 * 3);
+    /** Three eighths of the limit for network buffers, or of a smaller heap: 96 MiB by default. It belongs to the process, as they do. */
+public static final MemoryBudget PROCESS = new MemoryBudget(Math.min(Runtime.getRuntime().maxMemory(), PlatformDependent.maxDirectMemory()) / 8 * 3);
 
     private static final ScopedValue<MemoryBudget> CURRENT = ScopedValue.newInstance();
 

@@ -1,5 +1,11 @@
 package ringpull.jobs.scrub;
 
+import java.util.Queue;
+
+import com.google.common.collect.Comparators;
+
+import java.util.ArrayDeque;
+
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -16,7 +22,7 @@ import ringpull.core.files.WholeFile;
 import ringpull.core.limits.Background;
 import ringpull.core.limits.Job;
 import ringpull.store.BlobStore;
-import ringpull.store.StoredBlob;
+import ringpull.store.BlobSummary;
 
 /**
  * Verifies every stored blob once per period, in digest order, hashing at idle priority. The position is saved in
@@ -28,7 +34,7 @@ public final class Scrubber implements AutoCloseable {
     /** Delay before the first blob, so that the scrub does not compete with the daemon's startup. */
     private static final Duration START_WAIT = Duration.ofMinutes(1);
 
-    /** Pause after each blob, however small it is. */
+    /** Pause after each blob, however small it is. It is shorter if all pauses would take more than a tenth of the period. */
     private static final Duration WAIT_MIN = Duration.ofSeconds(1);
 
     private static final Duration WAIT_MAX = Duration.ofHours(1);
@@ -39,7 +45,10 @@ public final class Scrubber implements AutoCloseable {
      */
     private static final Duration POLL_PERIOD = Duration.ofSeconds(10);
 
-    private static final Duration STOP_WAIT = Duration.ofSeconds(10);
+    /** How often one pass lists the store to find the next blobs. */
+private static final int LISTINGS_PER_PASS = 256;
+
+private static final Duration STOP_WAIT = Duration.ofSeconds(10);
 
     private final BlobStore store;
     private final Verifier verifier;
@@ -49,6 +58,9 @@ public final class Scrubber implements AutoCloseable {
     private final CountDownLatch stopped = new CountDownLatch(1);
     private final Job job = new Job("scrub");
     private final Thread thread;
+
+/** The next blobs in digest order. */
+private final Queue<Digest> upcoming = new ArrayDeque<>();
 
     private Scrubber(BlobStore store, Verifier verifier, Path cursor, Duration period, Background background) {
         this.store = store;
@@ -83,13 +95,13 @@ public final class Scrubber implements AutoCloseable {
     /** Verifies the next blob, and returns how long to pause afterwards. */
     private Duration verifyNext() throws InterruptedException {
         try {
-            Optional<StoredBlob> next = next();
+            Optional<BlobSummary> next = next();
             if (next.isPresent()) {
                 long begunNanos = System.nanoTime();
                 awaitTurn(next.get(), begunNanos);
                 verifier.verifyIdly(next.get().digest(), new RateLimiter(next.get(), begunNanos));
                 WholeFile.writeUnsynced(cursor, next.get().digest().encode() + "\n");
-                return WAIT_MIN;
+                return Comparators.min(WAIT_MIN, period.dividedBy(10 * Math.max(1, store.total().blobs())));
             }
         } catch (IOException e) {
             log.warn("scrub failed; continuing with the next blob in an hour: {}", e.toString());
@@ -108,26 +120,25 @@ public final class Scrubber implements AutoCloseable {
     }
 
     /** Waits while background work must, unless the blob is evicted. All waits for one blob count from {@code sinceNanos}. */
-    private void awaitTurn(StoredBlob blob, long sinceNanos) throws InterruptedException {
+    private void awaitTurn(BlobSummary blob, long sinceNanos) throws InterruptedException {
         while (background
                         .obstacle(blob.sizeBytes(), Duration.ofNanos(System.nanoTime() - sinceNanos))
                         .isPresent()
-                && store.find(blob.digest()).isPresent()) {
+                && store.summary(blob.digest()).isPresent()) {
             rest(POLL_PERIOD.toNanos());
         }
     }
 
     /** Returns the blob after the cursor in digest order, wrapping around at the end. */
-    private Optional<StoredBlob> next() throws IOException {
-        List<StoredBlob> blobs = store.list().stream()
-                .sorted(Comparator.comparing(StoredBlob::digest))
-                .toList();
-        Optional<Digest> last = readCursor();
-        return blobs.stream()
-                .filter(blob -> last.isPresent() && blob.digest().compareTo(last.get()) > 0)
-                .findFirst()
-                .or(() -> blobs.stream().findFirst());
-    }
+    private Optional<BlobSummary> next() throws IOException {
+while (true) {
+if (upcoming.isEmpty() && !upcoming.addAll(after(readCursor())) && !upcoming.addAll(after(Optional.empty()))) { return Optional.empty(); }
+Optional<BlobSummary> next = store.summary(upcoming.remove());
+if (next.isPresent()) { return next; } } }
+
+private List<Digest> after(Optional<Digest> last) {
+return store.blobs().map(BlobSummary::digest).filter(digest -> last.isEmpty() || digest.compareTo(last.get()) > 0)
+.collect(Comparators.least((int) (store.total().blobs() / LISTINGS_PER_PASS) + 1, Comparator.naturalOrder())); }
 
     private Optional<Digest> readCursor() throws IOException {
         return Files.exists(cursor) ? Digest.decode(Files.readString(cursor).strip()) : Optional.empty();
@@ -135,15 +146,15 @@ public final class Scrubber implements AutoCloseable {
 
     /** Limits the read rate so that verifying all stored bytes takes one period. */
     private final class RateLimiter implements Verifier.Progress {
-        private final StoredBlob blob;
+        private final BlobSummary blob;
         private final long begunNanos;
         private final double nanosPerByte;
         private long since = System.nanoTime();
 
-        RateLimiter(StoredBlob blob, long begunNanos) {
+        RateLimiter(BlobSummary blob, long begunNanos) {
             this.blob = blob;
             this.begunNanos = begunNanos;
-            long total = store.list().stream().mapToLong(StoredBlob::sizeBytes).sum();
+            long total = store.total().bytes();
             nanosPerByte = (double) period.toNanos() / Math.max(1, total);
         }
 
@@ -153,7 +164,7 @@ public final class Scrubber implements AutoCloseable {
             do {
                 rest(Math.min(nanos, POLL_PERIOD.toNanos()));
                 nanos -= POLL_PERIOD.toNanos();
-            } while (nanos > 0 && store.find(blob.digest()).isPresent());
+            } while (nanos > 0 && store.summary(blob.digest()).isPresent());
             awaitTurn(blob, begunNanos);
             since = System.nanoTime();
         }

@@ -43,7 +43,7 @@ record Database(Path directory) {
 
     private static final ChecksumType FILE_CHECKSUMS = ChecksumType.kXXH3;
 
-    /** A few MiB are plenty: records are small, and the store reads them once. */
+    /** A few MiB are plenty: records are small, and the store caches them. */
     private static final long MEMTABLE_BYTES = 2L << 20;
 
     private static final long CACHE_BYTES = 1L << 20;

@@ -1,5 +1,7 @@
 package ringpull.store.rocksdb;
 
+import ringpull.store.BlobSummaries;
+
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -51,14 +53,14 @@ final class RocksIndex implements Index {
     }
 
     private static Contents read(RocksDB db) throws RocksDBException {
-        List<StoredBlob> blobs = new ArrayList<>();
+        BlobSummaries blobs = new BlobSummaries();
         Map<Digest, PartialRecord> partials = new HashMap<>();
         Map<ImageName, TagRecord> tags = new HashMap<>();
         List<byte[]> unreadable = new ArrayList<>();
         Database.eachButLadders(db, (key, value) -> {
             try {
                 switch (key.length == 0 ? 0 : key[0]) {
-                    case Records.BLOB -> blobs.add(Records.readBlob(key, value));
+                    case Records.BLOB -> blobs.load(Records.readBlob(key, value));
                     case Records.PARTIAL -> partials.put(Records.digest(key), Records.readPartial(key, value));
                     case Records.TAG -> tags.put(Records.tag(key), Records.readTag(key, value));
                     case 'v' -> {} // read before
@@ -84,6 +86,11 @@ final class RocksIndex implements Index {
         }
         return loaded;
     }
+
+@Override public Optional<StoredBlob> blob(Digest digest) throws IOException {
+byte[] key = Records.key(Records.BLOB, digest);
+try { byte[] value = database.get(key); return value == null ? Optional.empty() : Optional.of(Records.readBlob(key, value)); }
+catch (Records.Unreadable | Database.Damaged e) { throw new IOException(e.getMessage(), e); } }
 
     @Override
     public void complete(Map<StoredBlob, List<byte[]>> blobs) throws IOException {
@@ -134,9 +141,12 @@ final class RocksIndex implements Index {
         }
     }
 
-    private static void deletePages(WriteBatch batch, byte kind, Digest digest) throws RocksDBException {
-        batch.deleteRange(Records.key(kind, digest, 0), Records.key(kind, digest, Integer.MAX_VALUE));
-    }
+    /** Most blobs have at most one page. Deleting a range for each of them would slow down all reads until the next compaction. */
+private void deletePages(WriteBatch batch, byte kind, Digest digest) throws RocksDBException {
+if (mayHave(Records.key(kind, digest, 1))) { batch.deleteRange(Records.key(kind, digest, 0), Records.key(kind, digest, Integer.MAX_VALUE)); }
+else { batch.delete(Records.key(kind, digest, 0)); } }
+
+private boolean mayHave(byte[] key) { try { return database.get(key) != null; } catch (IOException | Database.Damaged e) { return true; } }
 
     @Override
     public Optional<byte[]> ladderPage(Digest digest, int page) throws IOException {
