@@ -160,7 +160,7 @@ config:
     port: 7748
 
 # On a busy node, the CPU request determines the speed of downloads. A CPU limit would cap that speed on every node, and the
-# daemon does not need one: it limits its own thread pools, and its heap and network buffers to 256 MiB each. A memory limit would
+# daemon does not need one: it limits its own thread pools, its heap to 1 GiB and network buffers to 256 MiB. A memory limit would
 # also limit the page cache, so large blobs would be read back from the disk.
 resources:
   requests:
@@ -189,7 +189,7 @@ podSecurityContext: {}
 securityContext: {}
 # Containers that run before the daemon. They can mount the volumes below, and the volume "state".
 initContainers: []
-# For a proxy (HTTPS_PROXY, NO_PROXY), or for more memory (RINGPULL_JAVA_OPTS: -Xmx512m).
+# For a proxy (HTTPS_PROXY, NO_PROXY), or for more memory (RINGPULL_JAVA_OPTS: -Xmx2g).
 env: []
 # For certificate and credential files that config refers to.
 volumes: []

@@ -25,6 +25,7 @@ import ringpull.cluster.ring.Member;
 import ringpull.cluster.ring.MemberId;
 import ringpull.cluster.ring.Membership.MemberState;
 import ringpull.cluster.ring.wire.ControlPort;
+import ringpull.cluster.ring.wire.FixedBlobs;
 import ringpull.cluster.ring.wire.LadderService;
 import ringpull.cluster.ring.wire.LadderSignatures;
 import ringpull.cluster.ring.wire.RingNode;
@@ -121,7 +122,7 @@ final class LyingMember {
                 "",
                 List.of("tcp", "swarm"),
                 WEIGHT);
-        ring = RingNode.start(control, self, TestConfig.ring(cluster, seed), Map.of());
+        ring = FixedBlobs.start(control, self, TestConfig.ring(cluster, seed), Map.of());
     }
 
     Lie lie() {

@@ -18,6 +18,7 @@ import ringpull.cluster.peer.ChunkService;
 import ringpull.cluster.ring.Member;
 import ringpull.cluster.ring.MemberId;
 import ringpull.cluster.ring.wire.ControlPort;
+import ringpull.cluster.ring.wire.FixedBlobs;
 import ringpull.cluster.ring.wire.LadderService;
 import ringpull.cluster.ring.wire.LadderSignatures;
 import ringpull.cluster.ring.wire.RingNode;
@@ -161,7 +162,7 @@ final class ScriptedMember implements AutoCloseable {
                 "",
                 "",
                 List.of(first.badPath ? "tcp-plain" : "tcp"));
-        RingNode ring = RingNode.start(
+        RingNode ring = FixedBlobs.start(
                 control,
                 self,
                 TestConfig.ring(cluster, seed),

@@ -26,6 +26,7 @@ import ringpull.cli.Ran;
 import ringpull.cluster.ring.Member;
 import ringpull.cluster.ring.MemberId;
 import ringpull.cluster.ring.wire.ControlPort;
+import ringpull.cluster.ring.wire.FixedBlobs;
 import ringpull.cluster.ring.wire.RingNode;
 import ringpull.core.blob.Digest;
 import ringpull.core.config.TestConfig;
@@ -151,7 +152,7 @@ class EverywhereTest extends LocalRingFixture {
                 "",
                 "",
                 List.of("tcp"));
-        try (RingNode _ = RingNode.start(
+        try (RingNode _ = FixedBlobs.start(
                 port, self, TestConfig.ring(LocalRing.CLUSTER, first.control()), Map.of(), Timeouts.STRETCHED)) {
             first.awaitEligible(3);
 

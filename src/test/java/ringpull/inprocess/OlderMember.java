@@ -12,6 +12,7 @@ import java.util.Optional;
 import ringpull.cluster.ring.Member;
 import ringpull.cluster.ring.MemberId;
 import ringpull.cluster.ring.wire.ControlPort;
+import ringpull.cluster.ring.wire.FixedBlobs;
 import ringpull.cluster.ring.wire.RingNode;
 import ringpull.core.blob.BlobFile;
 import ringpull.core.blob.ContentKind;
@@ -62,7 +63,7 @@ final class OlderMember implements AutoCloseable {
                 "",
                 "",
                 List.of("tcp"));
-        ring = RingNode.start(control, self, TestConfig.ring("demo", seed), Map.of(), Timeouts.STRETCHED);
+        ring = FixedBlobs.start(control, self, TestConfig.ring("demo", seed), Map.of(), Timeouts.STRETCHED);
         transport = new TcpTransport(Optional.empty(), Config.Io.AUTO, System::nanoTime, Timeouts.STRETCHED);
         origin = new OciOrigin(List.of(TestConfig.registry(registry, "endpoints = ['" + endpoint + "']")));
         fetcher = TestFetchers.of(

@@ -12,6 +12,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import ringpull.cluster.ring.Member;
 import ringpull.cluster.ring.MemberId;
 import ringpull.cluster.ring.wire.ControlPort;
+import ringpull.cluster.ring.wire.FixedBlobs;
 import ringpull.cluster.ring.wire.RingNode;
 import ringpull.cluster.swarm.wire.SwarmNode;
 import ringpull.core.config.TestConfig;
@@ -49,7 +50,7 @@ final class SilentMember implements AutoCloseable {
                 "",
                 "",
                 List.of("tcp", SwarmNode.TRANSPORT));
-        ring = RingNode.start(control, self, TestConfig.ring(LocalRing.CLUSTER, seed), Map.of(), Timeouts.STRETCHED);
+        ring = FixedBlobs.start(control, self, TestConfig.ring(LocalRing.CLUSTER, seed), Map.of(), Timeouts.STRETCHED);
     }
 
     void announce(KnownBlob blob) {

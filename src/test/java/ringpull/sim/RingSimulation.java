@@ -269,6 +269,7 @@ public final class RingSimulation {
             }
             case RingEffect.Changed changed -> changed(node, changed);
             case RingEffect.PortsChecked _ -> {}
+            case RingEffect.Searched(Digest digest) -> node.searching.remove(digest);
             case RingEffect.Left() -> {
                 record(node, 6, 0);
                 node.left = true;

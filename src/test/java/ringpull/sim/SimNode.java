@@ -3,14 +3,17 @@ package ringpull.sim;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import ringpull.cluster.ring.Address;
 import ringpull.cluster.ring.Announce;
 import ringpull.cluster.ring.Member;
 import ringpull.cluster.ring.MemberId;
+import ringpull.cluster.ring.MemberVersion;
 import ringpull.cluster.ring.Membership.MemberState;
 import ringpull.cluster.ring.Membership.Status;
 import ringpull.cluster.ring.Ring;
@@ -28,6 +31,18 @@ public final class SimNode {
 
     /** What it saw change, if the simulation remembers. */
     public final List<RingEffect.Changed> seen = new ArrayList<>();
+
+    /** Stored blobs that do not fit into its inventory. Like the next two fields, it is read at the start. */
+    public final Map<Digest, Long> unannounced = new HashMap<>();
+
+    public long indexBytes = Long.MAX_VALUE;
+    public String version = "0.4.0";
+
+    /** A daemon always does. Simulations of membership leave it out, so that ten thousand nodes fit into memory. */
+    public boolean announcesEmptyStore;
+
+    /** The searches that have not ended. */
+    public final Set<Digest> searching = new HashSet<>();
 
     final List<String> seeds;
     final MemberId id;
@@ -128,7 +143,7 @@ public final class SimNode {
                 controlAddress.port() + 1,
                 "",
                 zone,
-                List.of("tcp"));
+                MemberVersion.add(List.of("tcp"), version));
     }
 
     /** Before its start: it stands in that zone. */
@@ -156,9 +171,16 @@ public final class SimNode {
                 simulation.generator(index * 101L + life),
                 announce,
                 simulation.memberNumbers,
-                Timeouts.STANDARD);
+                Timeouts.STANDARD,
+                new Ring.Resources(indexBytes, digest -> unannounced.getOrDefault(digest, -1L)));
         simulation.started(this);
+        if (announcesEmptyStore || !blobs.isEmpty() || !unannounced.isEmpty()) {
+            happen(new RingEvent.Held(Ring.UNANNOUNCED, 1));
+        }
         blobs.forEach((digest, size) -> happen(new RingEvent.Held(digest, size)));
+        if (unannounced.isEmpty()) {
+            happen(new RingEvent.Dropped(Ring.UNANNOUNCED));
+        }
         happen(new RingEvent.Tick());
     }
 
@@ -250,6 +272,14 @@ public final class SimNode {
     public void drop(Digest digest) {
         blobs.remove(digest);
         happen(new RingEvent.Dropped(digest));
+    }
+
+    /** Searches as the daemon does before a download. */
+    public void find(Digest digest) {
+        if (ring().holders(digest).isEmpty() && ring().needsSearch()) {
+            searching.add(digest);
+            happen(new RingEvent.Search(digest));
+        }
     }
 
     public void leave() {

@@ -1,14 +1,12 @@
 package ringpull.store;
 
-import java.util.Comparator;
-
-import java.util.stream.Stream;
-
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Comparator;
 import java.util.List;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import ringpull.store.EvictionOrder.Copies;
 import ringpull.store.EvictionOrder.Loss;
@@ -27,7 +25,16 @@ class EvictionOrderTest {
     }
 
     private static List<String> order(long bytes, Blob... blobs) {
-        return EvictionOrder.choose(new Amount(0, bytes), List.of(blobs).reversed().stream().sorted(Comparator.comparing(Blob::lastUse)).iterator(), Stream.of(blobs).mapToLong(Blob::freedBytes).sum(), NOW, Blob::loss, Blob::copies).stream()
+        return EvictionOrder.choose(
+                        new Amount(0, bytes),
+                        List.of(blobs).reversed().stream()
+                                .sorted(Comparator.comparing(Blob::lastUse))
+                                .iterator(),
+                        Stream.of(blobs).mapToLong(Blob::freedBytes).sum(),
+                        NOW,
+                        Blob::loss,
+                        Blob::copies)
+                .stream()
                 .map(Blob::name)
                 .toList();
     }

@@ -37,7 +37,8 @@ public final class Bench {
                 case "footprint" -> new Footprint(run).measure();
                 case "bare" -> new Bare(run).measure();
                 case "startup" -> new Startup(run).measure();
-                case "ring-sim" -> new RingSim(run).measure();
+                case "ring-sim" -> run.has("--blobs") ? new InventorySim(run).measure() : new RingSim(run).measure();
+                case "store" -> new StoreBench(run).measure();
                 case "holders" -> new HoldersBench(run).measure();
                 case "cache-sim" -> new CacheSim(run).measure();
                 case "soak" -> new SoakBench(run).measure();

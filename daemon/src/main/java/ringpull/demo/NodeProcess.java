@@ -41,7 +41,7 @@ public final class NodeProcess implements AutoCloseable {
             "-XX:TrimNativeHeapInterval=30000",
             "-XX:AsyncDeflationInterval=10000",
             "-Dio.netty.jfr.enabled=false",
-            "-Xmx256m",
+            "-Xmx1g",
             "-XX:MaxDirectMemorySize=256m",
             "-XX:ReservedCodeCacheSize=64m",
             "-XX:-UsePerfData",

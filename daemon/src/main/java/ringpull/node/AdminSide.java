@@ -48,7 +48,7 @@ final class AdminSide {
         FileBlobStore store = context.store();
         Meters meters = context.meters();
         RingNode ring = members.ring;
-        store.evictions().askRing(digest -> !ring.holders(digest).isEmpty(), () -> copies(ring));
+        store.evictions().askRing(digest -> !ring.confirmed(digest).isEmpty(), () -> copies(ring));
         node = new NodeAdmin(
                 store,
                 fetching.names,

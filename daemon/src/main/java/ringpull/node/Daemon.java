@@ -243,6 +243,7 @@ final class Daemon implements AutoCloseable {
         ProblemList problems = problems();
         tls.ifPresent(files -> problems.watchPublic(Kind.CERTIFICATE, () -> files.problems(clock.instant())));
         problems.watchPublic(Kind.RING, host::problems);
+        problems.watchPublic(Kind.RING, members.ring::problems);
         problems.watchPublic(Kind.RING, () -> MemberProblems.of(members.ring));
         problems.watchPublic(Kind.STORE, () -> smallStore(limits.get()));
         problems.watch(Kind.TRANSPORT, members::problems);

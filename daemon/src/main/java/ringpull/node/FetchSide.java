@@ -1,7 +1,5 @@
 package ringpull.node;
 
-import ringpull.store.BlobStore;
-
 import java.io.IOException;
 import java.time.InstantSource;
 import java.util.List;
@@ -63,6 +61,7 @@ import ringpull.origin.http.HttpEnvironment;
 import ringpull.origin.hub.HubOrigin;
 import ringpull.origin.oci.OciOrigin;
 import ringpull.origin.url.UrlOrigin;
+import ringpull.store.BlobStore;
 import ringpull.store.NodeKey;
 import ringpull.store.rocksdb.RocksBlobStore;
 
@@ -213,7 +212,10 @@ final class FetchSide {
         access.upgrade(
                 tag -> records.own(SharedRecords.imported(tag)).isPresent()
                         || store.find(NameMark.digest(tag)).isPresent(),
-                PublicBlobs.downloadedFrom(store.blobs().limit(BlobStore.CACHED_RECORDS).flatMap(blob -> store.find(blob.digest()).stream()).toList()));
+                PublicBlobs.downloadedFrom(store.blobs()
+                        .limit(BlobStore.CACHED_RECORDS)
+                        .flatMap(blob -> store.find(blob.digest()).stream())
+                        .toList()));
         return access;
     }
 

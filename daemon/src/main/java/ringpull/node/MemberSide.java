@@ -1,16 +1,16 @@
 package ringpull.node;
 
+import com.google.common.collect.Comparators;
 import io.grpc.BindableService;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.time.Duration;
+import java.util.Comparator;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.function.LongConsumer;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -31,6 +31,7 @@ import ringpull.cluster.peer.PeerSessions;
 import ringpull.cluster.peer.PeerTransports;
 import ringpull.cluster.peer.PrivateReads;
 import ringpull.cluster.records.RecordPeers;
+import ringpull.cluster.ring.Address;
 import ringpull.cluster.ring.Member;
 import ringpull.cluster.ring.MemberId;
 import ringpull.cluster.ring.MemberVersion;
@@ -40,11 +41,14 @@ import ringpull.cluster.ring.wire.ControlPort;
 import ringpull.cluster.ring.wire.Identity;
 import ringpull.cluster.ring.wire.LadderService;
 import ringpull.cluster.ring.wire.LadderSignatures;
+import ringpull.cluster.ring.wire.LocalBlobs;
+import ringpull.cluster.ring.wire.RememberedMembers;
 import ringpull.cluster.ring.wire.RingNode;
 import ringpull.cluster.swarm.SwarmEvent;
 import ringpull.cluster.swarm.wire.SwarmNode;
 import ringpull.core.blob.Digest;
 import ringpull.core.config.Config;
+import ringpull.core.limits.Periodic;
 import ringpull.core.limits.Timeouts;
 import ringpull.core.metrics.Meters;
 import ringpull.core.text.Problem;
@@ -58,6 +62,7 @@ import ringpull.host.os.Pressure;
 import ringpull.jobs.load.Throttle;
 import ringpull.jobs.prefetch.Place;
 import ringpull.store.BlobStore;
+import ringpull.store.BlobSummary;
 import ringpull.store.StoredBlob;
 import ringpull.store.rocksdb.RocksBlobStore;
 import ringpull.transport.ChunkSource;
@@ -75,6 +80,8 @@ import ringpull.transport.tcp.TcpTransport;
  */
 final class MemberSide implements Place {
     private static final Logger log = LoggerFactory.getLogger(MemberSide.class);
+
+    private static final Duration MEMBERS_SAVED = Duration.ofSeconds(10);
 
     private final Config config;
     private final Timeouts timeouts;
@@ -133,7 +140,9 @@ final class MemberSide implements Place {
         control.add(new DiskLeaseService(nvmeof.exports(), Pressure.ofCpu()));
 
         ring = parts.add(
-                "ring", RingNode.start(control, self(identity, rdma.isPresent()), seeded, inventory(store), timeouts));
+                "ring",
+                RingNode.start(control, self(identity, rdma.isPresent()), seeded, new StoredBlobs(store), timeouts));
+        rememberMembers(node);
         LadderSignatures signatures = new LadderSignatures(
                 config.ring().cluster(), identity.id(), () -> ring.self().epoch(), tls.map(PeerTls::keys));
         control.add(new LadderService(store::ladderPage, signatures));
@@ -180,9 +189,48 @@ final class MemberSide implements Place {
                 config.ring().weight());
     }
 
-    /** The stored blobs at the time of joining the ring, with sizes in bytes. */
-    private static Map<Digest, Long> inventory(BlobStore store) {
-        return store.list().stream().collect(Collectors.toMap(StoredBlob::digest, StoredBlob::sizeBytes));
+    private void rememberMembers(NodeContext node) {
+        RememberedMembers file = new RememberedMembers(config.node().state().resolve("members"));
+        Supplier<String> settings = () -> config.ring().cluster() + " " + tls.isPresent() + " "
+                + node.live().of(LiveConfig.Part.SEEDS).ring().seeds();
+        List<Address> known = file.read(settings.get());
+        if (!known.isEmpty()) {
+            ring.rejoinThrough(known);
+        }
+        node.parts().add("last list of members", () -> file.save(settings.get(), ring));
+        node.parts()
+                .add("list of members", Periodic.virtual("save-members"))
+                .start(MEMBERS_SAVED, () -> file.save(settings.get(), ring));
+    }
+
+    private record StoredBlobs(RocksBlobStore store) implements LocalBlobs {
+        @Override
+        public long count() {
+            return store.total().blobs();
+        }
+
+        @Override
+        public long sizeBytes(Digest digest) {
+            return store.summary(digest).map(BlobSummary::sizeBytes).orElse(-1L);
+        }
+
+        @Override
+        public boolean isPinned(Digest digest) {
+            return store.isPinned(digest);
+        }
+
+        @Override
+        public List<Digest> latest(boolean pinned, int max) {
+            return store
+                    .blobs()
+                    .filter(blob -> isPinned(blob.digest()) == pinned)
+                    .collect(Comparators.greatest(
+                            Math.clamp(count(), 0, max), Comparator.comparing(BlobSummary::lastUse)))
+                    .reversed()
+                    .stream()
+                    .map(BlobSummary::digest)
+                    .toList();
+        }
     }
 
     /** Announces added and removed blobs to the ring. */

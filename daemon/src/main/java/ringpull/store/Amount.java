@@ -8,9 +8,11 @@ public record Amount(long blobs, long bytes) {
         return new Amount(blobs + other.blobs, bytes + other.bytes);
     }
 
-    Amount minus(Amount other) { return new Amount(blobs - other.blobs, bytes - other.bytes); }
+    Amount minus(Amount other) {
+        return new Amount(blobs - other.blobs, bytes - other.bytes);
+    }
 
-Amount minusBlob(long sizeBytes) {
+    Amount minusBlob(long sizeBytes) {
         return new Amount(blobs - 1, bytes - sizeBytes);
     }
 

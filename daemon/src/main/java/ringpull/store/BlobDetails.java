@@ -1,22 +1,14 @@
 package ringpull.store;
 
 import java.io.IOException;
-
-import java.util.Optional;
-
-import java.util.Set;
-
 import java.util.HashSet;
-
 import java.util.Map;
-
-import ringpull.core.limits.Caches;
-
+import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
-
-import ringpull.core.limits.FoldedLog;
-
 import ringpull.core.blob.Digest;
+import ringpull.core.limits.Caches;
+import ringpull.core.limits.FoldedLog;
 
 /** The media types and sources of complete blobs: a write-back cache of their records in the {@link Index}. Thread-safe. */
 final class BlobDetails {
@@ -34,15 +26,24 @@ final class BlobDetails {
     private final Map<Digest, Details> unsaved = new ConcurrentHashMap<>();
 
     private record Details(String mediaType, Set<String> sources) {
-        Details(StoredBlob blob) { this(blob.mediaType(), blob.sources()); }
+        Details(StoredBlob blob) {
+            this(blob.mediaType(), blob.sources());
+        }
     }
 
-    BlobDetails(Index index, BlobSummaries summaries) { this.index = index; this.summaries = summaries; }
+    BlobDetails(Index index, BlobSummaries summaries) {
+        this.index = index;
+        this.summaries = summaries;
+    }
 
     /** Also empty if the record cannot be read, because the sources decide who may have the blob. */
     Optional<StoredBlob> find(Digest digest) {
-        return summaries.find(digest).flatMap(row -> inMemory(digest).or(() -> load(digest))
-                .map(details -> new StoredBlob(row.digest(), row.sizeBytes(), details.mediaType, details.sources, row.lastUse())));
+        return summaries
+                .find(digest)
+                .flatMap(row -> inMemory(digest)
+                        .or(() -> load(digest))
+                        .map(details -> new StoredBlob(
+                                row.digest(), row.sizeBytes(), details.mediaType, details.sources, row.lastUse())));
     }
 
     private Optional<Details> inMemory(Digest digest) {
@@ -72,7 +73,9 @@ final class BlobDetails {
     /** Returns whether the blob's record has changed. */
     synchronized boolean addSource(Digest digest, String source) {
         StoredBlob blob = find(digest).orElse(null);
-        if (blob == null || blob.sources().size() >= SOURCES_MAX) { return false; }
+        if (blob == null || blob.sources().size() >= SOURCES_MAX) {
+            return false;
+        }
         Set<String> sources = new HashSet<>(blob.sources());
         sources.add(source);
         blob = new StoredBlob(blob.digest(), blob.sizeBytes(), blob.mediaType(), sources, blob.lastUse());

@@ -35,9 +35,9 @@ final class BlobPins {
     final AtomicLong outsideBytes = new AtomicLong();
 
     /** Counts the changes that may move a blob to the front of the eviction order. */
-final AtomicLong reorderings = new AtomicLong();
+    final AtomicLong reorderings = new AtomicLong();
 
-private final CompleteBlobs complete;
+    private final CompleteBlobs complete;
     private final InstantSource clock;
     private final Map<Digest, Pin> pins = new ConcurrentHashMap<>();
 
@@ -139,7 +139,10 @@ private final CompleteBlobs complete;
             }
             List<PinOwner.Kind> others = new ArrayList<>(pin.owners);
             others.remove(owner);
-            set(digest, new Pin(pin.chargedBytes, List.copyOf(others))); if (owner != PinOwner.Kind.COMMAND) { reorderings.incrementAndGet(); }
+            set(digest, new Pin(pin.chargedBytes, List.copyOf(others)));
+            if (owner != PinOwner.Kind.COMMAND) {
+                reorderings.incrementAndGet();
+            }
         }
     }
 
@@ -149,7 +152,12 @@ private final CompleteBlobs complete;
 
     private void set(Digest digest, Pin pin) {
         Pin before = pin.owners.isEmpty() ? pins.remove(digest) : pins.put(digest, pin);
-        if (pin.owners.isEmpty()) { complete.blobs.unpin(digest); } else if (before == null) { complete.blobs.pin(digest, pin.chargedBytes); } long totalBytes = pinnedBytes + (pin.owners.isEmpty() ? 0 : pin.chargedBytes);
+        if (pin.owners.isEmpty()) {
+            complete.blobs.unpin(digest);
+        } else if (before == null) {
+            complete.blobs.pin(digest, pin.chargedBytes);
+        }
+        long totalBytes = pinnedBytes + (pin.owners.isEmpty() ? 0 : pin.chargedBytes);
         pinnedBytes = totalBytes - (before == null ? 0 : before.chargedBytes);
         lastingBytes.addAndGet(lastingCharge(pin) - (before == null ? 0 : lastingCharge(before)));
     }
@@ -168,17 +176,23 @@ private final CompleteBlobs complete;
             return load;
         }
         Amount reserved = complete.blobs.reserved();
-for (Digest partial : begun) { Pin pin = pins.get(partial); reserved = pin == null ? reserved : reserved.minusBlob(pin.chargedBytes); }
-return new Quota.Load(load.promised().plus(reserved), load.taken(), load.pinnedBytes()); }
+        for (Digest partial : begun) {
+            Pin pin = pins.get(partial);
+            reserved = pin == null ? reserved : reserved.minusBlob(pin.chargedBytes);
+        }
+        return new Quota.Load(load.promised().plus(reserved), load.taken(), load.pinnedBytes());
+    }
 
-/** The size of the unpinned blobs that have no origin. */
-long irreplaceableBytes() { return complete.blobs.total(flags -> (flags & (BlobSummaries.PINNED | BlobSummaries.LINKED | BlobSummaries.HAS_ORIGIN)) == 0).bytes(); }
-
-
+    /** The size of the unpinned blobs that have no origin. */
+    long irreplaceableBytes() {
+        return complete.blobs
+                .total(flags -> (flags & (BlobSummaries.PINNED | BlobSummaries.LINKED | BlobSummaries.HAS_ORIGIN)) == 0)
+                .bytes();
+    }
 
     /**
      * The blobs that may be evicted to keep {@code min_free}, oldest first.
- * A pinned blob is among them only if the daemon can download it again for
+     * A pinned blob is among them only if the daemon can download it again for
      * each of its pins. Other members' copies do not count, because those members may evict them at the same moment.
      */
     List<Quota.Candidate> lastResort() {
@@ -198,13 +212,28 @@ long irreplaceableBytes() { return complete.blobs.total(flags -> (flags & (BlobS
         Predicate<Digest> mayGo = digest -> {
             Pin pin = pins.get(digest);
             return pin == null
-                    || (pin.equals(before.get(digest)) && pin.owners.size() == restorablePins.getOrDefault(digest, 0)); }; return complete.blobs.oldestFirst(flags -> (flags & BlobSummaries.LINKED) == 0).filter(blob -> mayGo.test(blob.digest())).map(blob -> candidate(blob, mayGo)).toList();
+                    || (pin.equals(before.get(digest)) && pin.owners.size() == restorablePins.getOrDefault(digest, 0));
+        };
+        return complete.blobs
+                .oldestFirst(flags -> (flags & BlobSummaries.LINKED) == 0)
+                .filter(blob -> mayGo.test(blob.digest()))
+                .map(blob -> candidate(blob, mayGo))
+                .toList();
     }
 
     Quota.Candidate candidate(BlobSummaries.Row blob, Predicate<Digest> mayGo) {
-EvictionOrder.Loss loss = blob.has(BlobSummaries.HAS_ORIGIN) ? EvictionOrder.Loss.DOWNLOAD : EvictionOrder.Loss.CONTENT;
-return new Quota.Candidate(blob.digest(), blob.lastUse(), blob.sizeBytes(), true, blob.has(BlobSummaries.PINNED), blob.has(BlobSummaries.SUPERSEDED) ? EvictionOrder.Loss.NOTHING : loss,
-() -> complete.blobs.find(blob.digest()).equals(Optional.of(blob)), () -> evict(blob, mayGo)); }
+        EvictionOrder.Loss loss =
+                blob.has(BlobSummaries.HAS_ORIGIN) ? EvictionOrder.Loss.DOWNLOAD : EvictionOrder.Loss.CONTENT;
+        return new Quota.Candidate(
+                blob.digest(),
+                blob.lastUse(),
+                blob.sizeBytes(),
+                true,
+                blob.has(BlobSummaries.PINNED),
+                blob.has(BlobSummaries.SUPERSEDED) ? EvictionOrder.Loss.NOTHING : loss,
+                () -> complete.blobs.find(blob.digest()).equals(Optional.of(blob)),
+                () -> evict(blob, mayGo));
+    }
 
     /** Removes the store's own copy of a blob, unless it is pinned. */
     synchronized void dropUnlessPinned(Digest digest) throws IOException {

@@ -1,13 +1,9 @@
 package ringpull.store;
 
-import java.util.List;
-
 import java.util.ArrayList;
-
 import java.util.Arrays;
-
+import java.util.List;
 import org.jspecify.annotations.Nullable;
-
 import ringpull.core.blob.Digest;
 
 /**
@@ -35,23 +31,33 @@ final class BlobRows {
         /** Only for private blobs, whose 32 bytes do not include the digest of their content. */
         final @Nullable Digest[] names = new Digest[PAGE_ROWS];
 
-        Page(int rowWords) { words = new long[PAGE_ROWS * rowWords]; }
+        Page(int rowWords) {
+            words = new long[PAGE_ROWS * rowWords];
+        }
     }
 
-    BlobRows(int columns) { rowWords = DIGEST_WORDS + columns; }
+    BlobRows(int columns) {
+        rowWords = DIGEST_WORDS + columns;
+    }
 
     /** All rows have lower numbers. The columns of a free row are 0. */
-    int end() { return end; }
+    int end() {
+        return end;
+    }
 
     int find(Digest digest) {
         int row = buckets[bucket(digest.word(0))];
-        while (row != NONE && !matches(row, digest)) { row = next(row); }
+        while (row != NONE && !matches(row, digest)) {
+            row = next(row);
+        }
         return row;
     }
 
     private boolean matches(int row, Digest digest) {
         for (int i = 0; i < DIGEST_WORDS; i++) {
-            if (word(row, i) != digest.word(i)) { return false; }
+            if (word(row, i) != digest.word(i)) {
+                return false;
+            }
         }
         return true;
     }
@@ -61,10 +67,14 @@ final class BlobRows {
         int row = find(digest);
         if (row == NONE) {
             row = allocate();
-            for (int i = 0; i < DIGEST_WORDS; i++) { page(row).words[offset(row) + i] = digest.word(i); }
+            for (int i = 0; i < DIGEST_WORDS; i++) {
+                page(row).words[offset(row) + i] = digest.word(i);
+            }
             link(row);
         }
-        if (digest.isPrivate() && digest.hasContent()) { page(row).names[row % PAGE_ROWS] = digest; }
+        if (digest.isPrivate() && digest.hasContent()) {
+            page(row).names[row % PAGE_ROWS] = digest;
+        }
         return row;
     }
 
@@ -77,9 +87,13 @@ final class BlobRows {
         if (end == buckets.length) {
             buckets = new int[2 * end];
             Arrays.fill(buckets, NONE);
-            for (int row = 0; row < end; row++) { link(row); }
+            for (int row = 0; row < end; row++) {
+                link(row);
+            }
         }
-        if (end % PAGE_ROWS == 0) { pages.add(new Page(rowWords)); }
+        if (end % PAGE_ROWS == 0) {
+            pages.add(new Page(rowWords));
+        }
         return end++;
     }
 
@@ -95,7 +109,9 @@ final class BlobRows {
         if (previous == row) {
             buckets[bucket] = next(row);
         } else {
-            while (next(previous) != row) { previous = next(previous); }
+            while (next(previous) != row) {
+                previous = next(previous);
+            }
             setNext(previous, next(row));
         }
         Arrays.fill(page(row).words, offset(row), offset(row) + rowWords, 0);
@@ -110,19 +126,35 @@ final class BlobRows {
         return name == null ? digest : name;
     }
 
-    long get(int row, int column) { return word(row, DIGEST_WORDS + column); }
+    long get(int row, int column) {
+        return word(row, DIGEST_WORDS + column);
+    }
 
-    void set(int row, int column, long value) { page(row).words[offset(row) + DIGEST_WORDS + column] = value; }
+    void set(int row, int column, long value) {
+        page(row).words[offset(row) + DIGEST_WORDS + column] = value;
+    }
 
-    private long word(int row, int index) { return page(row).words[offset(row) + index]; }
+    private long word(int row, int index) {
+        return page(row).words[offset(row) + index];
+    }
 
-    private int next(int row) { return page(row).next[row % PAGE_ROWS]; }
+    private int next(int row) {
+        return page(row).next[row % PAGE_ROWS];
+    }
 
-    private void setNext(int row, int next) { page(row).next[row % PAGE_ROWS] = next; }
+    private void setNext(int row, int next) {
+        page(row).next[row % PAGE_ROWS] = next;
+    }
 
-    private int bucket(long word) { return Long.hashCode(word) & (buckets.length - 1); }
+    private int bucket(long word) {
+        return Long.hashCode(word) & (buckets.length - 1);
+    }
 
-    private Page page(int row) { return pages.get(row / PAGE_ROWS); }
+    private Page page(int row) {
+        return pages.get(row / PAGE_ROWS);
+    }
 
-    private int offset(int row) { return row % PAGE_ROWS * rowWords; }
+    private int offset(int row) {
+        return row % PAGE_ROWS * rowWords;
+    }
 }

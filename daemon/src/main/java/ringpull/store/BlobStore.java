@@ -18,9 +18,9 @@ import ringpull.core.blob.VerifiedBlob;
  */
 public interface BlobStore extends AutoCloseable {
     /** How many records {@link #find} keeps in memory. */
-int CACHED_RECORDS = 32_768;
+    int CACHED_RECORDS = 32_768;
 
-/** Returns a complete blob's metadata, which it may have to read from the index. Does not count as use. */
+    /** Returns a complete blob's metadata, which it may have to read from the index. Does not count as use. */
     Optional<StoredBlob> find(Digest digest);
 
     /** Opens a complete blob for reading and counts as use; empty if it is not stored. The caller closes the file. */

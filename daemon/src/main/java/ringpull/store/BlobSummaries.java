@@ -1,21 +1,13 @@
 package ringpull.store;
 
-import java.util.Optional;
-
-import java.util.stream.IntStream;
-
-import java.util.function.IntPredicate;
-
-import java.util.Arrays;
-
-import java.time.Instant;
-
 import com.google.common.math.LongMath;
-
-import java.util.stream.Stream;
-
+import java.time.Instant;
+import java.util.Arrays;
+import java.util.Optional;
 import java.util.concurrent.TimeUnit;
-
+import java.util.function.IntPredicate;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import ringpull.core.blob.Digest;
 
 /**
@@ -50,13 +42,19 @@ public final class BlobSummaries {
 
     /** A complete blob at one moment. */
     record Row(Digest digest, long sizeBytes, Instant lastUse, int flags) {
-        boolean has(int flag) { return (flags & flag) != 0; }
+        boolean has(int flag) {
+            return (flags & flag) != 0;
+        }
 
-        BlobSummary summary() { return new BlobSummary(digest, sizeBytes, lastUse); }
+        BlobSummary summary() {
+            return new BlobSummary(digest, sizeBytes, lastUse);
+        }
     }
 
     /** Adds a record of the index. */
-    public void load(StoredBlob blob) { put(blob, UNCHECKED); }
+    public void load(StoredBlob blob) {
+        put(blob, UNCHECKED);
+    }
 
     /** Adds or replaces a blob. Its pin stays. */
     synchronized void put(StoredBlob blob, int flags) {
@@ -75,7 +73,9 @@ public final class BlobSummaries {
     }
 
     /** True if the blob was stored. */
-    synchronized boolean remove(Digest digest) { return set(digest, ~PINNED, false); }
+    synchronized boolean remove(Digest digest) {
+        return set(digest, ~PINNED, false);
+    }
 
     /** Sets or clears flags of a stored blob, and returns whether that changed them. */
     synchronized boolean set(Digest digest, int mask, boolean isOn) {
@@ -102,7 +102,9 @@ public final class BlobSummaries {
         count(row, -1);
         rows.set(row, FLAGS, flags);
         count(row, 1);
-        if (flags == 0) { rows.remove(row); }
+        if (flags == 0) {
+            rows.remove(row);
+        }
         return isChanged;
     }
 
@@ -117,11 +119,15 @@ public final class BlobSummaries {
     /** False if the blob is not stored. */
     synchronized boolean use(Digest digest, Instant now) {
         int row = stored(digest);
-        if (row != BlobRows.NONE) { rows.set(row, LAST_USE, nanos(now)); }
+        if (row != BlobRows.NONE) {
+            rows.set(row, LAST_USE, nanos(now));
+        }
         return row != BlobRows.NONE;
     }
 
-    synchronized boolean has(Digest digest) { return stored(digest) != BlobRows.NONE; }
+    synchronized boolean has(Digest digest) {
+        return stored(digest) != BlobRows.NONE;
+    }
 
     synchronized Optional<Row> find(Digest digest) {
         int row = stored(digest);
@@ -132,17 +138,24 @@ public final class BlobSummaries {
     synchronized Amount total(IntPredicate selects) {
         Amount total = Amount.NONE;
         for (int flags = 0; flags < COMBINATIONS; flags++) {
-            if (counts[flags] != 0 && matches(flags, selects)) { total = total.plus(new Amount(counts[flags], bytes[flags])); }
+            if (counts[flags] != 0 && matches(flags, selects)) {
+                total = total.plus(new Amount(counts[flags], bytes[flags]));
+            }
         }
         return total;
     }
 
     /** What pins reserve for blobs that are not stored. */
-    synchronized Amount reserved() { return new Amount(counts[PINNED], bytes[PINNED]); }
+    synchronized Amount reserved() {
+        return new Amount(counts[PINNED], bytes[PINNED]);
+    }
 
     /** The stored blobs with matching flags, in no order. Concurrent changes may be missed. */
     Stream<Row> stream(IntPredicate selects) {
-        return IntStream.range(0, end()).mapToObj(row -> read(row, selects)).filter(Optional::isPresent).map(Optional::orElseThrow);
+        return IntStream.range(0, end())
+                .mapToObj(row -> read(row, selects))
+                .filter(Optional::isPresent)
+                .map(Optional::orElseThrow);
     }
 
     /** Like {@link #stream}, the least recently used first. Skips blobs that are used meanwhile. Sorts numbers, to save memory. */
@@ -159,7 +172,8 @@ public final class BlobSummaries {
         }
         return Arrays.stream(order)
                 .mapToObj(row -> read(row, selects).filter(blob -> nanos(blob.lastUse) == times[row]))
-                .filter(Optional::isPresent).map(Optional::orElseThrow);
+                .filter(Optional::isPresent)
+                .map(Optional::orElseThrow);
     }
 
     private static int firstIndex(long[] sorted, long value) {
@@ -167,29 +181,47 @@ public final class BlobSummaries {
         int high = sorted.length;
         while (low < high) {
             int middle = (low + high) >>> 1;
-            if (sorted[middle] < value) { low = middle + 1; } else { high = middle; }
+            if (sorted[middle] < value) {
+                low = middle + 1;
+            } else {
+                high = middle;
+            }
         }
         return low;
     }
 
-    private synchronized long lastUse(int row, IntPredicate selects) { return matches(flags(row), selects) ? rows.get(row, LAST_USE) : Long.MAX_VALUE; }
+    private synchronized long lastUse(int row, IntPredicate selects) {
+        return matches(flags(row), selects) ? rows.get(row, LAST_USE) : Long.MAX_VALUE;
+    }
 
     private synchronized Optional<Row> read(int row, IntPredicate selects) {
         return matches(flags(row), selects)
-                ? Optional.of(new Row(rows.digest(row), rows.get(row, SIZE), Instant.ofEpochSecond(0, rows.get(row, LAST_USE)), flags(row)))
+                ? Optional.of(new Row(
+                        rows.digest(row),
+                        rows.get(row, SIZE),
+                        Instant.ofEpochSecond(0, rows.get(row, LAST_USE)),
+                        flags(row)))
                 : Optional.empty();
     }
 
-    private static boolean matches(int flags, IntPredicate selects) { return (flags & STORED) != 0 && selects.test(flags); }
+    private static boolean matches(int flags, IntPredicate selects) {
+        return (flags & STORED) != 0 && selects.test(flags);
+    }
 
-    private synchronized int end() { return rows.end(); }
+    private synchronized int end() {
+        return rows.end();
+    }
 
     private int stored(Digest digest) {
         int row = rows.find(digest);
         return row != BlobRows.NONE && (flags(row) & STORED) != 0 ? row : BlobRows.NONE;
     }
 
-    private int flags(int row) { return (int) rows.get(row, FLAGS); }
+    private int flags(int row) {
+        return (int) rows.get(row, FLAGS);
+    }
 
-    private static long nanos(Instant time) { return LongMath.saturatedAdd(TimeUnit.SECONDS.toNanos(time.getEpochSecond()), time.getNano()); }
+    private static long nanos(Instant time) {
+        return LongMath.saturatedAdd(TimeUnit.SECONDS.toNanos(time.getEpochSecond()), time.getNano());
+    }
 }

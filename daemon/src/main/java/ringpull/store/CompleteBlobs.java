@@ -1,11 +1,6 @@
 package ringpull.store;
 
-import java.util.Iterator;
-
 import com.google.common.collect.Lists;
-
-import java.util.Collections;
-
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
@@ -17,8 +12,9 @@ import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.Collection;
+import java.util.Collections;
 import java.util.HashMap;
-import java.util.HashSet;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -45,13 +41,12 @@ final class CompleteBlobs {
     private static final FoldedLog log = FoldedLog.of(CompleteBlobs.class);
 
     /** How many linked files one {@link #dropRemoved} checks. */
-private static final int LINKS_PER_CHECK = 4_096;
+    private static final int LINKS_PER_CHECK = 4_096;
 
-/** How many records {@link #saveUses} writes at a time. */
-private static final int RECORDS_PER_WRITE = 4_096;
+    /** How many records {@link #saveUses} writes at a time. */
+    private static final int RECORDS_PER_WRITE = 4_096;
 
-/** Longer media types are not remembered. */
-
+    /** Longer media types are not remembered. */
     static final int TEXT_CHARS_MAX = 512;
 
     private final StoreLayout layout;
@@ -60,7 +55,7 @@ private static final int RECORDS_PER_WRITE = 4_096;
     private final InstantSource clock;
     private final BlobChanges changes = new BlobChanges();
     final BlobSummaries blobs;
-private final BlobDetails details;
+    private final BlobDetails details;
 
     private final UnrecordedBlobs unrecorded = new UnrecordedBlobs();
 
@@ -75,27 +70,37 @@ private final BlobDetails details;
 
     private Iterator<Digest> uncheckedLinks = Collections.emptyIterator();
 
-    CompleteBlobs(
-            StoreLayout layout, Index index, Removals removals, InstantSource clock, BlobSummaries known) {
+    CompleteBlobs(StoreLayout layout, Index index, Removals removals, InstantSource clock, BlobSummaries known) {
         this.layout = layout;
         this.index = index;
         this.removals = removals;
         this.clock = clock;
         blobs = known;
-details = new BlobDetails(index, known);
-known.stream(flags -> (flags & BlobSummaries.LINKED) != 0).map(BlobSummaries.Row::digest).forEach(digest -> {
-if (Files.exists(layout.blob(digest))) { linked.add(digest); } else { details.find(digest).ifPresent(blob -> away.put(digest, blob)); details.remove(digest); } });
+        details = new BlobDetails(index, known);
+        known.stream(flags -> (flags & BlobSummaries.LINKED) != 0)
+                .map(BlobSummaries.Row::digest)
+                .forEach(digest -> {
+                    if (Files.exists(layout.blob(digest))) {
+                        linked.add(digest);
+                    } else {
+                        details.find(digest).ifPresent(blob -> away.put(digest, blob));
+                        details.remove(digest);
+                    }
+                });
     }
 
     Optional<StoredBlob> find(Digest digest) {
-        return details.find(digest); }
+        return details.find(digest);
+    }
 
-boolean has(Digest digest) { return blobs.has(digest); }
-
-
+    boolean has(Digest digest) {
+        return blobs.has(digest);
+    }
 
     /** The blobs that are not linked. */
-Amount own() { return blobs.total(flags -> (flags & BlobSummaries.LINKED) == 0); }
+    Amount own() {
+        return blobs.total(flags -> (flags & BlobSummaries.LINKED) == 0);
+    }
 
     /** Whether the blob's file belongs to containerd or a library. */
     boolean isLinked(Digest digest) {
@@ -185,11 +190,14 @@ Amount own() { return blobs.total(flags -> (flags & BlobSummaries.LINKED) == 0);
         if (blob == null || blob.sources().contains(repository) || !isText(repository, Source.WIRE_CHARS_MAX)) {
             return;
         }
-        if (details.addSource(digest, repository)) { unsaved.add(digest); }
+        if (details.addSource(digest, repository)) {
+            unsaved.add(digest);
+        }
     }
 
     /** Drops the blob if it is away or its record is unreadable, so that its old record cannot describe a new file. */
-    synchronized void forgetPrevious(Digest digest) throws IOException { if (drop(digest)) {
+    synchronized void forgetPrevious(Digest digest) throws IOException {
+        if (drop(digest)) {
             removals.beforeReuse(digest);
         }
     }
@@ -251,7 +259,8 @@ Amount own() { return blobs.total(flags -> (flags & BlobSummaries.LINKED) == 0);
             }
         }
         if (!records.isEmpty()) {
-            index.complete(records); records.keySet().forEach(details::saved);
+            index.complete(records);
+            records.keySet().forEach(details::saved);
             records.keySet().forEach(blob -> unrecorded.remove(blob.digest()));
         }
     }
@@ -271,11 +280,19 @@ Amount own() { return blobs.total(flags -> (flags & BlobSummaries.LINKED) == 0);
         removals.beforeReuse(digest);
         layout.publishLink(digest, file);
         away.remove(digest);
-        linked.add(digest); if (before == null) { details.add(blob, BlobSummaries.LINKED); changes.added(blob); } else { blobs.set(digest, BlobSummaries.LINKED, true); }
+        linked.add(digest);
+        if (before == null) {
+            details.add(blob, BlobSummaries.LINKED);
+            changes.added(blob);
+        } else {
+            blobs.set(digest, BlobSummaries.LINKED, true);
+        }
 
         unrecorded.add(digest, ladder); // the periodic sync retries if the following steps fail
         layout.syncBlobFolders();
-        StoredBlob record = before == null ? blob : before; index.complete(Map.of(record, ladder.pages(0))); details.saved(record);
+        StoredBlob record = before == null ? blob : before;
+        index.complete(Map.of(record, ladder.pages(0)));
+        details.saved(record);
         unrecorded.remove(digest);
     }
 
@@ -289,7 +306,8 @@ Amount own() { return blobs.total(flags -> (flags & BlobSummaries.LINKED) == 0);
         if (Files.exists(file) && Files.size(file) == blob.sizeBytes()) {
             away.remove(digest);
             linked.add(digest);
-            details.add(blob, BlobSummaries.LINKED); details.saved(blob);
+            details.add(blob, BlobSummaries.LINKED);
+            details.saved(blob);
             changes.added(blob);
         } else {
             drop(digest);
@@ -298,7 +316,11 @@ Amount own() { return blobs.total(flags -> (flags & BlobSummaries.LINKED) == 0);
 
     /** Forgets what containerd has removed. Each call continues where the last one stopped; calls must not overlap. */
     void dropRemoved() {
-        if (!uncheckedLinks.hasNext()) { uncheckedLinks = linked.iterator(); } for (int i = 0; i < LINKS_PER_CHECK && uncheckedLinks.hasNext(); i++) { Digest digest = uncheckedLinks.next();
+        if (!uncheckedLinks.hasNext()) {
+            uncheckedLinks = linked.iterator();
+        }
+        for (int i = 0; i < LINKS_PER_CHECK && uncheckedLinks.hasNext(); i++) {
+            Digest digest = uncheckedLinks.next();
             try {
                 if (Files.notExists(layout.blob(digest)) && drop(digest)) {
                     log.info("removed {} from the store because containerd deleted it", digest);
@@ -324,7 +346,9 @@ Amount own() { return blobs.total(flags -> (flags & BlobSummaries.LINKED) == 0);
     private void forget(Digest digest) {
         away.remove(digest);
         unrecorded.remove(digest);
-        linked.remove(digest); if (details.remove(digest)) { changes.removed(digest);
+        linked.remove(digest);
+        if (details.remove(digest)) {
+            changes.removed(digest);
         }
     }
 
@@ -356,9 +380,13 @@ Amount own() { return blobs.total(flags -> (flags & BlobSummaries.LINKED) == 0);
     }
 
     /** Writes last-use times and sources to the index. */
-    void saveUses() throws IOException { for (List<Digest> digests : Lists.partition(List.copyOf(unsaved), RECORDS_PER_WRITE)) { saveUses(digests); } }
+    void saveUses() throws IOException {
+        for (List<Digest> digests : Lists.partition(List.copyOf(unsaved), RECORDS_PER_WRITE)) {
+            saveUses(digests);
+        }
+    }
 
-private synchronized void saveUses(List<Digest> digests) throws IOException {
+    private synchronized void saveUses(List<Digest> digests) throws IOException {
         List<StoredBlob> changed = new ArrayList<>();
         for (Digest digest : digests) {
             if (unrecorded.has(digest)) {
@@ -371,7 +399,8 @@ private synchronized void saveUses(List<Digest> digests) throws IOException {
             }
         }
         if (!changed.isEmpty()) {
-            index.update(changed); changed.forEach(details::saved);
+            index.update(changed);
+            changed.forEach(details::saved);
         }
     }
 }

@@ -26,21 +26,24 @@ record DiskLimits(Optional<Config.Space> minFree, boolean hasKubelet, long sizeB
     private static final int INDEX_SHARE = 64;
 
     /** kubelet evicts Pods when less than 5 % of the inodes are free. */
-private static final double INODES_FREE = 0.1;
+    private static final double INODES_FREE = 0.1;
 
-private static final double INODES_FREE_WITH_KUBELET = 0.06;
+    private static final double INODES_FREE_WITH_KUBELET = 0.06;
 
-/**
- * How many files the store may have.
- *
- * @param inodes those of the file system, or 0 if it has no limit
- * @param spared the inodes that other programs do not use
- */
-static long filesMax(long inodes, long spared, boolean hasKubelet) {
-long free = Math.max(hasKubelet ? (long) (INODES_FREE_WITH_KUBELET * inodes) : 0, Math.min((long) (INODES_FREE * inodes), spared / 4 * 3));
-return inodes <= 0 ? Long.MAX_VALUE : Math.max(0, spared - free); }
+    /**
+     * How many files the store may have.
+     *
+     * @param inodes those of the file system, or 0 if it has no limit
+     * @param spared the inodes that other programs do not use
+     */
+    static long filesMax(long inodes, long spared, boolean hasKubelet) {
+        long free = Math.max(
+                hasKubelet ? (long) (INODES_FREE_WITH_KUBELET * inodes) : 0,
+                Math.min((long) (INODES_FREE * inodes), spared / 4 * 3));
+        return inodes <= 0 ? Long.MAX_VALUE : Math.max(0, spared - free);
+    }
 
-/** Whether this process runs in a Pod, or on a host with kubelet's usual directory. */
+    /** Whether this process runs in a Pod, or on a host with kubelet's usual directory. */
     static boolean findsKubelet() {
         return System.getenv("KUBERNETES_SERVICE_HOST") != null || Files.isDirectory(Path.of("/var/lib/kubelet"));
     }

@@ -1,16 +1,11 @@
 package ringpull.store;
 
-import com.google.common.collect.PeekingIterator;
-
 import com.google.common.collect.Iterators;
-
-import java.util.Iterator;
-
+import com.google.common.collect.PeekingIterator;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
-import java.util.Collection;
-import java.util.Comparator;
+import java.util.Iterator;
 import java.util.List;
 import java.util.function.Function;
 
@@ -66,58 +61,87 @@ public final class EvictionOrder {
         public static final Copies NONE = new Copies(0, 0, true);
     }
 
-
-
     /** The groups of cold blobs, in the order of their eviction. */
-enum Group { SPARE, ORDINARY, IRREPLACEABLE }
-
-/**
- * Chooses at least as many entries and bytes as needed, or all entries.
- *
- * @param totalBytes the size of all entries
- * @param loss is called only for cold entries, as is {@code copies}
- */
-public static <T extends Entry> List<T> choose(Amount needed, Iterator<T> oldestFirst, long totalBytes, Instant now, Function<T, Loss> loss, Function<T, Copies> copies) {
-Selection<T> chosen = new Selection<>(needed);
-Selection<T> ordinary = new Selection<>(needed);
-Selection<T> irreplaceable = new Selection<>(needed);
-PeekingIterator<T> entries = Iterators.peekingIterator(oldestFirst);
-Instant coldUntil = entries.hasNext() ? coldUntil(entries.peek().lastUse(), now) : now;
-long olderBytes = 0;
-// An entry belongs to the half that contains its middle.
-while (chosen.needsMore() && entries.hasNext() && 2 * olderBytes + entries.peek().freedBytes() <= totalBytes && !entries.peek().lastUse().isAfter(coldUntil)) {
-T entry = entries.next();
-olderBytes += entry.freedBytes();
-switch (group(loss.apply(entry), copies.apply(entry))) { case SPARE -> chosen.offer(entry); case ORDINARY -> ordinary.offer(entry); case IRREPLACEABLE -> irreplaceable.offer(entry); }
-}
-ordinary.entries.forEach(chosen::offer);
-irreplaceable.entries.forEach(chosen::offer);
-while (chosen.needsMore() && entries.hasNext()) { chosen.offer(entries.next()); }
-return chosen.entries; }
-
-/** Accepts entries until it has an amount. */
-static final class Selection<T extends Entry> {
-final List<T> entries = new ArrayList<>();
-private Amount missing;
-
-Selection(Amount needed) { missing = needed; }
-
-boolean needsMore() { return missing.isPositive(); }
-
-void offer(T entry) { if (needsMore()) { entries.add(entry); missing = missing.minusBlob(entry.freedBytes()); } }
-}
-
-static Group group(Loss loss, Copies others) {
-if (loss == Loss.NOTHING || isSpare(others)) { return Group.SPARE; }
-return loss == Loss.CONTENT && others.isKeeper ? Group.IRREPLACEABLE : Group.ORDINARY; }
-
-private static Instant coldUntil(Instant oldestUse, Instant now) {
-long unusedMillis = now.toEpochMilli() - oldestUse.toEpochMilli();
-return now.minusMillis(Math.min(COLD_AFTER.toMillis(), unusedMillis / COLD_AFTER_DIVISOR)); }
-
-private static boolean isSpare(Copies others) {
-        return !others.isKeeper && others.holders <= others.members / MEMBERS_PER_HOLDER;
+    enum Group {
+        SPARE,
+        ORDINARY,
+        IRREPLACEABLE
     }
 
+    /**
+     * Chooses at least as many entries and bytes as needed, or all entries.
+     *
+     * @param totalBytes the size of all entries
+     * @param loss is called only for cold entries, as is {@code copies}
+     */
+    public static <T extends Entry> List<T> choose(
+            Amount needed,
+            Iterator<T> oldestFirst,
+            long totalBytes,
+            Instant now,
+            Function<T, Loss> loss,
+            Function<T, Copies> copies) {
+        Selection<T> chosen = new Selection<>(needed);
+        Selection<T> ordinary = new Selection<>(needed);
+        Selection<T> irreplaceable = new Selection<>(needed);
+        PeekingIterator<T> entries = Iterators.peekingIterator(oldestFirst);
+        Instant coldUntil = entries.hasNext() ? coldUntil(entries.peek().lastUse(), now) : now;
+        long olderBytes = 0;
+        // An entry belongs to the half that contains its middle.
+        while (chosen.needsMore()
+                && entries.hasNext()
+                && 2 * olderBytes + entries.peek().freedBytes() <= totalBytes
+                && !entries.peek().lastUse().isAfter(coldUntil)) {
+            T entry = entries.next();
+            olderBytes += entry.freedBytes();
+            switch (group(loss.apply(entry), copies.apply(entry))) {
+                case SPARE -> chosen.offer(entry);
+                case ORDINARY -> ordinary.offer(entry);
+                case IRREPLACEABLE -> irreplaceable.offer(entry);
+            }
+        }
+        ordinary.entries.forEach(chosen::offer);
+        irreplaceable.entries.forEach(chosen::offer);
+        while (chosen.needsMore() && entries.hasNext()) {
+            chosen.offer(entries.next());
+        }
+        return chosen.entries;
+    }
 
+    /** Accepts entries until it has an amount. */
+    static final class Selection<T extends Entry> {
+        final List<T> entries = new ArrayList<>();
+        private Amount missing;
+
+        Selection(Amount needed) {
+            missing = needed;
+        }
+
+        boolean needsMore() {
+            return missing.isPositive();
+        }
+
+        void offer(T entry) {
+            if (needsMore()) {
+                entries.add(entry);
+                missing = missing.minusBlob(entry.freedBytes());
+            }
+        }
+    }
+
+    static Group group(Loss loss, Copies others) {
+        if (loss == Loss.NOTHING || isSpare(others)) {
+            return Group.SPARE;
+        }
+        return loss == Loss.CONTENT && others.isKeeper ? Group.IRREPLACEABLE : Group.ORDINARY;
+    }
+
+    private static Instant coldUntil(Instant oldestUse, Instant now) {
+        long unusedMillis = now.toEpochMilli() - oldestUse.toEpochMilli();
+        return now.minusMillis(Math.min(COLD_AFTER.toMillis(), unusedMillis / COLD_AFTER_DIVISOR));
+    }
+
+    private static boolean isSpare(Copies others) {
+        return !others.isKeeper && others.holders <= others.members / MEMBERS_PER_HOLDER;
+    }
 }

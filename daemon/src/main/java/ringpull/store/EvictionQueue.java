@@ -1,26 +1,16 @@
 package ringpull.store;
 
 import com.google.common.collect.Iterators;
-
 import java.time.Duration;
-
-import java.time.InstantSource;
-
-import java.util.List;
-
-import java.util.function.IntPredicate;
-
 import java.time.Instant;
-
-import java.util.Comparator;
-
+import java.time.InstantSource;
 import java.util.ArrayDeque;
-
-import java.util.function.Function;
-
+import java.util.Comparator;
 import java.util.Iterator;
-
+import java.util.List;
 import java.util.Queue;
+import java.util.function.Function;
+import java.util.function.IntPredicate;
 
 /**
  * The next victims among one kind of unpinned blobs. Computing the {@link EvictionOrder} reads all of them, so a large store computes it
@@ -50,11 +40,16 @@ final class EvictionQueue {
     /** @param anyOf selects the blobs that have one of these {@link BlobSummaries} flags */
     EvictionQueue(int anyOf, BlobSummaries blobs, BlobPins pins, Evictions evictions, InstantSource clock) {
         this.selects = flags -> (flags & (BlobSummaries.PINNED | BlobSummaries.LINKED)) == 0 && (flags & anyOf) != 0;
-        this.blobs = blobs; this.pins = pins; this.evictions = evictions; this.clock = clock;
+        this.blobs = blobs;
+        this.pins = pins;
+        this.evictions = evictions;
+        this.clock = clock;
     }
 
     /** What evicting all of these blobs and partial files would free. */
-    Amount total(List<Quota.Candidate> partials) { return blobs.total(selects).plus(Quota.Candidate.total(partials)); }
+    Amount total(List<Quota.Candidate> partials) {
+        return blobs.total(selects).plus(Quota.Candidate.total(partials));
+    }
 
     /**
      * Chooses victims that free this amount, or all. Assumes that each frees its size, because many file systems report freed space with
@@ -63,10 +58,14 @@ final class EvictionQueue {
      * @param partials the idle partial files, which are evicted like blobs
      */
     synchronized List<Quota.Candidate> choose(Amount needed, List<Quota.Candidate> partials) {
-        if (!needed.isPositive()) { return List.of(); }
+        if (!needed.isPositive()) {
+            return List.of();
+        }
         if (reorderings == pins.reorderings.get() && clock.instant().isBefore(expiresAt)) {
             EvictionOrder.Selection<Quota.Candidate> chosen = fromQueue(needed);
-            if (!chosen.needsMore()) { return chosen.entries; }
+            if (!chosen.needsMore()) {
+                return chosen.entries;
+            }
         }
         EvictionOrder.Selection<Quota.Candidate> chosen = new EvictionOrder.Selection<>(needed);
         refill(needed, partials).forEach(chosen::offer);
@@ -80,8 +79,12 @@ final class EvictionQueue {
         for (Iterator<Victim> victims = queue.iterator(); chosen.needsMore() && victims.hasNext(); ) {
             Victim victim = victims.next();
             Quota.Candidate blob = victim.candidate;
-            if (blob.isUnchanged().getAsBoolean() && EvictionOrder.group(blob.loss(), copies.apply(blob)).compareTo(victim.group) <= 0) { chosen.offer(blob); }
-            else { victims.remove(); }
+            if (blob.isUnchanged().getAsBoolean()
+                    && EvictionOrder.group(blob.loss(), copies.apply(blob)).compareTo(victim.group) <= 0) {
+                chosen.offer(blob);
+            } else {
+                victims.remove();
+            }
         }
         return chosen;
     }
@@ -90,17 +93,26 @@ final class EvictionQueue {
         reorderings = pins.reorderings.get();
         queue = new ArrayDeque<>();
         Amount total = total(partials);
-        if (total.blobs() == 0) { return List.of(); }
+        if (total.blobs() == 0) {
+            return List.of();
+        }
         long storeBlobs = blobs.total(_ -> true).blobs();
         long queued = storeBlobs < LARGE_BLOBS ? 0 : storeBlobs / BLOBS_PER_VICTIM;
         Comparator<Quota.Candidate> byUse = Comparator.comparing(Quota.Candidate::lastUse);
-        Iterator<Quota.Candidate> oldestFirst = Iterators.mergeSorted(List.of(
-                blobs.oldestFirst(selects).map(blob -> pins.candidate(blob, digest -> !pins.isPinned(digest))).iterator(),
-                partials.stream().sorted(byUse).iterator()), byUse);
-        List<Quota.Candidate> victims = evictions.choose(needed.plus(new Amount(queued, 0)), oldestFirst, total.bytes());
+        Iterator<Quota.Candidate> oldestFirst = Iterators.mergeSorted(
+                List.of(
+                        blobs.oldestFirst(selects)
+                                .map(blob -> pins.candidate(blob, digest -> !pins.isPinned(digest)))
+                                .iterator(),
+                        partials.stream().sorted(byUse).iterator()),
+                byUse);
+        List<Quota.Candidate> victims =
+                evictions.choose(needed.plus(new Amount(queued, 0)), oldestFirst, total.bytes());
         if (queued > 0) {
             Function<Quota.Candidate, EvictionOrder.Copies> copies = evictions.copies();
-            victims.stream().limit(queued).forEach(blob -> queue.add(new Victim(blob, EvictionOrder.group(blob.loss(), copies.apply(blob)))));
+            victims.stream()
+                    .limit(queued)
+                    .forEach(blob -> queue.add(new Victim(blob, EvictionOrder.group(blob.loss(), copies.apply(blob)))));
             expiresAt = clock.instant().plus(LIFETIME_PER_BLOB.multipliedBy(storeBlobs));
         }
         return victims;

@@ -1,27 +1,21 @@
 package ringpull.store;
 
-import java.util.function.LongFunction;
-
-import java.util.Iterator;
-
 import java.io.IOException;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.EnumMap;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Set;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Function;
+import java.util.function.LongFunction;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
-import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 import ringpull.core.blob.Digest;
-import ringpull.core.limits.Caches;
 import ringpull.core.limits.FoldedLog;
 
 /** Evicts blobs in the {@link EvictionOrder}, and counts them. Thread-safe. */
@@ -31,19 +25,18 @@ public final class Evictions {
     /** If readers save the victims this often in a row, the store exceeds its limit until the next periodic check. */
     private static final int REPLACEMENT_ROUNDS_MAX = 8;
 
-
     private final InstantSource clock;
-    private final BlobSummaries blobs; private final BlobPins pins;
+    private final BlobSummaries blobs;
+    private final BlobPins pins;
 
-/** All unpinned blobs. */
-final EvictionQueue unpinned;
+    /** All unpinned blobs. */
+    final EvictionQueue unpinned;
 
-/** Those that an ordinary user's download may evict. */
-final EvictionQueue withOrigin;
+    /** Those that an ordinary user's download may evict. */
+    final EvictionQueue withOrigin;
 
-/** Those that the limit on the number of blobs may evict. */
-final EvictionQueue replaceable;
-
+    /** Those that the limit on the number of blobs may evict. */
+    final EvictionQueue replaceable;
 
     private final Map<Group, LongAdder> evictedBytes = new EnumMap<>(Group.class);
     private volatile Predicate<Digest> isHeldElsewhere = _ -> false;
@@ -56,10 +49,12 @@ final EvictionQueue replaceable;
         PINNED
     }
 
-    Evictions(BlobSummaries blobs, BlobPins pins, InstantSource clock) { this.blobs = blobs; this.pins = pins;
-unpinned = new EvictionQueue(BlobSummaries.STORED, blobs, pins, this, clock);
-withOrigin = new EvictionQueue(BlobSummaries.HAS_ORIGIN, blobs, pins, this, clock);
-replaceable = new EvictionQueue(BlobSummaries.HAS_ORIGIN | BlobSummaries.SUPERSEDED, blobs, pins, this, clock);
+    Evictions(BlobSummaries blobs, BlobPins pins, InstantSource clock) {
+        this.blobs = blobs;
+        this.pins = pins;
+        unpinned = new EvictionQueue(BlobSummaries.STORED, blobs, pins, this, clock);
+        withOrigin = new EvictionQueue(BlobSummaries.HAS_ORIGIN, blobs, pins, this, clock);
+        replaceable = new EvictionQueue(BlobSummaries.HAS_ORIGIN | BlobSummaries.SUPERSEDED, blobs, pins, this, clock);
         this.clock = clock;
         for (Group group : Group.values()) {
             evictedBytes.put(group, new LongAdder());
@@ -77,22 +72,33 @@ replaceable = new EvictionQueue(BlobSummaries.HAS_ORIGIN | BlobSummaries.SUPERSE
     }
 
     /** These blobs have been replaced by newer ones, so they are evicted first once they are cold. Kept only in memory. */
-    public void supersede(Collection<Digest> digests) { setSuperseded(digests, true); }
+    public void supersede(Collection<Digest> digests) {
+        setSuperseded(digests, true);
+    }
 
     /** Reverts {@link #supersede} for the blobs of a current version. */
-    public void reinstate(Collection<Digest> digests) { setSuperseded(digests, false); }
+    public void reinstate(Collection<Digest> digests) {
+        setSuperseded(digests, false);
+    }
 
-private void setSuperseded(Collection<Digest> digests, boolean isOn) { for (Digest digest : digests) { if (blobs.set(digest, BlobSummaries.SUPERSEDED, isOn)) { pins.reorderings.incrementAndGet(); } } }
-
-
+    private void setSuperseded(Collection<Digest> digests, boolean isOn) {
+        for (Digest digest : digests) {
+            if (blobs.set(digest, BlobSummaries.SUPERSEDED, isOn)) {
+                pins.reorderings.incrementAndGet();
+            }
+        }
+    }
 
     /** Looks up the other members' copies, for one choice of victims. */
-Function<Quota.Candidate, EvictionOrder.Copies> copies() { return copies.get().compose(Quota.Candidate::digest); }
+    Function<Quota.Candidate, EvictionOrder.Copies> copies() {
+        return copies.get().compose(Quota.Candidate::digest);
+    }
 
-List<Quota.Candidate> choose(Amount needed, Iterator<Quota.Candidate> oldestFirst, long totalBytes) {
-return EvictionOrder.choose(needed, oldestFirst, totalBytes, clock.instant(), Quota.Candidate::loss, copies()); }
+    List<Quota.Candidate> choose(Amount needed, Iterator<Quota.Candidate> oldestFirst, long totalBytes) {
+        return EvictionOrder.choose(needed, oldestFirst, totalBytes, clock.instant(), Quota.Candidate::loss, copies());
+    }
 
-boolean isHeldElsewhere(Digest digest) {
+    boolean isHeldElsewhere(Digest digest) {
         return isHeldElsewhere.test(digest);
     }
 
@@ -100,8 +106,6 @@ boolean isHeldElsewhere(Digest digest) {
     public long bytes(Group group) {
         return Objects.requireNonNull(evictedBytes.get(group)).sum();
     }
-
-
 
     /**
      * Evicts the victims that were chosen for a new file of this size, and others in place of those that are kept.

@@ -76,7 +76,6 @@ public abstract class FileBlobStore implements BlobStore {
             throws IOException {
         this.layout = new StoreLayout(directory, names);
         this.index = index;
-        
 
         removals = new Removals(layout, index);
         PrivateMigration migration = new PrivateMigration(layout, index, removals, names);
@@ -84,11 +83,11 @@ public abstract class FileBlobStore implements BlobStore {
         Index.Contents contents = migration.run(new Recovery(layout, index, removals).run());
         complete = new CompleteBlobs(layout, index, removals, clock, contents.blobs());
         sync = new BlobSync(layout, complete, removals);
-        pins = new BlobPins(complete, clock); evictions = new Evictions(contents.blobs(), pins, clock);
+        pins = new BlobPins(complete, clock);
+        evictions = new Evictions(contents.blobs(), pins, clock);
         Quota quota = new Quota(directory, limits, evictions, pins.outsideBytes);
         partials = new PartialFiles(layout, index, removals, quota, complete, pins, disk, clock, contents.partials());
-        tags = new IndexedTags(
-                contents.tags(), index, disk, complete::has);
+        tags = new IndexedTags(contents.tags(), index, disk, complete::has);
         ladders = new KeptLadders(complete, disk);
         containerdFiles = new ContainerdFiles(layout, complete, partials, pins);
         added = new AddedFiles(layout, partials, complete);
@@ -264,12 +263,17 @@ public abstract class FileBlobStore implements BlobStore {
 
     @Override
     public final Amount total() {
-        return complete.blobs.total(_ -> true); }
+        return complete.blobs.total(_ -> true);
+    }
 
-/** The current limit for the number of blobs. */
-final long blobsMax() throws IOException { return partials.blobsMax(); }
+    /** The current limit for the number of blobs. */
+    final long blobsMax() throws IOException {
+        return partials.blobsMax();
+    }
 
-public final boolean isPinned(Digest digest) { return pins.isPinned(digest); }
+    public final boolean isPinned(Digest digest) {
+        return pins.isPinned(digest);
+    }
 
     @Override
     public final List<PartialInfo> partials() {

@@ -20,8 +20,8 @@ public interface Index extends AutoCloseable {
     /** Loads the stored records. Called once, before any other method. */
     Contents load() throws IOException;
 
-/** The record of a complete blob. */
-Optional<StoredBlob> blob(Digest digest) throws IOException;
+    /** The record of a complete blob. */
+    Optional<StoredBlob> blob(Digest digest) throws IOException;
 
     /**
      * Records complete blobs and removes their partial records, in one step. Durable.
@@ -79,7 +79,7 @@ Optional<StoredBlob> blob(Digest digest) throws IOException;
 
     record Contents(
             BlobSummaries blobs, Map<Digest, PartialRecord> partials, Map<ImageName, TagRecords.TagRecord> tags) {
-        Contents with( Map<Digest, PartialRecord> otherPartials) {
+        Contents with(Map<Digest, PartialRecord> otherPartials) {
             return new Contents(blobs, otherPartials, tags);
         }
     }

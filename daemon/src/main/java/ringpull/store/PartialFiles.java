@@ -11,7 +11,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Predicate;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.Ladder;
@@ -171,20 +170,30 @@ final class PartialFiles {
                 file(digest, new Index.PartialRecord(sizeBytes, false, new BitSet(), 0, clock.instant()), false);
         UserShare.checkSize(pins, digest, sizeBytes);
         boolean isForUser = pins.downloadedFor.containsKey(digest);
-        Evictions evictions = quota.evictions(); EvictionQueue queue = isForUser ? evictions.withOrigin : evictions.unpinned; Quota.Victims victims; Quota.Victims forFile;
+        Evictions evictions = quota.evictions();
+        EvictionQueue queue = isForUser ? evictions.withOrigin : evictions.unpinned;
+        Quota.Victims victims;
+        Quota.Victims forFile;
         synchronized (lock) {
             Quota.Load load = pins.loadFor(digest, load(), files.keySet());
             List<Quota.Candidate> idle = candidates(_ -> true);
-List<Quota.Candidate> forBytes = quota.victims(digest.toString(), sizeBytes, load, queue, idle);
-victims = Quota.Victims.of(forBytes, sizeBytes);
-forFile = Quota.Victims.of(quota.victimsForFile(digest.toString(), load, forBytes, isForUser ? queue : evictions.replaceable, idle), 1);
-victims.later().addAll(forFile.later());
-files.put(digest, file);
+            List<Quota.Candidate> forBytes = quota.victims(digest.toString(), sizeBytes, load, queue, idle);
+            victims = Quota.Victims.of(forBytes, sizeBytes);
+            forFile = Quota.Victims.of(
+                    quota.victimsForFile(
+                            digest.toString(), load, forBytes, isForUser ? queue : evictions.replaceable, idle),
+                    1);
+            victims.later().addAll(forFile.later());
+            files.put(digest, file);
         }
         boolean begun = false;
         try {
             Disk.Allocation allocation = disk.call(() -> {
-                evict(forFile.first()); evictions.evictFor(sizeBytes, victims.first(), bytes -> queue.choose(new Amount(0, bytes), candidates(other -> other != file)));
+                evict(forFile.first());
+                evictions.evictFor(
+                        sizeBytes,
+                        victims.first(),
+                        bytes -> queue.choose(new Amount(0, bytes), candidates(other -> other != file)));
                 noteEviction(victims.first());
                 removals.beforeReuse(digest);
                 return Disk.create(layout.partial(digest), sizeBytes);
@@ -254,20 +263,40 @@ files.put(digest, file);
     }
 
     private Quota.Load load() {
-        Amount own = complete.own(); long promisedBytes = own.bytes();
+        Amount own = complete.own();
+        long promisedBytes = own.bytes();
         long takenBytes = promisedBytes;
         for (PartialFile file : files.values()) {
             promisedBytes += file.sizeBytes();
             takenBytes += file.takenBytes();
         }
-        long blobs = own.blobs() + files.size(); return new Quota.Load(new Amount(blobs, promisedBytes), new Amount(blobs, takenBytes), pins.recentBytes());
+        long blobs = own.blobs() + files.size();
+        return new Quota.Load(new Amount(blobs, promisedBytes), new Amount(blobs, takenBytes), pins.recentBytes());
     }
 
     /** @param partials selects the partial files to consider */
     private List<Quota.Candidate> candidates(Predicate<PartialFile> partials) {
-return files.values().stream().filter(partials).filter(this::isEvictable).map(idle -> new Quota.Candidate(idle.digest(), idle.progress().lastUse(), idle.sizeBytes(), false, false, EvictionOrder.Loss.DOWNLOAD, () -> isEvictable(idle), () -> { drop(idle); return true; })).toList(); }
+        return files.values().stream()
+                .filter(partials)
+                .filter(this::isEvictable)
+                .map(idle -> new Quota.Candidate(
+                        idle.digest(),
+                        idle.progress().lastUse(),
+                        idle.sizeBytes(),
+                        false,
+                        false,
+                        EvictionOrder.Loss.DOWNLOAD,
+                        () -> isEvictable(idle),
+                        () -> {
+                            drop(idle);
+                            return true;
+                        }))
+                .toList();
+    }
 
-private boolean isEvictable(PartialFile file) { return file.isIdle() && files.get(file.digest()) == file && !pins.isPinned(file.digest()); }
+    private boolean isEvictable(PartialFile file) {
+        return file.isIdle() && files.get(file.digest()) == file && !pins.isPinned(file.digest());
+    }
 
     Capacity capacity() {
         synchronized (lock) {
@@ -282,9 +311,13 @@ private boolean isEvictable(PartialFile file) { return file.isIdle() && files.ge
         }
     }
 
-    long blobsMax() throws IOException { synchronized (lock) { return quota.blobsMax(load()); } }
+    long blobsMax() throws IOException {
+        synchronized (lock) {
+            return quota.blobsMax(load());
+        }
+    }
 
-BlobStore.Usage usage() {
+    BlobStore.Usage usage() {
         synchronized (lock) {
             Quota.Load load = load();
             long presentBytes = files.values().stream()

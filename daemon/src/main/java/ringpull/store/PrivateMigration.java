@@ -68,8 +68,13 @@ final class PrivateMigration {
         BlobSummaries blobs = before.blobs();
         Map<Digest, Index.PartialRecord> partials = new HashMap<>(before.partials());
         Map<Digest, StoredBlob> converted = new HashMap<>();
-        List<Digest> candidates = blobs.stream(flags -> (flags & BlobSummaries.LINKED) == 0).filter(blob -> isCandidate(blob.digest(), blob.sizeBytes())).map(BlobSummaries.Row::digest).toList();
-for (Digest digest : candidates) { StoredBlob old = index.blob(digest).orElseThrow(); if (!isPublic(old)) {
+        List<Digest> candidates = blobs.stream(flags -> (flags & BlobSummaries.LINKED) == 0)
+                .filter(blob -> isCandidate(blob.digest(), blob.sizeBytes()))
+                .map(BlobSummaries.Row::digest)
+                .toList();
+        for (Digest digest : candidates) {
+            StoredBlob old = index.blob(digest).orElseThrow();
+            if (!isPublic(old)) {
                 Optional<StoredBlob> blob = convert(layout.blob(old.digest()), old, ladder(old));
                 if (blob.isPresent()) {
                     removals.add(old.digest());
@@ -95,7 +100,7 @@ for (Digest digest : candidates) { StoredBlob old = index.blob(digest).orElseThr
         if (!converted.isEmpty()) {
             log.info("converted {} private blobs to the current format", converted.size());
         }
-        return before.with( partials);
+        return before.with(partials);
     }
 
     private static boolean isCandidate(Digest digest, long sizeBytes) {

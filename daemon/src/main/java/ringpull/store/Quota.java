@@ -1,13 +1,5 @@
 package ringpull.store;
 
-import java.util.function.BooleanSupplier;
-
-import ringpull.host.os.Disk;
-
-import java.util.stream.Collectors;
-
-import java.util.Set;
-
 import java.io.IOException;
 import java.nio.file.FileStore;
 import java.nio.file.Files;
@@ -15,12 +7,15 @@ import java.nio.file.Path;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import java.util.function.ToLongFunction;
-import java.util.stream.Stream;
+import java.util.stream.Collectors;
 import ringpull.core.blob.Digest;
 import ringpull.core.config.Config;
+import ringpull.host.os.Disk;
 
 /** Limits how much of the file system blobs may take, and chooses what is evicted for a new one. */
 final class Quota {
@@ -54,10 +49,15 @@ final class Quota {
             long freedBytes,
             boolean canWait,
             boolean isPinned,
-            EvictionOrder.Loss loss, BooleanSupplier isUnchanged,
+            EvictionOrder.Loss loss,
+            BooleanSupplier isUnchanged,
             Eviction eviction)
             implements EvictionOrder.Entry {
-        static Amount total(List<Candidate> candidates) { return new Amount(candidates.size(), candidates.stream().mapToLong(Candidate::freedBytes).sum()); }
+        static Amount total(List<Candidate> candidates) {
+            return new Amount(
+                    candidates.size(),
+                    candidates.stream().mapToLong(Candidate::freedBytes).sum());
+        }
     }
 
     /** The candidates to evict before a new file is created, and those to evict afterwards. */
@@ -121,10 +121,15 @@ final class Quota {
      *
      * @throws StoreFull with the figures
      */
-    List<Candidate> victims(String what, long bytes, Load load, EvictionQueue queue, List<Candidate> partials) throws StoreFull, IOException {
+    List<Candidate> victims(String what, long bytes, Load load, EvictionQueue queue, List<Candidate> partials)
+            throws StoreFull, IOException {
         Capacity capacity = forBlobs(load);
         long limitBytes = capacity.bytes();
-        long excessBytes = load.promised.bytes() + bytes - limitBytes; long missingBytes = excessBytes - queue.total(partials).bytes(); if (missingBytes <= 0) { return queue.choose(new Amount(0, excessBytes), partials); }
+        long excessBytes = load.promised.bytes() + bytes - limitBytes;
+        long missingBytes = excessBytes - queue.total(partials).bytes();
+        if (missingBytes <= 0) {
+            return queue.choose(new Amount(0, excessBytes), partials);
+        }
         throw new StoreFull("not enough space for " + what + ", " + bytes + " bytes: " + load.promised.bytes()
                 + " bytes are used or reserved of the current limit of " + limitBytes
                 + ", and after evicting all unused blobs " + missingBytes + " bytes would still be missing: "
@@ -132,43 +137,66 @@ final class Quota {
     }
 
     /**
- * Chooses blobs to evict so that the store can take one more file.
- *
- * @param chosen the victims that are evicted anyway
- */
-List<Candidate> victimsForFile(String what, Load load, List<Candidate> chosen, EvictionQueue queue, List<Candidate> partials) throws StoreFull, IOException {
-long limit = blobsMax(load);
-long excess = load.promised.blobs() + 1 - limit;
-if (excess - chosen.size() > queue.total(partials).blobs()) {
-throw new StoreFull("not enough space for " + what + ": the store may have " + limit + " blobs, and that many are pinned or have no origin: remove content with ringpull rm, or "
-+ (limit == limits.get().maxBlobs() ? "raise [store] max_blobs" : "free inodes on " + directory)); }
-return beside(chosen, excess, queue, partials); }
+     * Chooses blobs to evict so that the store can take one more file.
+     *
+     * @param chosen the victims that are evicted anyway
+     */
+    List<Candidate> victimsForFile(
+            String what, Load load, List<Candidate> chosen, EvictionQueue queue, List<Candidate> partials)
+            throws StoreFull, IOException {
+        long limit = blobsMax(load);
+        long excess = load.promised.blobs() + 1 - limit;
+        if (excess - chosen.size() > queue.total(partials).blobs()) {
+            throw new StoreFull("not enough space for " + what + ": the store may have " + limit
+                    + " blobs, and that many are pinned or have no origin: remove content with ringpull rm, or "
+                    + (limit == limits.get().maxBlobs() ? "raise [store] max_blobs" : "free inodes on " + directory));
+        }
+        return beside(chosen, excess, queue, partials);
+    }
 
-/** Chooses further victims, so that there are this many in all. */
-private static List<Candidate> beside(List<Candidate> chosen, long count, EvictionQueue queue, List<Candidate> partials) {
-if (count <= chosen.size()) { return List.of(); }
-Set<Digest> digests = chosen.stream().map(Candidate::digest).collect(Collectors.toSet());
-return queue.choose(new Amount(count, 0), partials).stream().filter(victim -> !digests.contains(victim.digest)).limit(count - chosen.size()).toList(); }
+    /** Chooses further victims, so that there are this many in all. */
+    private static List<Candidate> beside(
+            List<Candidate> chosen, long count, EvictionQueue queue, List<Candidate> partials) {
+        if (count <= chosen.size()) {
+            return List.of();
+        }
+        Set<Digest> digests = chosen.stream().map(Candidate::digest).collect(Collectors.toSet());
+        return queue.choose(new Amount(count, 0), partials).stream()
+                .filter(victim -> !digests.contains(victim.digest))
+                .limit(count - chosen.size())
+                .toList();
+    }
 
-/** The current limit for the number of blobs: {@code max_blobs}, or less if the file system lacks inodes. */
-long blobsMax(Load load) throws IOException {
-Disk.Inodes inodes = Disk.inodes(directory);
-return Math.min(limits.get().maxBlobs(), DiskLimits.filesMax(inodes.total(), inodes.free() + load.taken.blobs(), hasKubelet)); }
+    /** The current limit for the number of blobs: {@code max_blobs}, or less if the file system lacks inodes. */
+    long blobsMax(Load load) throws IOException {
+        Disk.Inodes inodes = Disk.inodes(directory);
+        return Math.min(
+                limits.get().maxBlobs(),
+                DiskLimits.filesMax(inodes.total(), inodes.free() + load.taken.blobs(), hasKubelet));
+    }
 
-/** Chooses blobs to evict because the store exceeds its limits, and all if necessary. */
-List<Candidate> excess(Load load, List<Candidate> partials) throws IOException {
-List<Candidate> victims = new ArrayList<>(evictions.unpinned.choose(new Amount(0, load.promised.bytes() - forBlobs(load).bytes()), partials));
-victims.addAll(beside(victims, load.promised.blobs() - blobsMax(load), evictions.replaceable, partials));
-return victims; }
+    /** Chooses blobs to evict because the store exceeds its limits, and all if necessary. */
+    List<Candidate> excess(Load load, List<Candidate> partials) throws IOException {
+        List<Candidate> victims = new ArrayList<>(evictions.unpinned.choose(
+                new Amount(0, load.promised.bytes() - forBlobs(load).bytes()), partials));
+        victims.addAll(beside(victims, load.promised.blobs() - blobsMax(load), evictions.replaceable, partials));
+        return victims;
+    }
 
     /** Chooses blobs to evict because the file system has less than {@code min_free}, whatever the quota. */
     List<Candidate> overMinFree(Load load, Supplier<List<Candidate>> oldestFirst) throws IOException {
         // Reservations outside the store are left out, because they also count the part of a file that is written
         // already.
-        long excessBytes = load.promised.bytes() - capacity(load, 0, DiskLimits::freeBesidePins).diskBytes();
-if (excessBytes <= 0) { return List.of(); }
-List<Candidate> candidates = oldestFirst.get();
-return evictions.choose(new Amount(0, excessBytes), candidates.iterator(), Candidate.total(candidates).bytes());
+        long excessBytes = load.promised.bytes()
+                - capacity(load, 0, DiskLimits::freeBesidePins).diskBytes();
+        if (excessBytes <= 0) {
+            return List.of();
+        }
+        List<Candidate> candidates = oldestFirst.get();
+        return evictions.choose(
+                new Amount(0, excessBytes),
+                candidates.iterator(),
+                Candidate.total(candidates).bytes());
     }
 
     /** The file system refused although the figures allowed it. */

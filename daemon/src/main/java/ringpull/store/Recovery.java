@@ -1,14 +1,12 @@
 package ringpull.store;
 
-import java.nio.file.attribute.BasicFileAttributes;
-
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.BasicFileAttributes;
 import java.nio.file.attribute.FileTime;
 import java.time.Instant;
-import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -46,38 +44,57 @@ final class Recovery {
     /** Returns the reconciled contents. */
     Index.Contents run() throws IOException {
         Index.Contents recorded = index.load();
-        
+
         Map<Digest, Index.PartialRecord> partials = new HashMap<>(recorded.partials());
         Map<Digest, Long> files = check(recorded.blobs(), partials);
         removals.sync();
         partials.putAll(found(files));
-        Index.Contents contents = recorded.with( partial(partials));
+        Index.Contents contents = recorded.with(partial(partials));
         removals.sync();
         return contents;
     }
 
-/** Drops the records that do not match their files, also from {@code partials}. Returns the sizes of the files without a record. */
-private Map<Digest, Long> check(BlobSummaries records, Map<Digest, Index.PartialRecord> partials) throws IOException {
-Map<Digest, Long> unrecorded = new HashMap<>();
-Map<Digest, String> damaged = new HashMap<>();
-layout.visitBlobFiles((digest, file) -> {
-BlobSummaries.Row blob = records.find(digest).orElse(null);
-if (blob == null) { unrecorded.put(digest, StoreLayout.sizeOf(file)); }
-else if (file.isSymbolicLink() || (file.size() == blob.sizeBytes() && !hasLostWrites(digest, file, blob.lastUse()))) { records.checked(digest, file.isSymbolicLink()); }
-else { damaged.put(digest, file.size() == blob.sizeBytes() ? "a power cut has damaged its file" : mismatch(file.size(), blob.sizeBytes())); Files.deleteIfExists(layout.blob(digest)); }
-});
-records.stream(flags -> (flags & BlobSummaries.UNCHECKED) != 0).forEach(blob -> damaged.putIfAbsent(blob.digest(), mismatch(null, blob.sizeBytes())));
-damaged.forEach((digest, why) -> { checks.warn("removed {} from the store: {}", digest, why); records.remove(digest); partials.remove(digest); removals.add(digest); });
-return unrecorded; }
-
-
+    /** Drops the records that do not match their files, also from {@code partials}. Returns the sizes of the files without a record. */
+    private Map<Digest, Long> check(BlobSummaries records, Map<Digest, Index.PartialRecord> partials)
+            throws IOException {
+        Map<Digest, Long> unrecorded = new HashMap<>();
+        Map<Digest, String> damaged = new HashMap<>();
+        layout.visitBlobFiles((digest, file) -> {
+            BlobSummaries.Row blob = records.find(digest).orElse(null);
+            if (blob == null) {
+                unrecorded.put(digest, StoreLayout.sizeOf(file));
+            } else if (file.isSymbolicLink()
+                    || (file.size() == blob.sizeBytes() && !hasLostWrites(digest, file, blob.lastUse()))) {
+                records.checked(digest, file.isSymbolicLink());
+            } else {
+                damaged.put(
+                        digest,
+                        file.size() == blob.sizeBytes()
+                                ? "a power cut has damaged its file"
+                                : mismatch(file.size(), blob.sizeBytes()));
+                Files.deleteIfExists(layout.blob(digest));
+            }
+        });
+        records.stream(flags -> (flags & BlobSummaries.UNCHECKED) != 0)
+                .forEach(blob -> damaged.putIfAbsent(blob.digest(), mismatch(null, blob.sizeBytes())));
+        damaged.forEach((digest, why) -> {
+            checks.warn("removed {} from the store: {}", digest, why);
+            records.remove(digest);
+            partials.remove(digest);
+            removals.add(digest);
+        });
+        return unrecorded;
+    }
 
     /**
      * Up to release 0.2.0, a power cut could leave the record of a removed blob beside the unsynced file of a later download. Such
      * a file is newer than its record, and has holes. Only then is it hashed: the files of a copied store are all newer, and must
      * not delay the start.
      */
-    private boolean hasLostWrites(Digest digest, BasicFileAttributes attributes, Instant lastUse) { try { if (attributes.lastModifiedTime().toMillis() > lastUse.toEpochMilli()) { Path path = layout.blob(digest);
+    private boolean hasLostWrites(Digest digest, BasicFileAttributes attributes, Instant lastUse) {
+        try {
+            if (attributes.lastModifiedTime().toMillis() > lastUse.toEpochMilli()) {
+                Path path = layout.blob(digest);
                 WholeFile.sync(path);
                 if (Disk.hasHole(path, attributes.size())) {
                     try (BlobFile file = new BlobFile(digest, attributes.size(), FileChannel.open(path))) {

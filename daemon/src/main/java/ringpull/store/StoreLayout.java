@@ -1,7 +1,5 @@
 package ringpull.store;
 
-import java.util.HashSet;
-
 import java.io.IOException;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
@@ -13,6 +11,7 @@ import java.nio.file.attribute.FileAttribute;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.Collection;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -116,7 +115,9 @@ final class StoreLayout {
     /** The digests of the files in {@link #library}. */
     Set<Digest> inLibrary() throws IOException {
         Files.deleteIfExists(newInLibrary());
-        Set<Digest> digests = new HashSet<>(); visit(library, StoreLayout::publicName, (digest, _) -> digests.add(digest)); return digests;
+        Set<Digest> digests = new HashSet<>();
+        visit(library, StoreLayout::publicName, (digest, _) -> digests.add(digest));
+        return digests;
     }
 
     /** The folder of {@link #containerdFile(Digest)}. */
@@ -134,8 +135,6 @@ final class StoreLayout {
         Files.createSymbolicLink(partial(digest), blobs.relativize(file));
         publish(digest);
     }
-
-
 
     /** Makes a partial file another blob's. */
     void rename(Digest from, Digest to) throws IOException {
@@ -167,29 +166,42 @@ final class StoreLayout {
     }
 
     /** Receives a regular file or a symbolic link. */
-interface Visitor { void visit(Digest digest, BasicFileAttributes file) throws IOException; }
+    interface Visitor {
+        void visit(Digest digest, BasicFileAttributes file) throws IOException;
+    }
 
-/** Visits the files of complete blobs. Files that are not named by a digest are removed. */
-void visitBlobFiles(Visitor visitor) throws IOException { visit(blobs, StoreLayout::publicName, visitor); visit(privateBlobs, names::ofFile, visitor); }
+    /** Visits the files of complete blobs. Files that are not named by a digest are removed. */
+    void visitBlobFiles(Visitor visitor) throws IOException {
+        visit(blobs, StoreLayout::publicName, visitor);
+        visit(privateBlobs, names::ofFile, visitor);
+    }
 
-/** The sizes of the partial files, or {@link #LINK_BYTES}. Files that are not named by a digest are removed. */
-Map<Digest, Long> partialFiles() throws IOException { Map<Digest, Long> sizes = new HashMap<>();
-Visitor visitor = (digest, file) -> sizes.put(digest, sizeOf(file));
-visit(partials, StoreLayout::publicName, visitor); visit(privatePartials, names::ofFile, visitor); return sizes; }
+    /** The sizes of the partial files, or {@link #LINK_BYTES}. Files that are not named by a digest are removed. */
+    Map<Digest, Long> partialFiles() throws IOException {
+        Map<Digest, Long> sizes = new HashMap<>();
+        Visitor visitor = (digest, file) -> sizes.put(digest, sizeOf(file));
+        visit(partials, StoreLayout::publicName, visitor);
+        visit(privatePartials, names::ofFile, visitor);
+        return sizes;
+    }
 
-static long sizeOf(BasicFileAttributes file) { return file.isSymbolicLink() ? LINK_BYTES : file.size(); }
+    static long sizeOf(BasicFileAttributes file) {
+        return file.isSymbolicLink() ? LINK_BYTES : file.size();
+    }
 
-private static Optional<Digest> publicName(String fileName) {
+    private static Optional<Digest> publicName(String fileName) {
         return Digest.tryParse("sha256:" + fileName);
     }
 
-    private static void visit(Path directory, Function<String, Optional<Digest>> name, Visitor visitor) throws IOException {
+    private static void visit(Path directory, Function<String, Optional<Digest>> name, Visitor visitor)
+            throws IOException {
         try (DirectoryStream<Path> entries = Files.newDirectoryStream(directory)) {
             for (Path entry : entries) {
                 BasicFileAttributes attributes =
                         Files.readAttributes(entry, BasicFileAttributes.class, LinkOption.NOFOLLOW_LINKS);
                 Optional<Digest> digest = name.apply(entry.getFileName().toString());
-                if (digest.isPresent() && (attributes.isRegularFile() || attributes.isSymbolicLink())) { visitor.visit(digest.get(), attributes);
+                if (digest.isPresent() && (attributes.isRegularFile() || attributes.isSymbolicLink())) {
+                    visitor.visit(digest.get(), attributes);
                 } else if (attributes.isDirectory()) {
                     log.warn("ignoring {}: it is not a blob", entry);
                 } else {

@@ -19,8 +19,6 @@ public record StoredBlob(Digest digest, long sizeBytes, String mediaType, Set<St
         sources = Set.copyOf(sources);
     }
 
-
-
     public BlobSummary summary() {
         return new BlobSummary(digest, sizeBytes, lastUse);
     }

@@ -1,21 +1,17 @@
 package ringpull.store;
 
-import java.util.stream.Collectors;
-
-import java.util.ArrayList;
-
-import java.util.Optional;
-
-import java.time.Instant;
-
 import java.io.IOException;
+import java.time.Instant;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
+import java.util.stream.Collectors;
 import ringpull.core.blob.Digest;
 import ringpull.core.files.FileProblem;
 import ringpull.core.text.Quantities;
@@ -30,17 +26,17 @@ public final class UserShare {
     private static final double ALL_USERS = 2 / 3.0;
 
     /** One user may have one in this many of the blobs that the store may have. */
-private static final int BLOBS_DIVISOR = 4;
+    private static final int BLOBS_DIVISOR = 4;
 
-/** A full share evicts one in this many of its blobs ahead of need, so that it need not sort them for each download. */
-private static final int AHEAD_DIVISOR = 256;
+    /** A full share evicts one in this many of its blobs ahead of need, so that it need not sort them for each download. */
+    private static final int AHEAD_DIVISOR = 256;
 
-private final FileBlobStore store;
+    private final FileBlobStore store;
     private final BlobPins pins;
     private final LongSupplier limitBytes;
 
-/** At least what the user has downloaded and is still stored. Guarded by the monitor of {@link BlobPins#userOwners}. */
-private Amount downloaded = Amount.NONE;
+    /** At least what the user has downloaded and is still stored. Guarded by the monitor of {@link BlobPins#userOwners}. */
+    private Amount downloaded = Amount.NONE;
 
     /** @param sizeBytes what the share was charged */
     record Download(UserShare share, long sizeBytes) {}
@@ -81,11 +77,15 @@ private Amount downloaded = Amount.NONE;
             }
         }
         Map<Digest, Long> missing = new HashMap<>(admitted);
-missing.keySet().removeIf(digest -> !isMissing(digest));
-if (downloads) {
-Amount limit = new Amount(blobsMax(), limitBytes.getAsLong());
-downloaded = downloaded.plus(amount(missing));
-if (downloaded.minus(limit).isPositive()) { pinned.putAll(admitted); downloaded = evictBeside(pinned, limit); } }
+        missing.keySet().removeIf(digest -> !isMissing(digest));
+        if (downloads) {
+            Amount limit = new Amount(blobsMax(), limitBytes.getAsLong());
+            downloaded = downloaded.plus(amount(missing));
+            if (downloaded.minus(limit).isPositive()) {
+                pinned.putAll(admitted);
+                downloaded = evictBeside(pinned, limit);
+            }
+        }
         owner.pinInStore(admitted);
         pins.userOwners.put(owner, this);
         missing.forEach((digest, sizeBytes) -> pins.downloadedFor.merge(
@@ -150,49 +150,80 @@ if (downloaded.minus(limit).isPositive()) { pinned.putAll(admitted); downloaded 
 
     /** The space that the store can free without evicting a pinned blob, or one without an origin. */
     private long storeBytes() {
-        
+
         return Math.max(0, store.usage().quotaBytes() - pins.pinnedBytes() - pins.irreplaceableBytes());
     }
 
     /** Evicts the user's earlier downloads until they fit beside these blobs. Partial files go first. Returns the new total. */
     private Amount evictBeside(Map<Digest, Long> current, Amount limit) throws StoreFull {
-Map<Digest, Long> own = new HashMap<>(current);
-own.keySet().removeIf(digest -> !isMissing(digest) && !isOwn(digest));
-Amount needed = amount(own);
-if (needed.blobs() > limit.blobs()) { throw tooMany(limit); }
-List<BlobSummary> all = earlierDownloads(current.keySet());
-List<BlobSummary> earlier = all.stream().filter(blob -> store.isEvictable(blob.digest())).toList();
-Amount left = amount(earlier);
-Amount exempt = amount(all).minus(left);
-Amount room = new Amount(limit.blobs() - needed.blobs(), Math.max(0, limit.bytes() - needed.bytes()));
-int ahead = left.minus(room).isPositive() ? earlier.size() / AHEAD_DIVISOR : 0;
-for (BlobSummary oldest : earlier) {
-if ((left.minus(room).isPositive() || ahead-- > 0) && discard(oldest.digest())) { left = left.minusBlob(oldest.sizeBytes()); } }
-if (left.bytes() > room.bytes()) { throw full(needed.bytes(), left.bytes(), "your earlier downloads that are running, or are only copies,"); }
-if (left.blobs() > room.blobs()) { throw tooMany(limit); }
-return needed.plus(left).plus(exempt); }
+        Map<Digest, Long> own = new HashMap<>(current);
+        own.keySet().removeIf(digest -> !isMissing(digest) && !isOwn(digest));
+        Amount needed = amount(own);
+        if (needed.blobs() > limit.blobs()) {
+            throw tooMany(limit);
+        }
+        List<BlobSummary> all = earlierDownloads(current.keySet());
+        List<BlobSummary> earlier =
+                all.stream().filter(blob -> store.isEvictable(blob.digest())).toList();
+        Amount left = amount(earlier);
+        Amount exempt = amount(all).minus(left);
+        Amount room = new Amount(limit.blobs() - needed.blobs(), Math.max(0, limit.bytes() - needed.bytes()));
+        int ahead = left.minus(room).isPositive() ? earlier.size() / AHEAD_DIVISOR : 0;
+        for (BlobSummary oldest : earlier) {
+            if ((left.minus(room).isPositive() || ahead-- > 0) && discard(oldest.digest())) {
+                left = left.minusBlob(oldest.sizeBytes());
+            }
+        }
+        if (left.bytes() > room.bytes()) {
+            throw full(needed.bytes(), left.bytes(), "your earlier downloads that are running, or are only copies,");
+        }
+        if (left.blobs() > room.blobs()) {
+            throw tooMany(limit);
+        }
+        return needed.plus(left).plus(exempt);
+    }
 
-/** The user's other downloads, the least recently used first. Forgets those that are gone. */
-private List<BlobSummary> earlierDownloads(Set<Digest> except) {
-Set<Digest> partial = store.partials().stream().map(BlobStore.PartialInfo::digest).collect(Collectors.toSet());
-List<BlobSummary> earlier = new ArrayList<>();
-pins.downloadedFor.forEach((digest, download) -> {
-if (equals(download.share) && !except.contains(digest)) {
-Optional<BlobSummary> stored = store.summary(digest);
-if (stored.isPresent() || partial.contains(digest) || pins.isPinned(digest)) { earlier.add(stored.orElse(new BlobSummary(digest, download.sizeBytes, Instant.EPOCH))); }
-else { pins.downloadedFor.remove(digest); } } });
-earlier.sort(Comparator.comparing(BlobSummary::lastUse));
-return earlier; }
+    /** The user's other downloads, the least recently used first. Forgets those that are gone. */
+    private List<BlobSummary> earlierDownloads(Set<Digest> except) {
+        Set<Digest> partial =
+                store.partials().stream().map(BlobStore.PartialInfo::digest).collect(Collectors.toSet());
+        List<BlobSummary> earlier = new ArrayList<>();
+        pins.downloadedFor.forEach((digest, download) -> {
+            if (equals(download.share) && !except.contains(digest)) {
+                Optional<BlobSummary> stored = store.summary(digest);
+                if (stored.isPresent() || partial.contains(digest) || pins.isPinned(digest)) {
+                    earlier.add(stored.orElse(new BlobSummary(digest, download.sizeBytes, Instant.EPOCH)));
+                } else {
+                    pins.downloadedFor.remove(digest);
+                }
+            }
+        });
+        earlier.sort(Comparator.comparing(BlobSummary::lastUse));
+        return earlier;
+    }
 
-private long blobsMax() throws StoreFull {
-try { return store.blobsMax() / BLOBS_DIVISOR; } catch (IOException e) { throw diskFailed(e); } }
+    private long blobsMax() throws StoreFull {
+        try {
+            return store.blobsMax() / BLOBS_DIVISOR;
+        } catch (IOException e) {
+            throw diskFailed(e);
+        }
+    }
 
-private static StoreFull tooMany(Amount limit) {
-return new StoreFull("not enough space in your share of the store: it can hold " + limit.blobs() + " blobs. Use pull --to, which bypasses the share, or ask an administrator to raise" + " [store] max_blobs or to free inodes"); }
+    private static StoreFull tooMany(Amount limit) {
+        return new StoreFull("not enough space in your share of the store: it can hold " + limit.blobs()
+                + " blobs. Use pull --to, which bypasses the share, or ask an administrator to raise"
+                + " [store] max_blobs or to free inodes");
+    }
 
-private static Amount amount(Map<Digest, Long> blobs) { return new Amount(blobs.size(), sum(blobs, Set.of())); }
+    private static Amount amount(Map<Digest, Long> blobs) {
+        return new Amount(blobs.size(), sum(blobs, Set.of()));
+    }
 
-private static Amount amount(List<BlobSummary> blobs) { return new Amount(blobs.size(), blobs.stream().mapToLong(BlobSummary::sizeBytes).sum()); }
+    private static Amount amount(List<BlobSummary> blobs) {
+        return new Amount(
+                blobs.size(), blobs.stream().mapToLong(BlobSummary::sizeBytes).sum());
+    }
 
     private boolean discard(Digest digest) throws StoreFull {
         if (store.find(digest).filter(blob -> !BlobOrigins.hasOrigin(blob)).isPresent()
@@ -202,9 +233,14 @@ private static Amount amount(List<BlobSummary> blobs) { return new Amount(blobs.
         try {
             return store.discard(digest);
         } catch (IOException e) {
-            throw diskFailed(e); } }
+            throw diskFailed(e);
+        }
+    }
 
-private static StoreFull diskFailed(IOException e) { return new StoreFull("cannot free space in your share of the store (" + FileProblem.describe(e) + "): ask an administrator to check the disk"); }
+    private static StoreFull diskFailed(IOException e) {
+        return new StoreFull("cannot free space in your share of the store (" + FileProblem.describe(e)
+                + "): ask an administrator to check the disk");
+    }
 
     private StoreFull full(long neededBytes, long usedBytes, String users) {
         return new StoreFull("not enough space in your share of the store: " + Quantities.bytes(neededBytes)

@@ -31,6 +31,7 @@ import ringpull.cluster.ring.Member;
 import ringpull.cluster.ring.MemberId;
 import ringpull.cluster.ring.Membership;
 import ringpull.cluster.ring.wire.ControlPort;
+import ringpull.cluster.ring.wire.FixedBlobs;
 import ringpull.cluster.ring.wire.RingNode;
 import ringpull.cluster.swarm.Statement;
 import ringpull.cluster.swarm.StatementFilter;
@@ -95,7 +96,7 @@ class WithdrawnTagsTest {
                     .limit(1)
                     .map(first -> "127.0.0.1:" + first.ring.self().controlPort())
                     .toArray(String[]::new);
-            ring = RingNode.start(port, self, TestConfig.ring("test", seeds), Map.of(), Timeouts.STRETCHED);
+            ring = FixedBlobs.start(port, self, TestConfig.ring("test", seeds), Map.of(), Timeouts.STRETCHED);
             swarm = SwarmNode.start(ring, "test", effect -> {});
             HomeClient homes = new HomeClient(ring, swarm, "test", System::nanoTime);
             access = new RepositoryAccess(

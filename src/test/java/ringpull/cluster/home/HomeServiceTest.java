@@ -21,6 +21,7 @@ import ringpull.UncaughtExceptions;
 import ringpull.cluster.ring.Member;
 import ringpull.cluster.ring.MemberId;
 import ringpull.cluster.ring.wire.ControlPort;
+import ringpull.cluster.ring.wire.FixedBlobs;
 import ringpull.cluster.ring.wire.RingNode;
 import ringpull.cluster.swarm.Statement;
 import ringpull.cluster.swarm.StatementFilter;
@@ -53,7 +54,7 @@ class HomeServiceTest {
         ControlPort port = ControlPort.bind(anywhere, Optional.empty());
         Member self = new Member(
                 ID, 1, "n", List.of("127.0.0.1"), port.address().getPort(), 1, "", "", List.of(SwarmNode.TRANSPORT));
-        try (RingNode ring = RingNode.start(port, self, TestConfig.ring("test"), Map.of(), Timeouts.STRETCHED);
+        try (RingNode ring = FixedBlobs.start(port, self, TestConfig.ring("test"), Map.of(), Timeouts.STRETCHED);
                 SwarmNode swarm = SwarmNode.start(ring, "test", effect -> {})) {
             HomeService service = new HomeService(
                     "test",

@@ -21,6 +21,7 @@ import ringpull.cluster.ring.Member;
 import ringpull.cluster.ring.MemberId;
 import ringpull.cluster.ring.Membership.MemberState;
 import ringpull.cluster.ring.wire.ControlPort;
+import ringpull.cluster.ring.wire.FixedBlobs;
 import ringpull.cluster.ring.wire.RingNode;
 import ringpull.cluster.swarm.wire.Ping;
 import ringpull.cluster.swarm.wire.SwarmNode;
@@ -81,7 +82,7 @@ class HomesTest {
         List<String> transports = List.of("tcp", SwarmNode.TRANSPORT);
         Member self = new Member(
                 id, 1, "node-" + id, List.of("127.0.0.1"), port.address().getPort(), 1, "", "", transports);
-        return RingNode.start(port, self, TestConfig.ring("test", seeds), Map.of(), Timeouts.STRETCHED);
+        return FixedBlobs.start(port, self, TestConfig.ring("test", seeds), Map.of(), Timeouts.STRETCHED);
     }
 
     @AfterEach

@@ -20,6 +20,7 @@ import ringpull.cluster.ring.Member;
 import ringpull.cluster.ring.MemberId;
 import ringpull.cluster.ring.Membership.MemberState;
 import ringpull.cluster.ring.wire.ControlPort;
+import ringpull.cluster.ring.wire.FixedBlobs;
 import ringpull.cluster.ring.wire.RingNode;
 import ringpull.cluster.swarm.wire.SwarmNode;
 import ringpull.core.blob.Digest;
@@ -79,7 +80,7 @@ class ImportedNamesTest {
         String[] seeds = ring.isEmpty()
                 ? new String[0]
                 : new String[] {new Address("127.0.0.1", ring.getFirst().self().controlPort()).toString()};
-        RingNode node = RingNode.start(port, self, TestConfig.ring("test", seeds), Map.of(), Timeouts.STRETCHED);
+        RingNode node = FixedBlobs.start(port, self, TestConfig.ring("test", seeds), Map.of(), Timeouts.STRETCHED);
         open.add(node);
         ring.add(node);
     }

@@ -16,6 +16,7 @@ import org.junit.jupiter.api.io.TempDir;
 import ringpull.cluster.ring.Member;
 import ringpull.cluster.ring.MemberId;
 import ringpull.cluster.ring.wire.ControlPort;
+import ringpull.cluster.ring.wire.FixedBlobs;
 import ringpull.cluster.ring.wire.RingNode;
 import ringpull.core.blob.Digest;
 import ringpull.core.config.Config;
@@ -99,7 +100,7 @@ public abstract class DiskLeasesFixture {
                 "",
                 "",
                 transports);
-        RingNode node = RingNode.start(port, self, TestConfig.ring("test", seeds), Map.of());
+        RingNode node = FixedBlobs.start(port, self, TestConfig.ring("test", seeds), Map.of());
         open.add(node);
         return new Joined(node, port.address());
     }

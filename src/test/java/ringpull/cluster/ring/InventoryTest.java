@@ -42,7 +42,7 @@ class InventoryTest {
         private Delta lackedBy(Copy other, RandomGenerator random) {
             Inventory theirs = other.inventory;
             if (theirs.nextSegment() == 0 && inventory.remembers(theirs.version())) {
-                return inventory.since(OWNER, index, theirs.version(), 1 + random.nextInt(6));
+                return inventory.since(OWNER, theirs.version(), 1 + random.nextInt(6));
             }
             int first = theirs.nextSegment();
             int end = Math.min(Delta.SEGMENTS, first + 1 + random.nextInt(Delta.SEGMENTS / 2));
@@ -90,19 +90,36 @@ class InventoryTest {
     }
 
     @Test
-    void whatANodeWasRefusedIsNotPassedOnAsABlobOfNoBytes() {
+    void aChangeIsPassedOnEvenIfTheIndexLacksIt() {
         Copy own = new Copy();
         Copy refused = new Copy();
         Copy third = new Copy();
         own.inventory.hold(own.index, own.owner, Fingerprint.of(digest(1)), 3_000_000);
         own.inventory.hold(own.index, own.owner, Fingerprint.of(digest(2)), 5);
-        refused.apply(own.inventory.since(OWNER, own.index, 0, 9));
+        refused.apply(own.inventory.since(OWNER, 0, 9));
 
-        refused.index.remove(
-                refused.inventory.slot(), Fingerprint.of(digest(1))); // as after an answer that it is not there
-        third.apply(refused.inventory.since(OWNER, refused.index, 0, 9));
+        refused.index.remove(refused.inventory.slot(), Fingerprint.of(digest(1)));
+        third.apply(refused.inventory.since(OWNER, 0, 9));
 
-        assertThat(third.held()).isEqualTo(Map.of(digest(2), 5L));
+        assertThat(third.held()).isEqualTo(Map.of(digest(1), 3_000_000L, digest(2), 5L));
+    }
+
+    @Test
+    void aChangeCountsBeforeEarlierOnesHaveArrived() {
+        Copy own = new Copy();
+        Copy copy = new Copy();
+        for (int i = 1; i <= 3; i++) {
+            own.inventory.hold(own.index, own.owner, Fingerprint.of(digest(i)), i);
+        }
+        copy.apply(own.inventory.since(OWNER, 0, 1));
+        copy.apply(own.inventory.since(OWNER, 2, 1));
+
+        assertThat(copy.held()).containsOnlyKeys(digest(1), digest(3));
+        assertThat(copy.inventory.isComplete()).isFalse();
+
+        copy.apply(own.inventory.since(OWNER, 1, 2));
+        assertThat(copy.held()).hasSize(3);
+        assertThat(copy.inventory.isComplete()).isTrue();
     }
 
     private static void change(Copy own, Map<Digest, Long> truth, RandomGenerator random) {

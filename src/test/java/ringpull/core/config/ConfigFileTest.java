@@ -38,7 +38,8 @@ class ConfigFileTest {
                         + " port=7749, memoryBytes=268435456, maxWait=PT1S, spin=PT0S]]");
         assertThat(config.ring().seeds()).isEmpty();
         assertThat(config.ring().remoteCommands()).isTrue();
-        assertThat(config.store()).hasToString("Store[quota=Share[share=0.2], minFree=Optional.empty, scrub=PT720H, maxBlobs=2000000]");
+        assertThat(config.store())
+                .hasToString("Store[quota=Share[share=0.2], minFree=Optional.empty, scrub=PT720H, maxBlobs=2000000]");
         assertThat(config.users()).hasToString("Users[groups=[], share=Share[share=0.25]]");
         assertThat(config.mirror())
                 .hasToString("Mirror[address=127.0.0.1, port=7745, tagStaleMax=PT24H, checkRuntime=true,"
@@ -189,8 +190,8 @@ class ConfigFileTest {
                 .hasToString("Ring[cluster=lab, seeds=[gpu-1, gpu-2:7746, [fd00::1]:7746], announce=ZONE, weight=7,"
                         + " remoteCommands=false]");
         assertThat(config.store())
-                .hasToString(
-                        "Store[quota=Bytes[bytes=1649267441664], minFree=Optional[Bytes[bytes=1000]], scrub=PT0S, maxBlobs=2000000]");
+                .hasToString("Store[quota=Bytes[bytes=1649267441664], minFree=Optional[Bytes[bytes=1000]], scrub=PT0S,"
+                        + " maxBlobs=2000000]");
         assertThat(config.mirror())
                 .hasToString(
                         "Mirror[address=::1, port=0, tagStaleMax=PT168H, checkRuntime=false, privateAddresses=AUTO,"

@@ -1,7 +1,5 @@
 package ringpull.store.memory;
 
-import ringpull.store.BlobSummaries;
-
 import java.io.IOException;
 import java.util.Collection;
 import java.util.List;
@@ -10,6 +8,7 @@ import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.ImageName;
+import ringpull.store.BlobSummaries;
 import ringpull.store.Index;
 import ringpull.store.StoredBlob;
 import ringpull.store.TagRecords.TagRecord;
@@ -19,13 +18,18 @@ final class ForgetfulIndex implements Index {
     private final Map<Digest, Map<Integer, byte[]>> ladders = new ConcurrentHashMap<>();
     private final Map<Digest, Map<Integer, byte[]>> claims = new ConcurrentHashMap<>();
 
-    private final Map<Digest, StoredBlob> records = new ConcurrentHashMap<>(); private volatile boolean closed;
+    private final Map<Digest, StoredBlob> records = new ConcurrentHashMap<>();
+    private volatile boolean closed;
 
     @Override
     public Contents load() {
-        return new Contents(new BlobSummaries(), Map.of(), Map.of()); }
+        return new Contents(new BlobSummaries(), Map.of(), Map.of());
+    }
 
-@Override public Optional<StoredBlob> blob(Digest digest) { return Optional.ofNullable(records.get(digest)); }
+    @Override
+    public Optional<StoredBlob> blob(Digest digest) {
+        return Optional.ofNullable(records.get(digest));
+    }
 
     private void requireOpen() throws IOException {
         if (closed) {
@@ -38,7 +42,8 @@ final class ForgetfulIndex implements Index {
         requireOpen();
         blobs.forEach((blob, pages) -> {
             keep(ladders, blob.digest(), 0, pages);
-            claims.remove(blob.digest()); records.put(blob.digest(), blob);
+            claims.remove(blob.digest());
+            records.put(blob.digest(), blob);
         });
     }
 
@@ -87,13 +92,15 @@ final class ForgetfulIndex implements Index {
 
     @Override
     public void update(Collection<StoredBlob> blobs) throws IOException {
-        requireOpen(); blobs.forEach(blob -> records.put(blob.digest(), blob));
+        requireOpen();
+        blobs.forEach(blob -> records.put(blob.digest(), blob));
     }
 
     @Override
     public void remove(Digest digest) throws IOException {
         requireOpen();
-        ladders.remove(digest); records.remove(digest);
+        ladders.remove(digest);
+        records.remove(digest);
         claims.remove(digest);
     }
 

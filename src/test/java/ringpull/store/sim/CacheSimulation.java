@@ -1,19 +1,17 @@
 package ringpull.store.sim;
 
-import java.util.Comparator;
-
-import ringpull.store.Amount;
-
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.Collections;
+import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.stream.Stream;
 import ringpull.cluster.ring.Keepers;
+import ringpull.store.Amount;
 import ringpull.store.EvictionOrder;
 
 /** Replays a trace on a ring of stores. A node reads a blob from its store, from other holders, or else from the origin. */
@@ -96,7 +94,13 @@ public final class CacheSimulation {
     }
 
     private List<Copy> inEvictionOrder(Trace.Step step, long bytes) {
-        var stored = stores.get(step.node()).values(); return EvictionOrder.choose(new Amount(0, bytes), stored.stream().sorted(Comparator.comparing(EvictionOrder.Entry::lastUse)).iterator(), stored.stream().mapToLong(EvictionOrder.Entry::freedBytes).sum(),
+        var stored = stores.get(step.node()).values();
+        return EvictionOrder.choose(
+                new Amount(0, bytes),
+                stored.stream()
+                        .sorted(Comparator.comparing(EvictionOrder.Entry::lastUse))
+                        .iterator(),
+                stored.stream().mapToLong(EvictionOrder.Entry::freedBytes).sum(),
                 step.time(),
                 _ -> EvictionOrder.Loss.DOWNLOAD,
                 copy -> copies(step.node(), copy.blob));

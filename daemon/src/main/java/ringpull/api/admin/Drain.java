@@ -19,7 +19,6 @@ import ringpull.core.blob.Digest;
 import ringpull.core.files.WholeFile;
 import ringpull.core.text.Problem;
 import ringpull.store.FileBlobStore;
-import ringpull.store.StoredBlob;
 import ringpull.v1.DrainEvent;
 import ringpull.v1.DrainRequest;
 
@@ -116,19 +115,12 @@ public final class Drain {
             boolean wasDrained = ring.isDrained();
             if (wasDrained) {
                 ring.setDrained(false);
-                store.list().forEach(this::announce);
+                ring.holdAll();
                 log.info("resumed work for other nodes");
             }
             return wasDrained;
         } finally {
             turn.release();
-        }
-    }
-
-    private void announce(StoredBlob blob) {
-        ring.hold(blob.digest(), blob.sizeBytes());
-        if (store.find(blob.digest()).isEmpty()) {
-            ring.drop(blob.digest()); // it was evicted meanwhile
         }
     }
 

@@ -117,6 +117,7 @@ public final class Doctor {
         List<Diagnosis> ofMirror = new ArrayList<>(mirror.examine());
         containerdWarnings.forEach(
                 warning -> ofMirror.add(Diagnosis.note("containerd", warning.problem(), warning.remedy())));
+        ofMirror.addAll(NeighbourTables.examine(sys.resolveSibling("proc")));
         return new Report(ofMirror, diagnoses, ports, wanted, nvmeof.examine(), nvmeof.isWanted());
     }
 

@@ -25,6 +25,11 @@ public interface RecordPeers {
         return List.of();
     }
 
+    /** Like {@link #announcers}, but may ask other members; see {@link Holders#find}. */
+    default List<Member> findAnnouncers(Digest marker) {
+        return announcers(marker);
+    }
+
     /** Whether members are authenticated. If not, they do not exchange records. */
     default boolean shareRecords() {
         return false;
@@ -60,6 +65,13 @@ public interface RecordPeers {
             @Override
             public List<Member> announcers(Digest marker) {
                 return ring.holders(marker).stream().map(Holders.Holder::member).toList();
+            }
+
+            @Override
+            public List<Member> findAnnouncers(Digest marker) {
+                return ring.find(marker, true).stream()
+                        .map(Holders.Holder::member)
+                        .toList();
             }
 
             @Override

@@ -133,7 +133,7 @@ public final class SharedRecords {
 
     /** As {@link #find}, but always asks the key's home and the members that follow it. Blocks for about a second at most. */
     public List<Found> search(ImageName key) throws InterruptedException {
-        Optional<Found> others = peers.recall(key, announcers(key))
+        Optional<Found> others = peers.recall(key, peers.findAnnouncers(marker(key)))
                 .filter(known -> !known.verdict().isRefusal())
                 .map(known -> new Found(known.tag().digest(), known.tag().sizeBytes(), known.age(), known.member()));
         return Stream.concat(own(key).stream(), others.stream())

@@ -17,6 +17,9 @@ final class AntiEntropy {
 
     private static final int NTH_TO_ANYONE = 10;
 
+    /** One in this many rounds may go to a member whose inventory this node knows only in part. */
+    private static final int NTH_TO_OWNER = 3;
+
     /** While joining, one in this many rounds goes to a random member instead of a recent contact. */
     private static final int JOINING_NTH_TO_ANYONE = 6;
 
@@ -110,6 +113,10 @@ final class AntiEntropy {
         if (!progress.hasJoined()) {
             return partnerToJoin();
         }
+        int[] lossy = roundCount % NTH_TO_OWNER == 1 ? peers.index().restorable() : new int[0];
+        if (lossy.length > 0) {
+            return requestAgain(lossy[random.nextInt(lossy.length)]);
+        }
         int gone = roundCount % NTH_TO_GONE == 0 && peers.known().tombstones() > 0
                 ? peers.randomMembers().anyGone()
                 : MemberNumbers.NONE;
@@ -119,6 +126,13 @@ final class AntiEntropy {
         return roundCount % NTH_TO_ANYONE == NTH_TO_ANYONE / 2
                 ? peers.randomMembers().any()
                 : peers.neighbours().any();
+    }
+
+    private int requestAgain(int owner) {
+        long hash = peers.hashTrees().inventoryHash(owner);
+        peers.table().inventory(owner).requestAgain();
+        peers.hashTrees().inventoryChanged(owner, hash);
+        return owner;
     }
 
     private int partnerToJoin() {

@@ -35,6 +35,10 @@ final class AntiEntropyRound implements Exchanges.Reply {
     /** This node's versions of the inventories that differ, at the time it requested the missing changes. */
     private List<Version> askedInventories = List.of();
 
+    /** The same, at the start of the current batch of parts. */
+    private List<Version> differing = List.of();
+
+    private boolean isFast;
     private int questions;
     private int wantedMembers;
     private long salt;
@@ -105,6 +109,7 @@ final class AntiEntropyRound implements Exchanges.Reply {
 
     @Override
     public void answered(GossipMessage message) {
+        isFast = message.has(GossipMessage.FAST_REPAIR);
         switch (message.body()) {
             case MessageBody.Compared compared -> compared(message.sender(), compared);
             case MessageBody.Listed listed -> listed(message.sender(), listed);
@@ -125,6 +130,8 @@ final class AntiEntropyRound implements Exchanges.Reply {
             case MessageBody.Repair b -> failed(NO_ANSWER);
             case MessageBody.Check b -> failed(NO_ANSWER);
             case MessageBody.Checked b -> failed(NO_ANSWER);
+            case MessageBody.Find b -> failed(NO_ANSWER);
+            case MessageBody.Found b -> failed(NO_ANSWER);
             case MessageBody.Unknown b -> failed(NO_ANSWER);
         }
     }
@@ -179,7 +186,8 @@ final class AntiEntropyRound implements Exchanges.Reply {
 
     private void next() {
         MessageBody.Part part = part();
-        if (part == MessageBody.Part.STATES && !isIncomplete) {
+        // A node that can search for holders need not wait for the inventories.
+        if ((part == MessageBody.Part.STATES || (sameMembers && isFast)) && !isIncomplete) {
             progress.fullySynced();
         }
         ArrayDeque<Bucket> open = buckets(part);
@@ -223,6 +231,7 @@ final class AntiEntropyRound implements Exchanges.Reply {
             next();
         } else {
             askedInventories = repair.known();
+            differing = askedInventories;
             ask(repair, bundle);
         }
     }
@@ -243,6 +252,10 @@ final class AntiEntropyRound implements Exchanges.Reply {
         }
         // A large inventory arrives in parts. Request the rest now, because the next round's peer may have less of it.
         askedInventories = differences.unfinished(askedInventories);
+        if (askedInventories.isEmpty() && isFast) {
+            differing = differences.stillMissing(differing);
+            askedInventories = differing;
+        }
         if (askedInventories.isEmpty() || questions >= QUESTIONS_MAX) {
             next();
         } else {

@@ -35,6 +35,10 @@ final class BlobTable {
         return upperSizes.length > 0;
     }
 
+    int blobs() {
+        return blobs;
+    }
+
     /** Exclusive upper bound of entry indexes. */
     int capacity() {
         return places.length;

@@ -93,7 +93,7 @@ final class Bundle {
     }
 
     /** Adds as many changes after version {@code from} as fit. The inventory must still have them in its log. */
-    boolean add(Rumor owner, Inventory inventory, HolderIndex index, long from) {
+    boolean add(Rumor owner, Inventory inventory, long from) {
         int room = Math.min(
                 RingLimits.CHANGES_PER_MESSAGE - changeCount,
                 (bytesLeft - Delta.FIXED_BYTES_MAX) / Change.ENCODED_BYTES_MAX);
@@ -101,7 +101,7 @@ final class Bundle {
             truncated = true;
             return false;
         }
-        Delta delta = inventory.since(owner, index, from, room);
+        Delta delta = inventory.since(owner, from, room);
         truncated |= delta.to() < inventory.version();
         return add(delta);
     }

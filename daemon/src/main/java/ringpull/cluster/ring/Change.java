@@ -13,8 +13,13 @@ public record Change(long version, long blob, long sizeBytes) {
     /** Size value that marks a blob as removed from the inventory. */
     public static final long REMOVED = -1;
 
+    /** The fingerprint of {@link Ring#UNANNOUNCED}. */
+    static final long UNANNOUNCED = Fingerprint.of(Ring.UNANNOUNCED);
+
     /** Upper bound of the encoded size in bytes. */
     static final int ENCODED_BYTES_MAX = 20;
+
+    private static final long LOSS_MARKER_BYTES = 0;
 
     public Change {
         RingLimits.within(version, RingLimits.COUNTER_MAX, "versions");
@@ -27,5 +32,14 @@ public record Change(long version, long blob, long sizeBytes) {
 
     boolean removed() {
         return sizeBytes == REMOVED;
+    }
+
+    /** Says that a part which begins at this segment lacks entries. Earlier releases pass it on like a blob. */
+    static Change lossMarker(int segment) {
+        return new Change(0, Delta.firstFingerprint(segment), LOSS_MARKER_BYTES);
+    }
+
+    boolean isLossMarker() {
+        return sizeBytes == LOSS_MARKER_BYTES && blob == Delta.firstFingerprint(Delta.segment(blob));
     }
 }

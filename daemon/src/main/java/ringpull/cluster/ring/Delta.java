@@ -57,6 +57,10 @@ public record Delta(
         return (int) (blob >>> (Long.SIZE - 10));
     }
 
+    static long firstFingerprint(int segment) {
+        return (long) segment << (Long.SIZE - 10);
+    }
+
     int encodedBytesMax() {
         return FIXED_BYTES_MAX + changes.size() * Change.ENCODED_BYTES_MAX;
     }

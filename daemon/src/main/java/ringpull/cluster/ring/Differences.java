@@ -35,6 +35,14 @@ final class Differences {
 
     static final int LARGE_RING_BYTES_AT_ONCE = 12 << 10;
 
+    /**
+     * A separate rate limit, and the size of a response, for a member's first copy of an inventory. Later repairs keep the low rate,
+     * because inventories that change quickly would otherwise keep the whole ring busy.
+     */
+    private static final int FIRST_COPY_BYTES_PER_SECOND = 4 << 20;
+
+    private static final int FIRST_COPY_BYTES = 256 << 10;
+
     /** A ring with more members than this counts as large. */
     static final int LARGE_RING_MEMBERS = 1_500;
 
@@ -46,6 +54,8 @@ final class Differences {
     private final TokenBucket budget = new TokenBucket(BYTES_PER_SECOND, BYTES_AT_ONCE);
     private final TokenBucket budgetInLargeRing =
             new TokenBucket(LARGE_RING_BYTES_PER_SECOND, LARGE_RING_BYTES_AT_ONCE);
+    private final TokenBucket firstCopyBudget =
+            new TokenBucket(FIRST_COPY_BYTES_PER_SECOND, FIRST_COPY_BYTES_PER_SECOND);
     private final Time time;
     private final Peers peers;
     private final MemberTable table;
@@ -232,7 +242,11 @@ final class Differences {
     }
 
     /** Responds with the entries that the requester lacks, and lists the inventories in which this node is behind. */
-    void repair(long exchange, Rumor asker, List<Rumor> given, MessageBody.Repair question) {
+    void repair(long exchange, GossipMessage message, MessageBody.Repair question) {
+        Rumor asker = message.sender();
+        if (message.has(GossipMessage.FAST_REPAIR) && givesFirstCopies(exchange, asker, question.known())) {
+            return;
+        }
         if (refusesBusy(exchange, asker, false, MEMBER_BYTES)) {
             return;
         }
@@ -250,10 +264,50 @@ final class Differences {
                 }
             }
         }
-        given.forEach(rumor -> correct(rumor, bundle));
+        message.rumors().forEach(rumor -> correct(rumor, bundle));
         List<Version> lacking = inventories.give(question.known(), bundle);
         spend(bundle.usedBytes());
         exchanges.answer(exchange, asker, new MessageBody.Repaired(lacking), bundle);
+    }
+
+    /** Responds and returns true if this node has large inventories of which the requester has no copy. */
+    private boolean givesFirstCopies(long exchange, Rumor asker, List<Version> known) {
+        List<Version> first =
+                known.stream().filter(version -> version.inventory() == 0).toList();
+        if (first.stream().mapToLong(this::entries).sum() * Change.ENCODED_BYTES_MAX <= LARGE_RING_BYTES_AT_ONCE) {
+            return false;
+        }
+        if (firstCopyBudget.available(time.nowNanos()) <= 0) {
+            exchanges.answer(exchange, asker, new MessageBody.Busy(), Bundle.empty());
+            return true;
+        }
+        Bundle bundle = new Bundle(FIRST_COPY_BYTES);
+        inventories.give(first, bundle);
+        firstCopyBudget.spend(bundle.usedBytes());
+        exchanges.answer(exchange, asker, new MessageBody.Repaired(List.of()), bundle);
+        return true;
+    }
+
+    private long entries(Version theirs) {
+        int member = table.find(theirs.member());
+        Inventory inventory =
+                member == MemberNumbers.NONE || table.member(member).epoch() != theirs.epoch()
+                        ? null
+                        : table.inventoryOrNull(member);
+        return inventory == null || inventory.version() == 0 ? 0 : inventory.blobCount();
+    }
+
+    /** The requested inventories of which this node still has no copy, if the response has completed others. */
+    List<Version> stillMissing(List<Version> asked) {
+        List<Version> first = asked.stream()
+                .filter(version -> version.inventory() == 0)
+                .map(version -> table.find(version.member()))
+                .filter(member -> member != MemberNumbers.NONE)
+                .map(peers::version)
+                .toList();
+        List<Version> missing =
+                first.stream().filter(version -> version.inventory() == 0).toList();
+        return missing.size() < first.size() ? missing : List.of();
     }
 
     /** Adds this node's newer state of a member to the bundle if the peer sent an outdated one. */

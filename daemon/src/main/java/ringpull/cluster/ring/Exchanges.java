@@ -128,7 +128,7 @@ final class Exchanges {
         return new GossipMessage(
                 cluster,
                 GossipMessage.PROTOCOL,
-                0,
+                GossipMessage.FAST_REPAIR,
                 peers.self(),
                 peers.health().score(),
                 bundle.rumors(),

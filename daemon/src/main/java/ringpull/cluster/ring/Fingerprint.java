@@ -1,6 +1,5 @@
 package ringpull.cluster.ring;
 
-import java.nio.ByteBuffer;
 import ringpull.core.blob.Digest;
 
 /**
@@ -28,7 +27,7 @@ final class Fingerprint {
     }
 
     static long of(Digest digest) {
-        
+
         long fingerprint = 0;
         for (int i = 0; i < Digest.SIZE_BYTES / Long.BYTES; i++) {
             fingerprint = mix(fingerprint ^ digest.word(i));

@@ -29,6 +29,9 @@ public record GossipMessage(
     /** The protocol version of this release. */
     public static final int PROTOCOL = 2;
 
+    /** The capability to receive the first copy of an inventory at a high rate, and to search for holders until then. */
+    static final long FAST_REPAIR = 1;
+
     public GossipMessage {
         rumors = List.copyOf(rumors);
         claims = List.copyOf(claims);
@@ -57,5 +60,9 @@ public record GossipMessage(
             List<Delta> deltas,
             MessageBody body) {
         this(cluster, protocol, capabilities, sender, 0, rumors, List.of(), Hashes.NONE, deltas, body);
+    }
+
+    boolean has(long capability) {
+        return (capabilities & capability) != 0;
     }
 }

@@ -154,7 +154,7 @@ final class GossipQueue {
             }
         }
         if (peers.sharesInventories(to)) {
-            takeInventories(bundle, copies);
+            takeInventories(bundle, copies, to);
         }
         budget.spend(bundle.usedBytes());
         return bundle;
@@ -215,7 +215,7 @@ final class GossipQueue {
         }
     }
 
-    private void takeInventories(Bundle bundle, int copies) {
+    private void takeInventories(Bundle bundle, int copies, Member to) {
         if (inventories.isEmpty()) {
             return;
         }
@@ -224,12 +224,12 @@ final class GossipQueue {
         for (Map.Entry<Integer, InventoryNews> entry : leastSentFirst) {
             int owner = entry.getKey();
             InventoryNews news = entry.getValue();
-            boolean current = peers.table().isKnown(owner)
-                    && peers.table().status(owner) != Status.DEAD
-                    && isRemembered(peers.table().inventory(owner), news.afterVersion);
-            if (current
-                    && !bundle.add(
-                            peers.rumor(owner), peers.table().inventory(owner), peers.index(), news.afterVersion)) {
+            Inventory inventory = peers.table().isKnown(owner) && peers.table().status(owner) != Status.DEAD
+                    ? peers.table().inventory(owner)
+                    : null;
+            boolean current =
+                    inventory != null && (inventory.ahead() != null || isRemembered(inventory, news.afterVersion));
+            if (inventory != null && !takeInventory(owner, inventory, news.afterVersion, bundle, to)) {
                 break;
             }
             news.copiesSent++;
@@ -237,6 +237,15 @@ final class GossipQueue {
                 inventories.remove(owner);
             }
         }
+    }
+
+    /** False if the changes do not fit. */
+    private boolean takeInventory(int owner, Inventory inventory, long from, Bundle bundle, Member to) {
+        Delta ahead = inventory.ahead();
+        if (ahead != null && !MemberVersion.isBefore04(to)) {
+            return ahead.encodedBytesMax() <= bundle.bytesLeft() && bundle.add(ahead);
+        }
+        return !isRemembered(inventory, from) || bundle.add(peers.rumor(owner), inventory, from);
     }
 
     private static boolean isRemembered(Inventory inventory, long from) {

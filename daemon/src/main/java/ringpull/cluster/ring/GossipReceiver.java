@@ -36,6 +36,8 @@ final class GossipReceiver {
             case MessageBody.Compares b -> false;
             case MessageBody.Check b -> false;
             case MessageBody.Checked b -> false;
+            case MessageBody.Find b -> false;
+            case MessageBody.Found b -> false;
             case MessageBody.Unknown b -> false;
         };
         learn(message.sender(), false);
@@ -108,7 +110,7 @@ final class GossipReceiver {
         long before = inventory.version();
         long hash = peers.hashTrees().inventoryHash(owner);
         Inventory.Outcome outcome = inventory.apply(delta, peers.index(), owner);
-        if (outcome == Inventory.Outcome.APPLIED) {
+        if (outcome == Inventory.Outcome.APPLIED || outcome == Inventory.Outcome.AHEAD) {
             peers.hashTrees().inventoryChanged(owner, hash);
             if (!repairs && delta.changes().size() <= GossipQueue.CHANGES_PER_INVENTORY) {
                 news.inventoryChanged(owner, before);

@@ -10,11 +10,15 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReferenceArray;
+import java.util.function.IntPredicate;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import ringpull.core.blob.Digest;
 
 /**
- * Maps blobs to their holders, at about five bytes per holder. Only the ring thread writes to the index. Any
+ * Maps blobs to their holders, within a limit on its memory. Only the ring thread writes to the index. Any
  * thread may read it, normally without taking a lock.
  *
  * <p>{@link #disown} hides an entry from lookups, but leaves it in the index, from which inventories are relayed to other members.
@@ -33,6 +37,17 @@ final class HolderIndex implements Holders {
     private static final int SLOTS_MAX = Character.MAX_VALUE;
     private static final int NOBODY = -1;
 
+    /** Upper estimates of the memory for a distinct blob, and for each of its holders. */
+    private static final long BLOB_BYTES = 25;
+
+    private static final long HOLDER_BYTES = 3;
+
+    /** The markers that even a full index stores. */
+    private static final Set<Long> ESSENTIAL = Stream.concat(
+                    Stream.of(Restriction.values()).map(Restriction::marker), Stream.of(Ring.UNANNOUNCED))
+            .map(Fingerprint::of)
+            .collect(Collectors.toUnmodifiableSet());
+
     private final AtomicReferenceArray<HolderSegment> segments = new AtomicReferenceArray<>(Delta.SEGMENTS);
     private final Map<Hint, Long> disowned = new ConcurrentHashMap<>();
     private final AtomicInteger size = new AtomicInteger();
@@ -45,6 +60,9 @@ final class HolderIndex implements Holders {
     private volatile int[] owners = new int[8];
 
     private int slots;
+    private final AtomicInteger blobs = new AtomicInteger();
+    private long limitBytes = Long.MAX_VALUE;
+    private boolean hasLosses;
     private int sweptSegments = Delta.SEGMENTS;
     private long sweepDueAtNanos = Time.NEVER;
 
@@ -61,6 +79,18 @@ final class HolderIndex implements Holders {
 
     @Override
     public List<Holder> holders(Digest digest) {
+        return holders(digest, _ -> true);
+    }
+
+    @Override
+    public List<Holder> confirmed(Digest digest) {
+        return holders(digest, owner -> {
+            Inventory inventory = table.inventoryOrNull(owner);
+            return inventory != null && inventory.isCurrent();
+        });
+    }
+
+    private List<Holder> holders(Digest digest, IntPredicate selects) {
         long blob = Fingerprint.of(digest);
         HolderSegment segment = segments.get(Delta.segment(blob));
         if (segment == null) {
@@ -73,14 +103,14 @@ final class HolderIndex implements Holders {
             char slot = found.holder(i);
             int owner = slot < currentOwners.length ? currentOwners[slot] : NOBODY;
             Member member = owner == NOBODY || owner == self ? null : table.memberOrNull(owner);
-            if (member != null && table.counts(owner) && !isDisowned(owner, member, blob)) {
+            if (member != null && table.counts(owner) && selects.test(owner) && !isDisowned(owner, member, blob)) {
                 holders.add(new Holder(member, found.sizeBytes(i)));
             }
         }
         return holders;
     }
 
-    private boolean isDisowned(int owner, Member member, long blob) {
+    boolean isDisowned(int owner, Member member, long blob) {
         return !disowned.isEmpty() && disowned.containsKey(new Hint(owner, member.epoch(), blob));
     }
 
@@ -155,6 +185,47 @@ final class HolderIndex implements Holders {
         return size.get();
     }
 
+    /** Called before the index is used. */
+    void limit(long bytes) {
+        limitBytes = bytes;
+    }
+
+    private long bytes() {
+        return BLOB_BYTES * blobs.get() + HOLDER_BYTES * size.get();
+    }
+
+    /** Whether ordinary entries are dropped. Thread-safe. */
+    boolean isFull() {
+        return bytes() >= limitBytes / 4 * 3;
+    }
+
+    /** The last quarter is reserved for markers, and for this node's group, for which it answers searches. */
+    boolean hasSpace(int slot, Change entry) {
+        return slot != NOBODY
+                && (!isFull()
+                        || owners[slot] == self
+                        || (entry.sizeBytes() == 1 && ESSENTIAL.contains(entry.blob()))
+                        || (bytes() < limitBytes
+                                && (entry.sizeBytes() == 1 || table.group(owners[slot]) == table.group(self))));
+    }
+
+    void noteLoss() {
+        hasLosses = true;
+    }
+
+    /** The members whose inventories lack entries for which there is ample space now. */
+    int[] restorable() {
+        if (!hasLosses || bytes() >= limitBytes / 8 * 7) {
+            return new int[0];
+        }
+        return IntStream.range(0, table.liveCount())
+                .map(table::live)
+                .filter(member -> bytes() < limitBytes / 2 || table.group(member) == table.group(self))
+                .filter(member -> table.inventory(member).isLossy()
+                        && table.inventory(member).blobCount() < Inventory.ENTRIES_MAX)
+                .toArray();
+    }
+
     long wakeAtNanos() {
         return sweepDueAtNanos;
     }
@@ -196,7 +267,7 @@ final class HolderIndex implements Holders {
      * @return whether the entry is new and was stored
      */
     boolean add(int slot, long blob, long sizeBytes, long version) {
-        if (slot == NOBODY || size.get() >= RingLimits.POSTINGS) {
+        if (slot == NOBODY) {
             return false;
         }
         if (!disowned.isEmpty()) {
@@ -210,8 +281,10 @@ final class HolderIndex implements Holders {
             segment = new HolderSegment();
             segments.set(number, segment);
         }
+        int blobsBefore = segment.blobs();
         boolean added = segment.add(blob, sizeBytes, (char) slot);
         if (added) {
+            blobs.addAndGet(segment.blobs() - blobsBefore);
             size.incrementAndGet();
         }
         return added;
@@ -220,8 +293,13 @@ final class HolderIndex implements Holders {
     /** Removes the slot from the blob's holders. Returns whether it was among them. */
     boolean remove(int slot, long blob) {
         HolderSegment segment = slot == NOBODY ? null : segments.get(Delta.segment(blob));
-        boolean removed = segment != null && segment.remove(blob, (char) slot);
+        if (segment == null) {
+            return false;
+        }
+        int blobsBefore = segment.blobs();
+        boolean removed = segment.remove(blob, (char) slot);
         if (removed) {
+            blobs.addAndGet(segment.blobs() - blobsBefore);
             size.decrementAndGet();
         }
         return removed;
@@ -234,11 +312,14 @@ final class HolderIndex implements Holders {
     }
 
     /** Removes the slot's entries in these segments, except for the given blobs. Returns the number removed. */
-    int retain(int slot, int first, int end, List<Change> blobs) {
+    int retain(int slot, int[] numbers, List<Change> listed) {
+        if (numbers.length == 0) {
+            return 0;
+        }
         Set<Long> kept = new HashSet<>();
-        blobs.forEach(change -> kept.add(change.blob()));
+        listed.forEach(change -> kept.add(change.blob()));
         List<Posting> gone = new ArrayList<>();
-        for (int number = first; number < end; number++) {
+        for (int number : numbers) {
             visit(number, (blob, bytes, holder) -> {
                 if (holder == slot && !kept.contains(blob)) {
                     gone.add(new Posting(slot, blob));

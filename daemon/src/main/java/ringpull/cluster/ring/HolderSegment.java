@@ -6,8 +6,8 @@ import java.util.concurrent.locks.StampedLock;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One segment of the {@link HolderIndex}. Maps blob fingerprints to their size and holders, at about four bytes per
- * holder in total. Writers take a lock. Readers read optimistically, and take the lock only if writes keep interfering.
+ * One segment of the {@link HolderIndex}. Maps blob fingerprints to their size and holders.
+ * Writers take a lock. Readers read optimistically, and take the lock only if writes keep interfering.
  */
 final class HolderSegment {
     private static final long SIZE_BYTES_MAX = (1L << 48) - 1;
@@ -171,6 +171,11 @@ final class HolderSegment {
         int at = table.find(fingerprint);
         int place = table.place(at);
         return place != 0 && holders.contains(place, holder) ? sizeBytes(at, holder) : -1;
+    }
+
+    /** Ring thread only. */
+    int blobs() {
+        return table.blobs();
     }
 
     /** Receives each (blob, holder) pair. */

@@ -40,6 +40,11 @@ public interface Holders {
         return holders(digest);
     }
 
+    /** The holders on which an eviction may rely: those that announce the blob in an inventory of which no change is known to be missing. */
+    default List<Holder> confirmed(Digest digest) {
+        return holders(digest);
+    }
+
     /**
      * Returns the distance to a member: 0 in the same rack, 1 in the same zone, 2 otherwise. Members without a
      * configured rack or zone share the unnamed one.

@@ -40,7 +40,7 @@ final class Inventories {
                 lacking.add(peers.version(member));
             } else if (inventory.version() > theirs.inventory()) {
                 if (theirs.segment() == 0 && inventory.remembers(theirs.inventory())) {
-                    bundle.add(peers.rumor(member), inventory, index, theirs.inventory());
+                    bundle.add(peers.rumor(member), inventory, theirs.inventory());
                 } else if (wholes.isEmpty()
                         || (theirs.segment() == segment && wholes.size() < WHOLE_INVENTORIES_AT_ONCE)) {
                     segment = theirs.segment();
@@ -65,6 +65,9 @@ final class Inventories {
                 places[slot] = parts.size();
             }
             parts.add(new ArrayList<>());
+            if (table.inventory(member).isLossy()) {
+                parts.getLast().add(Change.lossMarker(first));
+            }
         }
         int room = Math.min(
                 RingLimits.CHANGES_PER_MESSAGE / 2,
@@ -72,14 +75,16 @@ final class Inventories {
         int end = first;
         int[] found = {0};
         while (end < Delta.SEGMENTS && (end == first || found[0] < room)) {
-            index.visit(end, (blob, bytes, slot) -> {
-                int place = places[slot];
-                if (place >= 0) {
-                    parts.get(place).add(new Change(0, blob, bytes));
-                    found[0]++;
-                }
-            });
-            end++;
+            int segment = end++;
+            if (members.stream().anyMatch(member -> table.inventory(member).hasEntriesIn(segment))) {
+                index.visit(segment, (blob, bytes, slot) -> {
+                    int place = places[slot];
+                    if (place >= 0) {
+                        parts.get(place).add(new Change(0, blob, bytes));
+                        found[0]++;
+                    }
+                });
+            }
         }
         for (int i = 0; i < members.size(); i++) {
             Rumor owner = peers.rumor(members.get(i));

@@ -1,7 +1,10 @@
 package ringpull.cluster.ring;
 
 import java.util.ArrayList;
+import java.util.BitSet;
 import java.util.List;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Tracks one member's inventory: the version known to this node and a log of the latest changes. The blobs themselves
@@ -14,12 +17,15 @@ final class Inventory {
 
     static final int OWN_CHANGES_REMEMBERED = 1_024;
 
+    /** During a repair, new entries arrive before all outdated ones are removed. */
+    static final int ENTRIES_MAX = 2 * RingLimits.BLOBS_PER_MEMBER;
+
     private static final int NO_SLOT = -1;
     private static final long[] NONE = {};
 
     private final int logCapacity;
     private long[] log = NONE;
-    private boolean[] removals = {};
+    private long[] sizes = NONE;
     /** The log contains all changes after this version. */
     private long logAfterVersion;
 
@@ -31,6 +37,23 @@ final class Inventory {
 
     private long partsVersion;
     private int count;
+
+    /** The segments in which the member has had entries. */
+    private final BitSet segments = new BitSet(0);
+
+    /** The highest version in any delta, including those that could not be applied in order. */
+    private long heardVersion;
+
+    /** The latest changes that were applied ahead of missing ones. */
+    private @Nullable Delta ahead;
+
+    /** Whether entries are missing because an index was full, here or at a member that passed the inventory on. */
+    private boolean isLossy;
+
+    private boolean arePartsLossy;
+    private volatile boolean isCurrent;
+    private volatile boolean isComplete;
+
     private volatile int slot = NO_SLOT;
     private volatile int publishedCount;
     private volatile long publishedVersion;
@@ -43,6 +66,8 @@ final class Inventory {
     enum Outcome {
         APPLIED,
         KNOWN,
+        /** Earlier changes are missing. These were applied nevertheless, but the version stays. */
+        AHEAD,
         /** The delta was not applied, because earlier changes or parts are missing. */
         GAP
     }
@@ -54,6 +79,38 @@ final class Inventory {
     /** Returns the next segment expected while a full inventory arrives in parts, otherwise 0. */
     int nextSegment() {
         return nextSegment;
+    }
+
+    /** Whether no change is known to be missing. Thread-safe. */
+    boolean isCurrent() {
+        return isCurrent;
+    }
+
+    /** Whether the member has no other blobs than the index lists. Thread-safe. */
+    boolean isComplete() {
+        return isComplete;
+    }
+
+    boolean isLossy() {
+        return isLossy;
+    }
+
+    boolean hasEntriesIn(int segment) {
+        return segments.get(segment);
+    }
+
+    @Nullable
+    Delta ahead() {
+        return ahead;
+    }
+
+    /** Makes anti-entropy request the whole inventory again. The entries stay until then. */
+    void requestAgain() {
+        version = 0;
+        logAfterVersion = 0;
+        nextSegment = 0;
+        isLossy = false;
+        isCurrent = false;
     }
 
     /** Returns the number of blobs that the member has announced. Thread-safe. */
@@ -96,14 +153,12 @@ final class Inventory {
     }
 
     /** Returns up to {@code max} changes after version {@code from}. The peer gets the rest after applying these. */
-    Delta since(Rumor owner, HolderIndex index, long from, int max) {
+    Delta since(Rumor owner, long from, int max) {
         long to = Math.min(version, from + max);
         List<Change> changes = new ArrayList<>((int) (to - from));
         for (long v = from + 1; v <= to; v++) {
             int at = (int) (v % log.length);
-            // A blob that is missing from the index (size -1) is sent as removed, never as a blob of 0 bytes.
-            long size = removals[at] ? Change.REMOVED : index.sizeAt(slot, log[at]);
-            changes.add(new Change(v, log[at], size));
+            changes.add(new Change(v, log[at], sizes[at]));
         }
         return new Delta(owner.id(), owner.epoch(), from, to, changes);
     }
@@ -113,12 +168,31 @@ final class Inventory {
             return Outcome.KNOWN;
         }
         claimSlot(index, owner);
-        return delta.isPart() ? applyPart(delta, index) : applyChanges(delta, index);
+        Outcome outcome = delta.isPart() ? applyPart(delta, index) : applyChanges(delta, index);
+        heardVersion = Math.max(heardVersion, delta.to());
+        if (ahead != null && ahead.to() <= version) {
+            ahead = null;
+        }
+        isCurrent = version >= heardVersion;
+        isComplete = isCurrent && !isLossy && index.sizeAt(slot, Change.UNANNOUNCED) < 0;
+        return outcome;
+    }
+
+    /** The repair applies these changes again, in order. */
+    private Outcome applyAhead(Delta delta, HolderIndex index) {
+        if (delta.to() <= heardVersion) {
+            return Outcome.GAP;
+        }
+        delta.changes().stream()
+                .filter(change -> change.version() > heardVersion)
+                .forEach(change -> update(index, change));
+        ahead = delta.changes().size() <= CHANGES_REMEMBERED ? delta : null;
+        return Outcome.AHEAD;
     }
 
     private Outcome applyChanges(Delta delta, HolderIndex index) {
         if (delta.from() > version) {
-            return Outcome.GAP;
+            return applyAhead(delta, index);
         }
         nextSegment = 0;
         for (Change change : delta.changes()) {
@@ -135,18 +209,24 @@ final class Inventory {
             return Outcome.GAP;
         }
         partsVersion = nextSegment == 0 ? part.to() : Math.min(partsVersion, part.to());
-        if (count > 0) {
-            count -= index.retain(slot, part.firstSegment(), part.endSegment(), part.changes());
-        }
-        for (Change blob : part.changes()) {
-            if (count < RingLimits.BLOBS_PER_MEMBER) {
-                count += index.add(slot, blob.blob(), blob.sizeBytes(), 0) ? 1 : 0;
-            }
+        arePartsLossy &= nextSegment != 0;
+        count -= index.retain(
+                slot,
+                IntStream.range(part.firstSegment(), part.endSegment())
+                        .filter(segments::get)
+                        .toArray(),
+                part.changes());
+        part.changes().forEach(blob -> add(index, blob));
+        if (ahead != null && ahead.to() == heardVersion) {
+            ahead.changes().stream()
+                    .filter(change -> change.version() > part.to())
+                    .forEach(change -> update(index, change));
         }
         publishedCount = count;
         nextSegment = part.endSegment();
         if (nextSegment == Delta.SEGMENTS) {
             nextSegment = 0;
+            isLossy = arePartsLossy;
             if (partsVersion > version) {
                 advance(partsVersion);
             }
@@ -160,13 +240,27 @@ final class Inventory {
         }
     }
 
-    private void change(HolderIndex index, Change change) {
-        boolean wasHeld = index.remove(slot, change.blob());
-        boolean isHeld = !change.removed()
-                && count < RingLimits.BLOBS_PER_MEMBER
-                && index.add(slot, change.blob(), change.sizeBytes(), change.version());
-        count += (isHeld ? 1 : 0) - (wasHeld ? 1 : 0);
+    private void update(HolderIndex index, Change change) {
+        count -= index.remove(slot, change.blob()) ? 1 : 0;
+        if (!change.removed()) {
+            add(index, change);
+        }
         publishedCount = count;
+    }
+
+    private void add(HolderIndex index, Change blob) {
+        if (!blob.isLossMarker() && count < ENTRIES_MAX && index.hasSpace(slot, blob)) {
+            count += index.add(slot, blob.blob(), blob.sizeBytes(), blob.version()) ? 1 : 0;
+            segments.set(Delta.segment(blob.blob()));
+        } else if (index.sizeAt(slot, blob.blob()) < 0) {
+            isLossy = true;
+            arePartsLossy = true;
+            index.noteLoss();
+        }
+    }
+
+    private void change(HolderIndex index, Change change) {
+        update(index, change);
         if (change.version() == version + 1) {
             remember(change);
             version++;
@@ -193,18 +287,18 @@ final class Inventory {
         }
         int at = (int) (version % log.length);
         log[at] = change.blob();
-        removals[at] = change.removed();
+        sizes[at] = change.sizeBytes();
         logAfterVersion = Math.max(logAfterVersion, version - log.length);
     }
 
     private void grow(int length) {
         long[] blobs = new long[length];
-        boolean[] removed = new boolean[length];
+        long[] moreSizes = new long[length];
         for (long v = logAfterVersion + 1; v <= version; v++) {
             blobs[(int) (v % length)] = log[(int) (v % log.length)];
-            removed[(int) (v % length)] = removals[(int) (v % log.length)];
+            moreSizes[(int) (v % length)] = sizes[(int) (v % log.length)];
         }
         log = blobs;
-        removals = removed;
+        sizes = moreSizes;
     }
 }

@@ -49,7 +49,7 @@ public final class Keepers {
     }
 
     public Rank rank(Digest digest) {
-        List<Holders.Holder> all = holdersRead < HOLDERS_READ_MAX ? holders.holders(digest) : List.of();
+        List<Holders.Holder> all = holdersRead < HOLDERS_READ_MAX ? holders.confirmed(digest) : List.of();
         holdersRead += all.size();
         long blob = Fingerprint.of(digest);
         long ownScore = score(blob, self);

@@ -51,6 +51,11 @@ final class MemberTable {
         return ordinal != MemberNumbers.NONE && isKnown(ordinal) ? ordinal : MemberNumbers.NONE;
     }
 
+    /** The member's group in a {@link HolderSearch}. It depends only on its id. */
+    int group(int ordinal) {
+        return bucket(ordinal) % HolderSearch.GROUPS;
+    }
+
     boolean isKnown(int ordinal) {
         return memberOrNull(ordinal) != null;
     }

@@ -23,17 +23,23 @@ public final class MemberVersion {
 
     /** Empty for a member of a release that does not announce it. */
     public static String of(Member member) {
-        return member.transports().stream()
-                .filter(entry -> entry.startsWith(PREFIX))
-                .map(entry -> entry.substring(PREFIX.length()))
-                .findFirst()
-                .orElse("");
+        for (String entry : member.transports()) {
+            if (entry.startsWith(PREFIX)) {
+                return entry.substring(PREFIX.length());
+            }
+        }
+        return "";
     }
 
     /** Whether the member runs release 0.2 or an earlier one. */
     public static boolean isBefore03(Member member) {
         String version = of(member);
         return version.isEmpty() || version.startsWith("0.1.") || version.startsWith("0.2.");
+    }
+
+    /** Whether the member runs release 0.3 or an earlier one. */
+    public static boolean isBefore04(Member member) {
+        return isBefore03(member) || of(member).startsWith("0.3.");
     }
 
     /** The member's transports without its version. */

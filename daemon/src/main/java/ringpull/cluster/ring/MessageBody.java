@@ -1,6 +1,7 @@
 package ringpull.cluster.ring;
 
 import java.util.List;
+import ringpull.core.blob.Digest;
 
 /** The request or response in a message, apart from the gossip that every message carries. */
 public sealed interface MessageBody {
@@ -119,6 +120,31 @@ public sealed interface MessageBody {
     record Checked(String problem) implements MessageBody {
         public Checked {
             RingLimits.name(problem, 0, RingLimits.PROBLEM_CHARS, "problem");
+        }
+    }
+
+    /**
+     * Asks for the holders of blobs; see {@link HolderSearch}. Answered by {@link Found}.
+     *
+     * @param isForGroup whether the receiver answers for all members of its group, or only for itself
+     */
+    record Find(List<Digest> digests, boolean isForGroup) implements MessageBody {
+        public Find {
+            digests = List.copyOf(digests);
+            RingLimits.within(digests.size(), RingLimits.DIGESTS_PER_FIND, "digests");
+        }
+    }
+
+    record Found(List<Holding> holdings) implements MessageBody {
+        public Found {
+            holdings = List.copyOf(holdings);
+            RingLimits.within(holdings.size(), RingLimits.HOLDINGS_PER_MESSAGE, "holders");
+        }
+    }
+
+    record Holding(Digest digest, MemberId member, long sizeBytes) {
+        public Holding {
+            RingLimits.within(sizeBytes, RingLimits.COUNTER_MAX, "bytes");
         }
     }
 

@@ -1,7 +1,9 @@
 package ringpull.cluster.ring;
 
+import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.ToLongFunction;
 import java.util.random.RandomGenerator;
 import java.util.stream.Stream;
 import ringpull.cluster.ring.Membership.Status;
@@ -20,6 +22,13 @@ import ringpull.core.text.Problem;
  * never block.
  */
 public final class Ring implements Membership, Holders, Rendezvous {
+    /**
+     * The marker of a member that has more blobs than it announces. A member also holds it while it announces its store after a start, so
+     * that neither the beginning of an inventory nor a missing one is taken for the whole.
+     */
+    public static final Digest UNANNOUNCED =
+            Digest.of("ringpull: unannounced blobs\n".getBytes(StandardCharsets.UTF_8));
+
     /** Maximum number of members notified when this node leaves. */
     static final int FAREWELLS_MAX = 5;
 
@@ -41,6 +50,7 @@ public final class Ring implements Membership, Holders, Rendezvous {
     private final Differences differences;
     private final AntiEntropy antiEntropy;
     private final Seeds seeds;
+    private final HolderSearch search;
     private volatile boolean isSeeking = true;
     private final DialBacks dialBacks;
     private long sweepDueAtNanos = TOMBSTONE_SWEEP_NANOS;
@@ -50,12 +60,31 @@ public final class Ring implements Membership, Holders, Rendezvous {
     private final AtomicLong rejected = new AtomicLong();
 
     /**
+     * @param indexBytes the memory for all inventories
+     * @param storedSizes returns the size of a blob on this node, or -1. Must not block
+     */
+    public record Resources(long indexBytes, ToLongFunction<Digest> storedSizes) {
+        /** The default heap gives 128 MiB. */
+        public Resources(ToLongFunction<Digest> storedSizes) {
+            this(Runtime.getRuntime().maxMemory() / 8, storedSizes);
+        }
+    }
+
+    /**
      * @param cluster the ring's name; members of other rings are rejected
      * @param seeds the names to look up through {@link RingEffect.Resolve}
      * @throws IllegalArgumentException if the ring's name violates the {@link RingLimits}
      */
     public Ring(String cluster, Member self, List<String> seeds, RandomGenerator random) {
-        this(cluster, self, seeds, random, Announce.CLUSTER, new MemberNumbers(), Timeouts.STANDARD);
+        this(
+                cluster,
+                self,
+                seeds,
+                random,
+                Announce.CLUSTER,
+                new MemberNumbers(),
+                Timeouts.STANDARD,
+                new Resources(_ -> -1));
     }
 
     /**
@@ -69,7 +98,8 @@ public final class Ring implements Membership, Holders, Rendezvous {
             RandomGenerator random,
             Announce announce,
             MemberNumbers numbers,
-            Timeouts timeouts) {
+            Timeouts timeouts,
+            Resources resources) {
         RingLimits.name(cluster, 1, RingLimits.NAME_CHARS, "ring's name");
         this.cluster = cluster;
         time = new Time(timeouts);
@@ -78,6 +108,8 @@ public final class Ring implements Membership, Holders, Rendezvous {
         rendezvous = new RendezvousOrder(peers.table());
         news = new GossipQueue(peers, time);
         exchanges = new Exchanges(cluster, time, outbox, peers, news);
+        peers.index().limit(resources.indexBytes);
+        search = new HolderSearch(time, peers, exchanges, resources.storedSizes);
         Contacts contacts = new Contacts(random);
         prober = new Prober(time, peers, news, exchanges, contacts);
         learning = new GossipReceiver(time, peers, news, prober);
@@ -108,6 +140,9 @@ public final class Ring implements Membership, Holders, Rendezvous {
                 announceEligibility();
             }
             case RingEvent.SeedsChanged(List<String> names) -> seeds.replace(names);
+            case RingEvent.Search(Digest digest) ->
+                search.search(digest, () -> outbox.add(new RingEffect.Searched(digest)));
+            case RingEvent.Remembered(List<Address> members) -> seeds.remember(members);
             case RingEvent.Leave() -> leave();
         }
         push.schedule();
@@ -135,7 +170,22 @@ public final class Ring implements Membership, Holders, Rendezvous {
 
     @Override
     public List<Holder> holders(Digest digest) {
-        return peers.index().holders(digest);
+        return search.holders(digest);
+    }
+
+    @Override
+    public List<Holder> confirmed(Digest digest) {
+        return peers.index().confirmed(digest);
+    }
+
+    /** Whether a {@link RingEvent.Search} may find further holders. */
+    public boolean needsSearch() {
+        return search.isNeeded();
+    }
+
+    /** Whether announcements are dropped for lack of memory. */
+    public boolean isIndexFull() {
+        return peers.index().isFull();
     }
 
     @Override
@@ -264,7 +314,9 @@ public final class Ring implements Membership, Holders, Rendezvous {
             case MessageBody.Probe(MemberId target) -> prober.probeForOther(exchange, sender, target);
             case MessageBody.Compare compare -> differences.compare(exchange, sender, compare);
             case MessageBody.Compares compares -> differences.list(exchange, sender, compares);
-            case MessageBody.Repair question -> differences.repair(exchange, sender, message.rumors(), question);
+            case MessageBody.Repair question -> differences.repair(exchange, message, question);
+            case MessageBody.Find question -> search.answer(exchange, sender, question);
+            case MessageBody.Found f -> notAQuestion(exchange);
             case MessageBody.Check() -> dialBacks.dial(exchange, sender);
             case MessageBody.Ack a -> notAQuestion(exchange);
             case MessageBody.Probed p -> notAQuestion(exchange);

@@ -2,6 +2,7 @@ package ringpull.cluster.ring;
 
 import java.util.List;
 import java.util.Optional;
+import ringpull.core.blob.Digest;
 
 /** An action that the ring state machine asks its driver to perform. */
 public sealed interface RingEffect {
@@ -34,6 +35,9 @@ public sealed interface RingEffect {
      * @param problem an empty string if all ports answered; nothing if no member made the check
      */
     record PortsChecked(Optional<String> problem) implements RingEffect {}
+
+    /** Ends a {@link RingEvent.Search}. {@link Ring#holders} has its result. */
+    record Searched(Digest digest) implements RingEffect {}
 
     /** Reports that a member's status or boot epoch changed, for the log and for death listeners. */
     record Changed(Member member, Membership.Status status) implements RingEffect {}

@@ -45,6 +45,12 @@ public sealed interface RingEvent {
     /** This node now has the complete, verified blob. */
     record Held(Digest digest, long sizeBytes) implements RingEvent {}
 
+    /** Other members should be asked who has the blob. A {@link RingEffect.Searched} follows. */
+    record Search(Digest digest) implements RingEvent {}
+
+    /** Members that this node knew before its restart. They are contacted like a seed. */
+    record Remembered(List<Address> members) implements RingEvent {}
+
     /** This node no longer has the blob. */
     record Dropped(Digest digest) implements RingEvent {}
 

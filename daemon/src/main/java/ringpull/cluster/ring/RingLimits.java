@@ -11,8 +11,13 @@ public final class RingLimits {
     /** Maximum number of blobs that one member may announce. */
     public static final int BLOBS_PER_MEMBER = 100_000;
 
-    /** Maximum number of (member, blob) pairs that a node stores. Further announcements are dropped. */
-    public static final int POSTINGS = 60_000_000;
+    /** Maximum number of blobs in one request for holders. */
+    public static final int DIGESTS_PER_FIND = 512;
+
+    /** Maximum number of holders that a search returns for one blob. */
+    static final int HOLDERS_FOUND = 4;
+
+    public static final int HOLDINGS_PER_MESSAGE = DIGESTS_PER_FIND * HOLDERS_FOUND;
 
     /** Maximum size of an encoded message. */
     public static final int MESSAGE_BYTES = 4 << 20;

@@ -29,6 +29,9 @@ final class Seeds {
     /** While this node is alone, it calls a load balancer this many times in quick succession. */
     static final int QUICK_CALLS = 10;
 
+    /** How long after the start remembered members are tried. Their addresses may be given to other hosts. */
+    private static final long REMEMBERED_NANOS = 600 * Time.SECONDS;
+
     private static final long QUICK_WAIT_NANOS = 200 * Time.MILLIS;
 
     private final List<Seed> seeds = new ArrayList<>();
@@ -41,6 +44,11 @@ final class Seeds {
     private final DialBacks dialBacks;
     private final RandomGenerator random;
     private boolean alone;
+
+    /** Stands for the members that this node knew before its restart. It is in {@link #seeds} until one of them answers. */
+    private final Seed remembered = new Seed("");
+
+    private List<Address> rememberedAddresses = List.of();
 
     Seeds(
             List<String> names,
@@ -70,6 +78,11 @@ final class Seeds {
                 seeds.add(new Seed(name));
             }
         }
+    }
+
+    void remember(List<Address> members) {
+        rememberedAddresses = members;
+        seeds.add(remembered);
     }
 
     private static final class Seed {
@@ -102,6 +115,9 @@ final class Seeds {
     }
 
     void tick() {
+        if (remembered.reached || time.nowNanos() > REMEMBERED_NANOS) {
+            seeds.remove(remembered);
+        }
         boolean wasAlone = alone;
         alone = peers.table().liveCount() == 0;
         for (Seed seed : seeds) {
@@ -110,7 +126,11 @@ final class Seeds {
             }
             if (time.nowNanos() >= seed.dueAtNanos && seed.openCalls == 0) {
                 seed.dueAtNanos = time.nowNanos() + WAIT_MAX_NANOS; // in case no result is ever reported
-                outbox.add(new RingEffect.Resolve(seed.name));
+                if (seed == remembered) {
+                    contact(seed, unknownAddresses(seed, rememberedAddresses));
+                } else {
+                    outbox.add(new RingEffect.Resolve(seed.name));
+                }
             } else if (seed.openCalls > 0
                     && time.nowNanos()
                             >= seed.contactedAtNanos + time.timeouts().nanos(Wait.SEED_ADDRESS)) {
@@ -266,7 +286,7 @@ final class Seeds {
 
     /** Whether this node is alone, and a seed has neither answered nor turned out to be this node. */
     boolean isSeeking() {
-        return peers.table().liveCount() == 0 && !seeds.stream().allMatch(seed -> seed.reached);
+        return peers.table().liveCount() == 0 && !seeds.stream().allMatch(seed -> seed.reached || seed == remembered);
     }
 
     /** Returns why this node is alone, or an empty string if it is not alone or has no seeds other than itself. */
@@ -275,7 +295,7 @@ final class Seeds {
             return "";
         }
         for (Seed seed : seeds) {
-            if (!seed.problem.isEmpty()) {
+            if (!seed.problem.isEmpty() && seed != remembered) {
                 return RingLimits.sanitized("alone in the ring, because seed " + seed.name + " " + seed.problem);
             }
         }

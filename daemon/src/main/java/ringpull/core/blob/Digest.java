@@ -4,7 +4,6 @@ import java.nio.ByteBuffer;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.util.HexFormat;
-import java.util.Locale;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
@@ -92,8 +91,12 @@ public final class Digest implements Comparable<Digest> {
             return Optional.empty();
         }
         String hex = text.substring(PREFIX.length());
-        for (int i = 0; i < hex.length(); i++) { char digit = hex.charAt(i);
-if ((digit < '0' || digit > '9') && (digit < 'a' || digit > 'f')) { return Optional.empty(); } }
+        for (int i = 0; i < hex.length(); i++) {
+            char digit = hex.charAt(i);
+            if ((digit < '0' || digit > '9') && (digit < 'a' || digit > 'f')) {
+                return Optional.empty();
+            }
+        }
         return Optional.of(new Digest(ByteBuffer.wrap(HEX.parseHex(hex))));
     }
 
@@ -131,12 +134,22 @@ if ((digit < '0' || digit > '9') && (digit < 'a' || digit > 'f')) { return Optio
     }
 
     /** The inverse of {@link #word}, for four consecutive elements. */
-public static Digest ofWords(long[] words, int offset) { return new Digest(words[offset], words[offset + 1], words[offset + 2], words[offset + 3], null); }
+    public static Digest ofWords(long[] words, int offset) {
+        return new Digest(words[offset], words[offset + 1], words[offset + 2], words[offset + 3], null);
+    }
 
-/** One of the four 64-bit words. */
-public long word(int index) { return switch (index) { case 0 -> a; case 1 -> b; case 2 -> c; case 3 -> d; default -> throw new IndexOutOfBoundsException(index); }; }
+    /** One of the four 64-bit words. */
+    public long word(int index) {
+        return switch (index) {
+            case 0 -> a;
+            case 1 -> b;
+            case 2 -> c;
+            case 3 -> d;
+            default -> throw new IndexOutOfBoundsException(index);
+        };
+    }
 
-/** A new array with the 32 bytes. */
+    /** A new array with the 32 bytes. */
     public byte[] bytes() {
         return ByteBuffer.allocate(SIZE_BYTES)
                 .putLong(a)

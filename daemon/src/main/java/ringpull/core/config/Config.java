@@ -148,14 +148,15 @@ public record Config(
      * @param maxBlobs maximum number of blobs
      */
     public record Store(Space quota, Optional<Space> minFree, Duration scrub, int maxBlobs) {
-public static final int DEFAULT_MAX_BLOBS = 2_000_000;
-
+        public static final int DEFAULT_MAX_BLOBS = 2_000_000;
 
         /** A store that may fill the file system, and is never scrubbed. */
         public static final Store UNLIMITED =
                 new Store(new Space.Share(1), Optional.of(new Space.Bytes(0)), Duration.ZERO);
 
-public Store(Space quota, Optional<Space> minFree, Duration scrub) { this(quota, minFree, scrub, DEFAULT_MAX_BLOBS); }
+        public Store(Space quota, Optional<Space> minFree, Duration scrub) {
+            this(quota, minFree, scrub, DEFAULT_MAX_BLOBS);
+        }
     }
 
     /**

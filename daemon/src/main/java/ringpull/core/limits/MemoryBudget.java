@@ -1,7 +1,6 @@
 package ringpull.core.limits;
 
 import io.netty.util.internal.PlatformDependent;
-
 import java.io.IOException;
 import java.time.Duration;
 import java.util.HashSet;
@@ -22,7 +21,8 @@ import org.jspecify.annotations.Nullable;
  */
 public final class MemoryBudget implements AutoCloseable {
     /** Three eighths of the limit for network buffers, or of a smaller heap: 96 MiB by default. It belongs to the process, as they do. */
-public static final MemoryBudget PROCESS = new MemoryBudget(Math.min(Runtime.getRuntime().maxMemory(), PlatformDependent.maxDirectMemory()) / 8 * 3);
+    public static final MemoryBudget PROCESS =
+            new MemoryBudget(Math.min(Runtime.getRuntime().maxMemory(), PlatformDependent.maxDirectMemory()) / 8 * 3);
 
     private static final ScopedValue<MemoryBudget> CURRENT = ScopedValue.newInstance();
 

@@ -34,6 +34,12 @@ public enum Wait {
     SYNC_INTERVAL(ofSeconds(1)),
     /** One response in such a round. */
     SYNC(ofSeconds(5)),
+    /** A member's answer to a search for holders. It gets twice as long if it answers for its group. */
+    HOLDER_ANSWER(ofSeconds(3)),
+    /** A search for holders, before the origin is used. */
+    HOLDER_SEARCH(ofSeconds(1)),
+    /** The same, for a blob without an origin. */
+    HOLDER_SEARCH_WITHOUT_ORIGIN(ofSeconds(15)),
     /** One address of a seed, before the next is tried too. */
     SEED_ADDRESS(ofSeconds(1)),
     /** A seed that is a load balancer. */
@@ -277,6 +283,8 @@ public enum Wait {
             PROBE_FOR_OTHER,
             SYNC,
             DIAL_BACK,
+            HOLDER_ANSWER,
+            HOLDER_SEARCH,
             SILENCE,
             PING,
             PEER_CONNECT,

@@ -1,11 +1,10 @@
 package ringpull.host.os;
 
-import jnr.ffi.annotations.Out;
-
 import java.io.IOException;
 import java.nio.file.Path;
 import jnr.ffi.LibraryLoader;
 import jnr.ffi.Runtime;
+import jnr.ffi.annotations.Out;
 
 /**
  * Creates files and preallocates their disk space, which requires libc. Thread-safe. Calls may block, so do not make
@@ -23,7 +22,10 @@ public final class Disk {
     private static final int ENOSPC = 28;
     private static final int ENOSYS = 38;
     private static final int EOPNOTSUPP = 95;
-    private static final int EDQUOT = 122; private static final int STATFS_WORDS = 16; private static final int STATFS_FILES = 5; private static final int STATFS_FREE_FILES = 6;
+    private static final int EDQUOT = 122;
+    private static final int STATFS_WORDS = 16;
+    private static final int STATFS_FILES = 5;
+    private static final int STATFS_FREE_FILES = 6;
 
     private Disk() {}
 
@@ -115,15 +117,18 @@ public final class Disk {
     }
 
     /** @param total 0 if the file system has no limit */
-public record Inodes(long total, long free) {}
+    public record Inodes(long total, long free) {}
 
-/** Reads the counters of a file system. On a local one this does not block. */
-public static Inodes inodes(Path path) throws IOException {
-long[] status = new long[STATFS_WORDS];
-if (retried(() -> Libc.INSTANCE.statfs(path.toString(), status)) != 0) { throw failure("cannot read the free inodes of", path, errno()); }
-return new Inodes(status[STATFS_FILES], status[STATFS_FREE_FILES]); }
+    /** Reads the counters of a file system. On a local one this does not block. */
+    public static Inodes inodes(Path path) throws IOException {
+        long[] status = new long[STATFS_WORDS];
+        if (retried(() -> Libc.INSTANCE.statfs(path.toString(), status)) != 0) {
+            throw failure("cannot read the free inodes of", path, errno());
+        }
+        return new Inodes(status[STATFS_FILES], status[STATFS_FREE_FILES]);
+    }
 
-private interface Call {
+    private interface Call {
         int run();
     }
 
@@ -167,7 +172,7 @@ private interface Call {
 
         int unlink(String path);
 
-int statfs(String path, @Out long[] status);
+        int statfs(String path, @Out long[] status);
 
         String strerror(int errno);
     }

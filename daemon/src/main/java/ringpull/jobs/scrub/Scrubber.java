@@ -1,18 +1,15 @@
 package ringpull.jobs.scrub;
 
-import java.util.Queue;
-
 import com.google.common.collect.Comparators;
-
-import java.util.ArrayDeque;
-
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayDeque;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
+import java.util.Queue;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
@@ -46,9 +43,9 @@ public final class Scrubber implements AutoCloseable {
     private static final Duration POLL_PERIOD = Duration.ofSeconds(10);
 
     /** How often one pass lists the store to find the next blobs. */
-private static final int LISTINGS_PER_PASS = 256;
+    private static final int LISTINGS_PER_PASS = 256;
 
-private static final Duration STOP_WAIT = Duration.ofSeconds(10);
+    private static final Duration STOP_WAIT = Duration.ofSeconds(10);
 
     private final BlobStore store;
     private final Verifier verifier;
@@ -59,8 +56,8 @@ private static final Duration STOP_WAIT = Duration.ofSeconds(10);
     private final Job job = new Job("scrub");
     private final Thread thread;
 
-/** The next blobs in digest order. */
-private final Queue<Digest> upcoming = new ArrayDeque<>();
+    /** The next blobs in digest order. */
+    private final Queue<Digest> upcoming = new ArrayDeque<>();
 
     private Scrubber(BlobStore store, Verifier verifier, Path cursor, Duration period, Background background) {
         this.store = store;
@@ -101,7 +98,9 @@ private final Queue<Digest> upcoming = new ArrayDeque<>();
                 awaitTurn(next.get(), begunNanos);
                 verifier.verifyIdly(next.get().digest(), new RateLimiter(next.get(), begunNanos));
                 WholeFile.writeUnsynced(cursor, next.get().digest().encode() + "\n");
-                return Comparators.min(WAIT_MIN, period.dividedBy(10 * Math.max(1, store.total().blobs())));
+                return Comparators.min(
+                        WAIT_MIN,
+                        period.dividedBy(10 * Math.max(1, store.total().blobs())));
             }
         } catch (IOException e) {
             log.warn("scrub failed; continuing with the next blob in an hour: {}", e.toString());
@@ -131,14 +130,26 @@ private final Queue<Digest> upcoming = new ArrayDeque<>();
 
     /** Returns the blob after the cursor in digest order, wrapping around at the end. */
     private Optional<BlobSummary> next() throws IOException {
-while (true) {
-if (upcoming.isEmpty() && !upcoming.addAll(after(readCursor())) && !upcoming.addAll(after(Optional.empty()))) { return Optional.empty(); }
-Optional<BlobSummary> next = store.summary(upcoming.remove());
-if (next.isPresent()) { return next; } } }
+        while (true) {
+            if (upcoming.isEmpty()
+                    && !upcoming.addAll(after(readCursor()))
+                    && !upcoming.addAll(after(Optional.empty()))) {
+                return Optional.empty();
+            }
+            Optional<BlobSummary> next = store.summary(upcoming.remove());
+            if (next.isPresent()) {
+                return next;
+            }
+        }
+    }
 
-private List<Digest> after(Optional<Digest> last) {
-return store.blobs().map(BlobSummary::digest).filter(digest -> last.isEmpty() || digest.compareTo(last.get()) > 0)
-.collect(Comparators.least((int) (store.total().blobs() / LISTINGS_PER_PASS) + 1, Comparator.naturalOrder())); }
+    private List<Digest> after(Optional<Digest> last) {
+        return store.blobs()
+                .map(BlobSummary::digest)
+                .filter(digest -> last.isEmpty() || digest.compareTo(last.get()) > 0)
+                .collect(Comparators.least(
+                        (int) (store.total().blobs() / LISTINGS_PER_PASS) + 1, Comparator.naturalOrder()));
+    }
 
     private Optional<Digest> readCursor() throws IOException {
         return Files.exists(cursor) ? Digest.decode(Files.readString(cursor).strip()) : Optional.empty();

@@ -1,7 +1,5 @@
 package ringpull.store.rocksdb;
 
-import ringpull.store.BlobSummaries;
-
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -16,6 +14,7 @@ import org.rocksdb.WriteBatch;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.ImageName;
 import ringpull.core.limits.FoldedLog;
+import ringpull.store.BlobSummaries;
 import ringpull.store.Index;
 import ringpull.store.StoredBlob;
 import ringpull.store.TagRecords.TagRecord;
@@ -87,10 +86,16 @@ final class RocksIndex implements Index {
         return loaded;
     }
 
-@Override public Optional<StoredBlob> blob(Digest digest) throws IOException {
-byte[] key = Records.key(Records.BLOB, digest);
-try { byte[] value = database.get(key); return value == null ? Optional.empty() : Optional.of(Records.readBlob(key, value)); }
-catch (Records.Unreadable | Database.Damaged e) { throw new IOException(e.getMessage(), e); } }
+    @Override
+    public Optional<StoredBlob> blob(Digest digest) throws IOException {
+        byte[] key = Records.key(Records.BLOB, digest);
+        try {
+            byte[] value = database.get(key);
+            return value == null ? Optional.empty() : Optional.of(Records.readBlob(key, value));
+        } catch (Records.Unreadable | Database.Damaged e) {
+            throw new IOException(e.getMessage(), e);
+        }
+    }
 
     @Override
     public void complete(Map<StoredBlob, List<byte[]>> blobs) throws IOException {
@@ -142,11 +147,21 @@ catch (Records.Unreadable | Database.Damaged e) { throw new IOException(e.getMes
     }
 
     /** Most blobs have at most one page. Deleting a range for each of them would slow down all reads until the next compaction. */
-private void deletePages(WriteBatch batch, byte kind, Digest digest) throws RocksDBException {
-if (mayHave(Records.key(kind, digest, 1))) { batch.deleteRange(Records.key(kind, digest, 0), Records.key(kind, digest, Integer.MAX_VALUE)); }
-else { batch.delete(Records.key(kind, digest, 0)); } }
+    private void deletePages(WriteBatch batch, byte kind, Digest digest) throws RocksDBException {
+        if (mayHave(Records.key(kind, digest, 1))) {
+            batch.deleteRange(Records.key(kind, digest, 0), Records.key(kind, digest, Integer.MAX_VALUE));
+        } else {
+            batch.delete(Records.key(kind, digest, 0));
+        }
+    }
 
-private boolean mayHave(byte[] key) { try { return database.get(key) != null; } catch (IOException | Database.Damaged e) { return true; } }
+    private boolean mayHave(byte[] key) {
+        try {
+            return database.get(key) != null;
+        } catch (IOException | Database.Damaged e) {
+            return true;
+        }
+    }
 
     @Override
     public Optional<byte[]> ladderPage(Digest digest, int page) throws IOException {

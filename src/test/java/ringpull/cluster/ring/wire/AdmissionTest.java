@@ -124,7 +124,7 @@ class AdmissionTest extends ClosingFixture {
     }
 
     private RingNode node(ControlPort port) throws IOException {
-        return closing(RingNode.start(port, member(port), TestConfig.ring("test"), Map.of()));
+        return closing(FixedBlobs.start(port, member(port), TestConfig.ring("test"), Map.of()));
     }
 
     private static Member member(ControlPort port) {

@@ -63,7 +63,7 @@ class BalancerSeedTest extends ClosingFixture {
         int data = closing(new ServerSocket(0, 50, HERE)).getLocalPort();
         MemberId id = MemberId.random(RandomGenerator.getDefault());
         Member self = new Member(id, 1, "node-" + id, List.of("127.0.0.1"), backend, data, "", "", List.of("tcp"));
-        return closing(RingNode.start(port, self, TestConfig.ring("test", seeds), Map.of(), Timeouts.STRETCHED));
+        return closing(FixedBlobs.start(port, self, TestConfig.ring("test", seeds), Map.of(), Timeouts.STRETCHED));
     }
 
     @Test

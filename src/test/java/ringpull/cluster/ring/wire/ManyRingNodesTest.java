@@ -49,8 +49,8 @@ class ManyRingNodesTest {
         }
         String seed = new Address("127.0.0.1", ports.getFirst().address().getPort()).toString();
         for (int i = 0; i < NODES; i++) {
-            nodes.add(
-                    RingNode.start(ports.get(i), member(i, ports), TestConfig.ring("test", seed), Map.of(blob(i), 7L)));
+            nodes.add(FixedBlobs.start(
+                    ports.get(i), member(i, ports), TestConfig.ring("test", seed), Map.of(blob(i), 7L)));
         }
         double joined = until("all know all", () -> nodes.stream().allMatch(node -> knows(node, nodes)));
 

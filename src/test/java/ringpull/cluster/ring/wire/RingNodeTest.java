@@ -58,7 +58,7 @@ class RingNodeTest extends ClosingFixture {
     }
 
     private RingNode start(ControlPort port, Member self, String cluster, String... seeds) throws IOException {
-        return closing(RingNode.start(port, self, TestConfig.ring(cluster, seeds), Map.of(), Timeouts.STRETCHED));
+        return closing(FixedBlobs.start(port, self, TestConfig.ring(cluster, seeds), Map.of(), Timeouts.STRETCHED));
     }
 
     private RingNode node(String host, String... seeds) throws IOException {
@@ -133,7 +133,7 @@ class RingNodeTest extends ClosingFixture {
                 member(first.self().id(), List.of(host), again.address().getPort(), listening(host));
         Config.Ring settings = TestConfig.ring("test", controlAddress(third));
         RingNode back =
-                closing(RingNode.start(again, restarted, settings, Map.of(digest(3), 300L), Timeouts.STRETCHED));
+                closing(FixedBlobs.start(again, restarted, settings, Map.of(digest(3), 300L), Timeouts.STRETCHED));
         until("it is back with what it holds", () -> holds(second, back, digest(3)) && holds(third, back, digest(3)));
     }
 

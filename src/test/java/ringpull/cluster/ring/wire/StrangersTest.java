@@ -76,7 +76,7 @@ class StrangersTest extends ClosingFixture {
     private RingNode start(ControlPort at, PeerTls certificates, String... seeds) throws IOException {
         Member self = member(
                 new MemberId(certificates.identity().memberId()), at.address().getPort());
-        return closing(RingNode.start(at, self, TestConfig.ring("test", seeds), Map.of()));
+        return closing(FixedBlobs.start(at, self, TestConfig.ring("test", seeds), Map.of()));
     }
 
     private static Member member(MemberId id, int controlPort) {
@@ -252,7 +252,7 @@ class StrangersTest extends ClosingFixture {
         PeerTls two = PeerTls.of(ring.member("two"), InstantSource.system());
         ControlPort falsePort = bind(two);
         MemberId other = new MemberId("0123456789abcdef0123456789abcdef");
-        RingNode impostor = closing(RingNode.start(
+        RingNode impostor = closing(FixedBlobs.start(
                 falsePort, member(other, falsePort.address().getPort()), TestConfig.ring("test"), Map.of()));
         impostor.hold(INJECTED, 1);
         PeerTls three = PeerTls.of(ring.member("three"), InstantSource.system());
@@ -304,7 +304,7 @@ class StrangersTest extends ClosingFixture {
                 "",
                 "",
                 List.of("tcp"));
-        closing(RingNode.start(
+        closing(FixedBlobs.start(
                 twinPort,
                 twin,
                 TestConfig.ring("test", "127.0.0.1:" + port.address().getPort()),

@@ -65,7 +65,7 @@ class WireCostTest extends ClosingFixture {
         PeerTls two = PeerTls.of(ring.member("two"), InstantSource.system());
         ControlPort port = closing(
                 ControlPort.bind(new InetSocketAddress(InetAddress.ofLiteral("127.0.0.1"), 0), Optional.of(one)));
-        closing(RingNode.start(
+        closing(FixedBlobs.start(
                 port, member(one, port.address().getPort()), TestConfig.ring(TestCertificates.CLUSTER), Map.of()));
         Counted way = closing(new Counted(port.address()));
         Channels channels = closing(new Channels(two.controlClient(), Executors.newVirtualThreadPerTaskExecutor()));

@@ -69,7 +69,7 @@ final class Caller {
             this.question = question;
             this.deadlineNanos = deadlineNanos;
             this.index = index;
-            channel = channels.to(to.get(index));
+            channel = question.hasFind() ? channels.retain(to.get(index)) : channels.to(to.get(index));
             wasConnected = channel.getState(false) == ConnectivityState.READY;
             boolean takesAll = index + 1 == to.size() || channels.addresses().isAnswering(to.get(index));
             long shareNanos = (deadlineNanos - nanoClock.getAsLong()) / (takesAll ? 1 : 2);

@@ -12,6 +12,7 @@ import ringpull.cluster.ring.MemberId;
 import ringpull.cluster.ring.MessageBody;
 import ringpull.cluster.ring.RingLimits;
 import ringpull.cluster.ring.Version;
+import ringpull.core.blob.Digest;
 import ringpull.v1.RingAck;
 import ringpull.v1.RingBusy;
 import ringpull.v1.RingCheck;
@@ -19,6 +20,8 @@ import ringpull.v1.RingChecked;
 import ringpull.v1.RingCompare;
 import ringpull.v1.RingCompared;
 import ringpull.v1.RingCompares;
+import ringpull.v1.RingFind;
+import ringpull.v1.RingFound;
 import ringpull.v1.RingListed;
 import ringpull.v1.RingListing;
 import ringpull.v1.RingMessage;
@@ -77,6 +80,13 @@ final class MessageBodyCodec {
             case MessageBody.Check() -> wire.setCheck(RingCheck.getDefaultInstance());
             case MessageBody.Checked(String problem) ->
                 wire.setChecked(RingChecked.newBuilder().setProblem(problem));
+            case MessageBody.Find(List<Digest> digests, boolean isForGroup) ->
+                wire.setFind(RingFind.newBuilder()
+                        .addAllDigests(RingCodec.each(digests, digest -> ByteString.copyFrom(digest.bytes())))
+                        .setForGroup(isForGroup));
+            case MessageBody.Found(List<MessageBody.Holding> holdings) ->
+                wire.setFound(
+                        RingFound.newBuilder().addAllHoldings(RingCodec.each(holdings, MessageBodyCodec::encode)));
             case MessageBody.Unknown() -> {}
         }
     }
@@ -117,8 +127,35 @@ final class MessageBodyCodec {
             case BUSY -> new MessageBody.Busy();
             case CHECK -> new MessageBody.Check();
             case CHECKED -> new MessageBody.Checked(wire.getChecked().getProblem());
+            case FIND -> decode(wire.getFind());
+            case FOUND -> decode(wire.getFound());
             case BODY_NOT_SET -> new MessageBody.Unknown();
         };
+    }
+
+    private static MessageBody.Find decode(RingFind wire) {
+        RingCodec.atMost(wire.getDigestsCount(), RingLimits.DIGESTS_PER_FIND);
+        return new MessageBody.Find(
+                RingCodec.each(wire.getDigestsList(), digest -> Digest.ofBytes(digest.toByteArray())),
+                wire.getForGroup());
+    }
+
+    private static RingFound.Holding encode(MessageBody.Holding holding) {
+        return RingFound.Holding.newBuilder()
+                .setDigest(ByteString.copyFrom(holding.digest().bytes()))
+                .setMember(RingCodec.encode(holding.member()))
+                .setSizeBytes(holding.sizeBytes())
+                .build();
+    }
+
+    private static MessageBody.Found decode(RingFound wire) {
+        RingCodec.atMost(wire.getHoldingsCount(), RingLimits.HOLDINGS_PER_MESSAGE);
+        return new MessageBody.Found(RingCodec.each(
+                wire.getHoldingsList(),
+                holding -> new MessageBody.Holding(
+                        Digest.ofBytes(holding.getDigest().toByteArray()),
+                        RingCodec.decode(holding.getMember()),
+                        holding.getSizeBytes())));
     }
 
     private static RingCompares encode(MessageBody.Compares compares) {

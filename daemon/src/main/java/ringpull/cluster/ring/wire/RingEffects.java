@@ -8,6 +8,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutorService;
@@ -21,6 +22,7 @@ import ringpull.cluster.ring.Address;
 import ringpull.cluster.ring.MemberId;
 import ringpull.cluster.ring.RingEffect;
 import ringpull.cluster.ring.RingEvent;
+import ringpull.core.blob.Digest;
 import ringpull.core.limits.Tasks;
 import ringpull.v1.RingMessage;
 
@@ -35,6 +37,7 @@ final class RingEffects {
     private final RingEvents events;
     private final ExecutorService workers;
     private final List<Consumer<MemberId>> deathListeners = new CopyOnWriteArrayList<>();
+    private final Map<Digest, CompletableFuture<Boolean>> searches = new ConcurrentHashMap<>();
     private final AtomicLong messagesSent = new AtomicLong();
     private final CountDownLatch left = new CountDownLatch(1);
     private final AtomicReference<CompletableFuture<Optional<String>>> portCheck =
@@ -82,6 +85,19 @@ final class RingEffects {
         return Tasks.tryWithin(Duration.ofSeconds(seconds), result).flatMap(problem -> problem);
     }
 
+    /** Starts or joins a search for holders, and waits until it ends. */
+    void search(Digest digest, Duration timeout) throws InterruptedException {
+        CompletableFuture<Boolean> ended = searches.computeIfAbsent(digest, _ -> new CompletableFuture<>());
+        if (!events.offer(new RingEvent.Search(digest))) {
+            endSearch(digest);
+        }
+        var _ = Tasks.tryWithin(timeout, ended);
+    }
+
+    private void endSearch(Digest digest) {
+        Optional.ofNullable(searches.remove(digest)).ifPresent(ended -> ended.complete(true));
+    }
+
     /** Must be called on the ring thread. Does not block. */
     void perform(RingEffect effect) {
         switch (effect) {
@@ -100,6 +116,7 @@ final class RingEffects {
                 Objects.requireNonNull(portCheck.getAndSet(new CompletableFuture<>()))
                         .complete(problem);
             case RingEffect.Changed changed -> changed(changed);
+            case RingEffect.Searched(Digest digest) -> endSearch(digest);
             case RingEffect.Left() -> left.countDown();
         }
     }

@@ -42,6 +42,10 @@ final class RingEvents {
         boolean isFirst;
         synchronized (ownChanges) {
             isFirst = ownChanges.isEmpty();
+            // An addition must stay behind the removals that have made space for it.
+            if (event instanceof RingEvent.Held) {
+                ownChanges.remove(digest);
+            }
             ownChanges.put(digest, event);
         }
         if (isFirst) {

@@ -30,22 +30,26 @@ import ringpull.cluster.ring.Ladders;
 import ringpull.cluster.ring.Member;
 import ringpull.cluster.ring.MemberId;
 import ringpull.cluster.ring.MemberNumbers;
+import ringpull.cluster.ring.MemberVersion;
 import ringpull.cluster.ring.Membership;
 import ringpull.cluster.ring.Rendezvous;
 import ringpull.cluster.ring.Restriction;
 import ringpull.cluster.ring.Restrictions;
 import ringpull.cluster.ring.Ring;
 import ringpull.cluster.ring.RingEvent;
+import ringpull.cluster.ring.RingLimits;
 import ringpull.core.blob.Digest;
 import ringpull.core.config.Config;
 import ringpull.core.limits.Timeouts;
 import ringpull.core.limits.Wait;
+import ringpull.core.text.Problem;
 import ringpull.core.tls.PeerTls;
 import ringpull.v1.AdmitReply;
 
 /**
  * Runs the pure {@link Ring} state machine on this node, and supplies its thread, clock, sockets and random numbers.
- * All methods are thread-safe. Those of {@link Membership}, {@link Holders} and {@link Rendezvous} never block.
+ * All methods are thread-safe. Those of {@link Membership}, {@link Holders} and {@link Rendezvous} never block,
+ * except {@link #find}.
  */
 public final class RingNode implements Membership, Holders, Rendezvous, Restrictions, Closeable {
     private static final Logger LOG = LoggerFactory.getLogger(RingNode.class);
@@ -65,6 +69,7 @@ public final class RingNode implements Membership, Holders, Rendezvous, Restrict
     private final RingEvents events = new RingEvents();
     private final ControlPort port;
     private final Ring ring;
+    private final Announcements announcements;
     private final Channels channels;
     private final Channels bulk;
     private final RingEffects effects;
@@ -79,8 +84,7 @@ public final class RingNode implements Membership, Holders, Rendezvous, Restrict
     private volatile boolean closed;
     private volatile boolean isDrained;
 
-    private RingNode(
-            ControlPort port, Member self, Config.Ring settings, Map<Digest, Long> inventory, Timeouts timeouts)
+    private RingNode(ControlPort port, Member self, Config.Ring settings, LocalBlobs store, Timeouts timeouts)
             throws IOException {
         this.timeouts = timeouts;
         Map<String, SeedSource> seeds = new HashMap<>();
@@ -96,9 +100,12 @@ public final class RingNode implements Membership, Holders, Rendezvous, Restrict
                 random,
                 announce(settings.announce()),
                 new MemberNumbers(),
-                timeouts);
+                timeouts,
+                new Ring.Resources(store::sizeBytes));
         tickNanos = timeouts.nanos(Wait.PUSH_INTERVAL) * 2 / 5;
-        inventory.forEach(this::hold);
+        var _ = ring.handle(new RingEvent.Held(Ring.UNANNOUNCED, 1), nanoClock.getAsLong());
+        announcements = new Announcements(store, RingLimits.BLOBS_PER_MEMBER, events::changeOwn);
+        announcements.holdAll();
         AddressChoice addresses = new AddressChoice(self.addresses());
         channels = new Channels(port.tls().map(PeerTls::controlClient).orElse(null), workers, addresses, nanoClock);
         bulk = new Channels(port.tls().map(PeerTls::controlClient).orElse(null), workers, addresses, nanoClock);
@@ -128,14 +135,13 @@ public final class RingNode implements Membership, Holders, Rendezvous, Restrict
      *
      * @param port closed by {@link #close}; if this method fails, the caller must close it
      * @param self this member as peers should see it, with the actual port numbers
-     * @param inventory the digests and sizes in bytes of this node's complete, verified blobs
      * @throws IllegalArgumentException if a seed or the member's description is invalid, with a message for the user
      * @throws IOException if the certificates cannot be read
      */
     public static RingNode start(
-            ControlPort port, Member self, Config.Ring settings, Map<Digest, Long> inventory, Timeouts timeouts)
+            ControlPort port, Member self, Config.Ring settings, LocalBlobs store, Timeouts timeouts)
             throws IOException {
-        RingNode node = new RingNode(port, self, settings, inventory, timeouts);
+        RingNode node = new RingNode(port, self, settings, store, timeouts);
         port.tls()
                 .ifPresent(tls -> tls.onChange(() -> {
                     node.channels.renew();
@@ -144,12 +150,6 @@ public final class RingNode implements Membership, Holders, Rendezvous, Restrict
         node.thread.start();
         port.serve((exchange, message) -> node.events.offer(new RingEvent.Asked(exchange, message)));
         return node;
-    }
-
-    /** As above, with the standard timeouts. */
-    public static RingNode start(ControlPort port, Member self, Config.Ring settings, Map<Digest, Long> inventory)
-            throws IOException {
-        return start(port, self, settings, inventory, Timeouts.STANDARD);
     }
 
     private static Announce announce(Config.Announce setting) {
@@ -161,12 +161,44 @@ public final class RingNode implements Membership, Holders, Rendezvous, Restrict
 
     /** Announces that this node has a complete, verified blob. */
     public void hold(Digest digest, long sizeBytes) {
-        events.changeOwn(digest, new RingEvent.Held(digest, sizeBytes));
+        announcements.hold(digest, sizeBytes);
+    }
+
+    /** Announces the stored blobs again, after a drain. */
+    public void holdAll() {
+        announcements.holdAll();
     }
 
     /** Announces that this node no longer has a blob. */
     public void drop(Digest digest) {
-        events.changeOwn(digest, new RingEvent.Dropped(digest));
+        announcements.drop(digest, !isDrained);
+    }
+
+    /** Also tries to join through these members, which this node knew before its restart. */
+    public void rejoinThrough(List<Address> members) {
+        events.add(new RingEvent.Remembered(members));
+    }
+
+    /** The limits of inventories that keep members from knowing holders. */
+    public List<Problem> problems() {
+        List<Problem> problems = new ArrayList<>();
+        if (announcements.isTruncated()
+                && members().stream()
+                        .anyMatch(state -> state.status().counts() && MemberVersion.isBefore04(state.member()))) {
+            problems.add(new Problem(
+                    "inventory-limit",
+                    "this node announces only " + RingLimits.BLOBS_PER_MEMBER
+                            + " of its blobs, and nodes before release 0.4.0 cannot find the others:"
+                            + " upgrade them (ringpull members shows the versions)"));
+        }
+        if (ring.isIndexFull()) {
+            problems.add(new Problem(
+                    "holder-index-full",
+                    "the ring announces more blobs than this node's memory can index, so it asks other nodes before"
+                        + " downloads, and ls counts too few holders: raise the heap (docs/sizing.md#memory), or set"
+                        + " [ring] announce = \"zone\""));
+        }
+        return problems;
     }
 
     /**
@@ -259,6 +291,23 @@ public final class RingNode implements Membership, Holders, Rendezvous, Restrict
         List<Holder> holders = new ArrayList<>(ring.holders(digest));
         Collections.shuffle(holders);
         return holders;
+    }
+
+    @Override
+    public List<Holder> find(Digest digest, boolean hasOrigin) {
+        if (ring.holders(digest).isEmpty() && ring.needsSearch() && !closed) {
+            try {
+                effects.search(digest, timeouts.of(hasOrigin ? Wait.HOLDER_SEARCH : Wait.HOLDER_SEARCH_WITHOUT_ORIGIN));
+            } catch (InterruptedException e) {
+                Thread.currentThread().interrupt();
+            }
+        }
+        return holders(digest);
+    }
+
+    @Override
+    public List<Holder> confirmed(Digest digest) {
+        return ring.confirmed(digest);
     }
 
     @Override

@@ -1,0 +1,34 @@
+package ringpull.store.rocksdb;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import org.junit.jupiter.api.Test;
+import ringpull.core.blob.Digest;
+import ringpull.host.os.Disk;
+import ringpull.host.os.TestMount;
+import ringpull.store.StoreFull;
+import ringpull.store.StoredBlob;
+import ringpull.store.TestBlob;
+
+class FewInodesTest extends MountedStore {
+    @Override
+    TestMount mount(Path at) throws IOException, InterruptedException {
+        return TestMount.tmpfs(at, "size=256m,nr_inodes=200");
+    }
+
+    @Test
+    void smallBlobsLeaveInodesFreeAndEvictNoAddedFile() throws IOException, StoreFull {
+        try (RocksBlobStore store = open()) {
+            Digest added = TestBlob.of(0, 100).store(store).digest();
+            store.noteSource(added, StoredBlob.ADDED);
+            for (int i = 1; i < 400; i++) {
+                store.noteSource(TestBlob.of(i, 100).store(store).digest(), "registry.test/app");
+            }
+
+            assertThat(Disk.inodes(mountPoint).free()).isBetween(15L, 25L);
+            assertThat(store.find(added)).isPresent();
+        }
+    }
+}
