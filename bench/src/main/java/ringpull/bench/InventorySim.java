@@ -19,7 +19,7 @@ import ringpull.cluster.ring.RingLimits;
 import ringpull.cluster.ring.Rumor;
 import ringpull.core.blob.Digest;
 import ringpull.core.limits.Timeouts;
-import ringpull.core.metrics.Traffic;
+import ringpull.sim.Traffic;
 import ringpull.sim.RingSimulation;
 import ringpull.sim.SimNode;
 
