@@ -191,16 +191,16 @@ final class MemberSide implements Place {
 
     private void rememberMembers(NodeContext node) {
         RememberedMembers file = new RememberedMembers(config.node().state().resolve("members"));
-        Supplier<String> settings = () -> config.ring().cluster() + " " + tls.isPresent() + " "
+        String settings = config.ring().cluster() + " " + tls.isPresent() + " "
                 + node.live().of(LiveConfig.Part.SEEDS).ring().seeds();
-        List<Address> known = file.read(settings.get());
+        List<Address> known = file.read(settings);
         if (!known.isEmpty()) {
             ring.rejoinThrough(known);
         }
-        node.parts().add("last list of members", () -> file.save(settings.get(), ring));
+        node.parts().add("last list of members", () -> file.save(settings, ring));
         node.parts()
                 .add("list of members", Periodic.virtual("save-members"))
-                .start(MEMBERS_SAVED, () -> file.save(settings.get(), ring));
+                .start(MEMBERS_SAVED, () -> file.save(settings, ring));
     }
 
     private record StoredBlobs(RocksBlobStore store) implements LocalBlobs {
@@ -216,7 +216,7 @@ final class MemberSide implements Place {
 
         @Override
         public boolean isPinned(Digest digest) {
-            return store.isPinned(digest);
+            return store.hasLastingPin(digest);
         }
 
         @Override

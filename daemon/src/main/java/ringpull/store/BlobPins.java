@@ -74,7 +74,13 @@ final class BlobPins {
         return pins.containsKey(digest);
     }
 
-    boolean isPinnedBy(Digest digest, PinOwner.Kind owner) {
+    /** Whether a pin outlasts the running commands. */
+boolean hasLastingPin(Digest digest) { Pin pin = pins.get(digest); return pin != null && pin.owners.stream().anyMatch(owner -> owner != PinOwner.Kind.COMMAND); }
+
+/** False if the blob is not stored. */
+boolean lacksOrigin(Digest digest) { return complete.blobs.find(digest).filter(blob -> !blob.has(BlobSummaries.HAS_ORIGIN)).isPresent(); }
+
+boolean isPinnedBy(Digest digest, PinOwner.Kind owner) {
         Pin pin = pins.get(digest);
         return pin != null && pin.owners.contains(owner);
     }
@@ -82,10 +88,9 @@ final class BlobPins {
     /** Whether a stored blob must not depend on a file that another program may delete. */
     boolean needsOwnFile(Digest digest) {
         Pin pin = pins.get(digest);
-        Optional<StoredBlob> blob = complete.find(digest);
+        
         return pin != null
-                && blob.isPresent()
-                && (!BlobOrigins.hasOrigin(blob.get())
+                && complete.has(digest) && (lacksOrigin(digest)
                         || pin.owners.stream()
                                 .anyMatch(owner -> owner != PinOwner.Kind.COMMAND && owner != PinOwner.Kind.PREFETCH));
     }

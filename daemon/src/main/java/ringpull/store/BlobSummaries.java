@@ -160,18 +160,16 @@ public final class BlobSummaries {
 
     /** Like {@link #stream}, the least recently used first. Skips blobs that are used meanwhile. Sorts numbers, to save memory. */
     Stream<Row> oldestFirst(IntPredicate selects) {
-        long[] times = new long[end()];
-        Arrays.setAll(times, row -> lastUse(row, selects));
-        long[] sorted = times.clone();
+        int[] selected = IntStream.range(0, end()).filter(row -> isSelected(row, selects)).toArray(); long[] times = Arrays.stream(selected).mapToLong(this::lastUse).toArray(); long[] sorted = times.clone();
         Arrays.sort(sorted);
         int[] order = new int[times.length];
         int[] ties = new int[times.length];
-        for (int row = 0; row < times.length; row++) {
-            int rank = firstIndex(sorted, times[row]);
-            order[rank + ties[rank]++] = row;
+        for (int i = 0; i < times.length; i++) {
+            int rank = firstIndex(sorted, times[i]);
+            order[rank + ties[rank]++] = i;
         }
         return Arrays.stream(order)
-                .mapToObj(row -> read(row, selects).filter(blob -> nanos(blob.lastUse) == times[row]))
+                .mapToObj(i -> read(selected[i], selects).filter(blob -> nanos(blob.lastUse) == times[i]))
                 .filter(Optional::isPresent)
                 .map(Optional::orElseThrow);
     }
@@ -190,9 +188,9 @@ public final class BlobSummaries {
         return low;
     }
 
-    private synchronized long lastUse(int row, IntPredicate selects) {
-        return matches(flags(row), selects) ? rows.get(row, LAST_USE) : Long.MAX_VALUE;
-    }
+    private synchronized boolean isSelected(int row, IntPredicate selects) { return matches(flags(row), selects); }
+
+private synchronized long lastUse(int row) { return rows.get(row, LAST_USE); }
 
     private synchronized Optional<Row> read(int row, IntPredicate selects) {
         return matches(flags(row), selects)

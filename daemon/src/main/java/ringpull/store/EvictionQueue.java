@@ -1,5 +1,13 @@
 package ringpull.store;
 
+import com.google.common.collect.Iterables;
+
+import java.util.HashMap;
+
+import ringpull.core.blob.Digest;
+
+import java.util.Map;
+
 import com.google.common.collect.Iterators;
 import java.time.Duration;
 import java.time.Instant;
@@ -35,7 +43,7 @@ final class EvictionQueue {
     private Instant expiresAt = Instant.MIN;
     private long reorderings;
 
-    private record Victim(Quota.Candidate candidate, EvictionOrder.Group group) {}
+    private record Victim(Quota.Candidate candidate, EvictionOrder.Group group) { boolean isIrreplaceable() { return group == EvictionOrder.Group.IRREPLACEABLE; } }
 
     /** @param anyOf selects the blobs that have one of these {@link BlobSummaries} flags */
     EvictionQueue(int anyOf, BlobSummaries blobs, BlobPins pins, Evictions evictions, InstantSource clock) {
@@ -106,15 +114,18 @@ final class EvictionQueue {
                                 .iterator(),
                         partials.stream().sorted(byUse).iterator()),
                 byUse);
-        List<Quota.Candidate> victims =
-                evictions.choose(needed.plus(new Amount(queued, 0)), oldestFirst, total.bytes());
-        if (queued > 0) {
-            Function<Quota.Candidate, EvictionOrder.Copies> copies = evictions.copies();
-            victims.stream()
-                    .limit(queued)
-                    .forEach(blob -> queue.add(new Victim(blob, EvictionOrder.group(blob.loss(), copies.apply(blob)))));
-            expiresAt = clock.instant().plus(LIFETIME_PER_BLOB.multipliedBy(storeBlobs));
-        }
-        return victims;
+        Function<Quota.Candidate, EvictionOrder.Copies> ring = evictions.copies();
+Map<Digest, EvictionOrder.Copies> reliedOn = new HashMap<>();
+List<Quota.Candidate> victims = evictions.choose(needed.plus(new Amount(queued, 0)), oldestFirst, total.bytes(), blob -> {
+EvictionOrder.Copies copies = ring.apply(blob);
+if (!copies.isKeeper()) { reliedOn.put(blob.digest(), copies); }
+return copies; });
+for (Quota.Candidate blob : Iterables.limit(victims, (int) queued)) {
+Victim victim = new Victim(blob, EvictionOrder.group(blob.loss(), reliedOn.getOrDefault(blob.digest(), EvictionOrder.Copies.NONE)));
+if (!queue.isEmpty() && victim.isIrreplaceable() != queue.element().isIrreplaceable()) { break; // other blobs will have become cold by then
+}
+queue.add(victim); }
+expiresAt = clock.instant().plus(LIFETIME_PER_BLOB.multipliedBy(storeBlobs));
+return victims;
     }
 }

@@ -1,5 +1,9 @@
 package ringpull.store;
 
+import ringpull.core.limits.Caches;
+
+import java.util.Set;
+
 import java.io.IOException;
 import java.time.InstantSource;
 import java.util.ArrayList;
@@ -25,9 +29,14 @@ public final class Evictions {
     /** If readers save the victims this often in a row, the store exceeds its limit until the next periodic check. */
     private static final int REPLACEMENT_ROUNDS_MAX = 8;
 
-    private final InstantSource clock;
+    private static final int SUPERSEDED_AHEAD_MAX = 65_536;
+
+private final InstantSource clock;
     private final BlobSummaries blobs;
     private final BlobPins pins;
+
+/** Superseded blobs that were not stored then, such as a delta that is about to be downloaded. */
+private final Set<Digest> supersededAhead = Caches.set(SUPERSEDED_AHEAD_MAX);
 
     /** All unpinned blobs. */
     final EvictionQueue unpinned;
@@ -82,20 +91,25 @@ public final class Evictions {
     }
 
     private void setSuperseded(Collection<Digest> digests, boolean isOn) {
-        for (Digest digest : digests) {
+        for (Digest digest : digests) { if (!isOn) { supersededAhead.remove(digest); } else if (!blobs.has(digest)) { supersededAhead.add(digest); }
             if (blobs.set(digest, BlobSummaries.SUPERSEDED, isOn)) {
                 pins.reorderings.incrementAndGet();
             }
         }
     }
 
-    /** Looks up the other members' copies, for one choice of victims. */
+    final class Arrivals implements BlobStore.Listener {
+@Override public void added(StoredBlob blob) { if (supersededAhead.remove(blob.digest())) { blobs.set(blob.digest(), BlobSummaries.SUPERSEDED, true); } }
+
+@Override public void removed(Digest digest) {} }
+
+/** Looks up the other members' copies, for one choice of victims. */
     Function<Quota.Candidate, EvictionOrder.Copies> copies() {
         return copies.get().compose(Quota.Candidate::digest);
     }
 
-    List<Quota.Candidate> choose(Amount needed, Iterator<Quota.Candidate> oldestFirst, long totalBytes) {
-        return EvictionOrder.choose(needed, oldestFirst, totalBytes, clock.instant(), Quota.Candidate::loss, copies());
+    List<Quota.Candidate> choose(Amount needed, Iterator<Quota.Candidate> oldestFirst, long totalBytes, Function<Quota.Candidate, EvictionOrder.Copies> lookup) {
+        return EvictionOrder.choose(needed, oldestFirst, totalBytes, clock.instant(), Quota.Candidate::loss, lookup);
     }
 
     boolean isHeldElsewhere(Digest digest) {

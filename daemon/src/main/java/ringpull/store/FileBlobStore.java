@@ -1,5 +1,7 @@
 package ringpull.store;
 
+import ringpull.catalog.name.Arrivals;
+
 import com.google.common.base.Preconditions;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -84,7 +86,7 @@ public abstract class FileBlobStore implements BlobStore {
         complete = new CompleteBlobs(layout, index, removals, clock, contents.blobs());
         sync = new BlobSync(layout, complete, removals);
         pins = new BlobPins(complete, clock);
-        evictions = new Evictions(contents.blobs(), pins, clock);
+        evictions = new Evictions(contents.blobs(), pins, clock); complete.listen(evictions.new Arrivals());
         Quota quota = new Quota(directory, limits, evictions, pins.outsideBytes);
         partials = new PartialFiles(layout, index, removals, quota, complete, pins, disk, clock, contents.partials());
         tags = new IndexedTags(contents.tags(), index, disk, complete::has);
@@ -271,8 +273,8 @@ public abstract class FileBlobStore implements BlobStore {
         return partials.blobsMax();
     }
 
-    public final boolean isPinned(Digest digest) {
-        return pins.isPinned(digest);
+    /** Whether the blob has a pin that outlasts the running commands. */
+public final boolean hasLastingPin(Digest digest) { return pins.hasLastingPin(digest);
     }
 
     @Override
@@ -384,7 +386,7 @@ public abstract class FileBlobStore implements BlobStore {
     public final boolean discard(Digest digest) throws IOException {
         return !pins.isPinned(digest)
                 && partials.replace(digest, () -> pins.dropUnlessPinned(digest))
-                && find(digest).isEmpty();
+                && !complete.has(digest);
     }
 
     @Override

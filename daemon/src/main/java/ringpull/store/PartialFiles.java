@@ -146,7 +146,7 @@ final class PartialFiles {
             if (closed) {
                 throw new IOException("the store is closed");
             }
-            if (complete.find(digest).isPresent()) {
+            if (complete.has(digest)) {
                 throw new AlreadyComplete(digest);
             }
             PartialFile file = files.get(digest);
@@ -345,7 +345,7 @@ final class PartialFiles {
                 clock.instant());
         boolean published = false;
         try {
-            complete.forgetPrevious(digest);
+            complete.forgetAway(digest);
             file.publish(layout);
             published = true;
         } finally {

@@ -226,7 +226,7 @@ public final class UserShare {
     }
 
     private boolean discard(Digest digest) throws StoreFull {
-        if (store.find(digest).filter(blob -> !BlobOrigins.hasOrigin(blob)).isPresent()
+        if (pins.lacksOrigin(digest)
                 && !store.evictions().isHeldElsewhere(digest)) {
             return false;
         }

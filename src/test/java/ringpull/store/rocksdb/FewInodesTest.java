@@ -1,5 +1,13 @@
 package ringpull.store.rocksdb;
 
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import java.nio.file.Files;
+
+import java.util.List;
+
+import java.time.Instant;
+
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
@@ -15,7 +23,7 @@ import ringpull.store.TestBlob;
 class FewInodesTest extends MountedStore {
     @Override
     TestMount mount(Path at) throws IOException, InterruptedException {
-        return TestMount.tmpfs(at, "size=256m,nr_inodes=200");
+        return TestMount.tmpfs(at, "size=32m,nr_inodes=200");
     }
 
     @Test
@@ -31,4 +39,17 @@ class FewInodesTest extends MountedStore {
             assertThat(store.find(added)).isPresent();
         }
     }
+
+@Test void recordsAreReadWhileTheIndexCannotBeWritten() throws IOException, Database.Damaged {
+FilledStore.fill(mountPoint.resolve("state"), 2, 100, Instant.EPOCH);
+Database database = new Database(mountPoint.resolve("state/index"));
+try (RocksIndex index = RocksIndex.open(database)) {
+assertThatThrownBy(() -> Files.write(mountPoint.resolve("other"), new byte[32 << 20])).isInstanceOf(IOException.class);
+assertThatThrownBy(() -> index.ladder(FilledStore.digest(0), List.of(new byte[8 << 20]))).isInstanceOf(IOException.class);
+
+assertThat(index.blob(FilledStore.digest(1))).isPresent();
+
+Files.delete(mountPoint.resolve("other"));
+index.remove(FilledStore.digest(1));
+assertThat(index.blob(FilledStore.digest(1))).isEmpty(); } }
 }

@@ -1,5 +1,7 @@
 package ringpull.store.rocksdb;
 
+import com.google.common.io.MoreFiles;
+
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 import static org.junit.jupiter.api.Assertions.fail;
@@ -99,17 +101,14 @@ class FullDiskTest extends MountedStore {
     }
 
     @Test
-    void aFileSystemThatSaysFullGivesTheReservationBack() throws IOException, StoreFull {
+    void aFileSystemWithoutInodesGetsNoReservation() throws IOException, StoreFull {
         try (RocksBlobStore store = open()) {
             Path crowd = Files.createDirectory(mountPoint.resolve("crowd"));
             fillInodes(crowd);
             TestBlob blob = TestBlob.of(3, CHUNK);
             assertThatExceptionOfType(StoreFull.class)
                     .isThrownBy(() -> store.receive(blob.digest(), blob.size()))
-                    .withMessageContaining("the file system is full");
-            assertThat(store.usage().reservedBytes()).isZero();
-            assertThat(store.partials()).isEmpty();
-            Files.delete(crowd.resolve("0"));
+                    .withMessageContaining("free inodes on"); assertThat(store.usage().reservedBytes()).isZero(); assertThat(store.partials()).isEmpty(); MoreFiles.deleteRecursively(crowd);
             blob.store(store);
             assertThat(store.find(blob.digest())).isPresent();
         }
@@ -192,8 +191,7 @@ class FullDiskTest extends MountedStore {
             exhaustIndex(noise, filler);
 
             assertThat(store.ladder(old.digest()))
-                    .as("while the index is closed")
-                    .isEmpty();
+                    .as("while the index is read-only").isPresent();
             fresh.store(store);
 
             assertThat(store.list()).extracting(StoredBlob::digest).containsExactly(fresh.digest());

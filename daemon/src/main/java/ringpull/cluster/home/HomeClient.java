@@ -175,7 +175,7 @@ public final class HomeClient implements HomeAnswers, AutoCloseable {
                 ? response
                 : recall(
                         question,
-                        some(ring.holders(NameMark.digest(tag)).stream()
+                        some(ring.find(NameMark.digest(tag), true).stream()
                                 .map(holder -> holder.member().id())));
     }
 

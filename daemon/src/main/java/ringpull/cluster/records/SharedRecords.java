@@ -126,9 +126,9 @@ public final class SharedRecords {
         });
     }
 
-    /** This node's record and the latest one of the other members, the later first. Sends no message if no member announces the key. */
+    /** This node's record and the latest one of the other members, the later first. Asks for no record if no member announces the key. */
     public List<Found> find(ImageName key) throws InterruptedException {
-        return announcers(key).isEmpty() ? own(key).stream().toList() : search(key);
+        return peers.findAnnouncers(marker(key)).isEmpty() ? own(key).stream().toList() : search(key);
     }
 
     /** As {@link #find}, but always asks the key's home and the members that follow it. Blocks for about a second at most. */

@@ -187,7 +187,7 @@ final class AntiEntropyRound implements Exchanges.Reply {
     private void next() {
         MessageBody.Part part = part();
         // A node that can search for holders need not wait for the inventories.
-        if ((part == MessageBody.Part.STATES || (sameMembers && isFast)) && !isIncomplete) {
+        if ((part == MessageBody.Part.STATES || (sameMembers && isFast && !progress.hasJoined() && !peers.hasMemberBefore04())) && !isIncomplete) {
             progress.fullySynced();
         }
         ArrayDeque<Bucket> open = buckets(part);
@@ -244,7 +244,7 @@ final class AntiEntropyRound implements Exchanges.Reply {
         hasGained |= givenMembers > 0;
         isIncomplete |= givenMembers < wantedMembers || wantedMembers >= BucketListings.MEMBERS_WANTED_MAX;
         Bundle bundle = new Bundle(Differences.INVENTORY_BYTES);
-        differences.inventories().give(wanted, bundle);
+        differences.inventories().give(wanted, bundle, isFast);
         if (!bundle.isEmpty()) {
             // Send a Repair, not a Ping: the receiver treats the contents of a Ping as news and gossips them further.
             MessageBody.Repair gift = new MessageBody.Repair(List.of(), List.of(), 0);

@@ -34,7 +34,7 @@ public record Change(long version, long blob, long sizeBytes) {
         return sizeBytes == REMOVED;
     }
 
-    /** Says that a part which begins at this segment lacks entries. Earlier releases pass it on like a blob. */
+    /** Says that a part which begins at this segment lacks entries.  */
     static Change lossMarker(int segment) {
         return new Change(0, Delta.firstFingerprint(segment), LOSS_MARKER_BYTES);
     }

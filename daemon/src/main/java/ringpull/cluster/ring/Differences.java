@@ -265,7 +265,7 @@ final class Differences {
             }
         }
         message.rumors().forEach(rumor -> correct(rumor, bundle));
-        List<Version> lacking = inventories.give(question.known(), bundle);
+        List<Version> lacking = inventories.give(question.known(), bundle, message.has(GossipMessage.FAST_REPAIR));
         spend(bundle.usedBytes());
         exchanges.answer(exchange, asker, new MessageBody.Repaired(lacking), bundle);
     }
@@ -282,7 +282,7 @@ final class Differences {
             return true;
         }
         Bundle bundle = new Bundle(FIRST_COPY_BYTES);
-        inventories.give(first, bundle);
+        inventories.give(first, bundle, true);
         firstCopyBudget.spend(bundle.usedBytes());
         exchanges.answer(exchange, asker, new MessageBody.Repaired(List.of()), bundle);
         return true;

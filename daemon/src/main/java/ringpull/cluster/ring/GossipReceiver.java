@@ -112,7 +112,8 @@ final class GossipReceiver {
         Inventory.Outcome outcome = inventory.apply(delta, peers.index(), owner);
         if (outcome == Inventory.Outcome.APPLIED || outcome == Inventory.Outcome.AHEAD) {
             peers.hashTrees().inventoryChanged(owner, hash);
-            if (!repairs && delta.changes().size() <= GossipQueue.CHANGES_PER_INVENTORY) {
+            // Earlier releases would get the additional messages too, and ignore them.
+if (!repairs && delta.changes().size() <= GossipQueue.CHANGES_PER_INVENTORY && (outcome == Inventory.Outcome.APPLIED || !peers.hasMemberBefore04())) {
                 news.inventoryChanged(owner, before);
             }
         }

@@ -1,5 +1,11 @@
 package ringpull.cluster.ring;
 
+import java.util.function.BiConsumer;
+
+import java.util.stream.Collectors;
+
+import java.util.Set;
+
 import java.util.ArrayDeque;
 import java.util.HashMap;
 import java.util.List;
@@ -17,7 +23,7 @@ final class HolderCalls {
 
     private final Time time;
     private final Exchanges exchanges;
-    private final Consumer<MessageBody.Holding> results;
+    private final Consumer<MessageBody.Holding> results; private final BiConsumer<MemberId, Digest> misses;
     private final Map<Target, Queue<Question>> queues = new HashMap<>();
     private final Queue<Target> idle = new ArrayDeque<>();
 
@@ -25,7 +31,7 @@ final class HolderCalls {
 
     private record Question(Digest digest, Consumer<Boolean> ended) {}
 
-    HolderCalls(Time time, Exchanges exchanges, Consumer<MessageBody.Holding> results) {
+    HolderCalls(Time time, Exchanges exchanges, Consumer<MessageBody.Holding> results, BiConsumer<MemberId, Digest> misses) { this.misses = misses;
         this.time = time;
         this.exchanges = exchanges;
         this.results = results;
@@ -65,7 +71,7 @@ final class HolderCalls {
                     @Override
                     public void answered(GossipMessage message) {
                         if (message.body() instanceof MessageBody.Found(List<MessageBody.Holding> holdings)) {
-                            holdings.forEach(results);
+                            Set<Digest> held = holdings.stream().map(MessageBody.Holding::digest).collect(Collectors.toSet()); digests.stream().filter(digest -> !held.contains(digest)).forEach(digest -> misses.accept(target.member.id(), digest)); holdings.forEach(results);
                             end(digests.size(), true);
                         } else {
                             end(queue.size(), false);

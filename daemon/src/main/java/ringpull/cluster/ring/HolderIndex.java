@@ -110,7 +110,7 @@ final class HolderIndex implements Holders {
         return holders;
     }
 
-    boolean isDisowned(int owner, Member member, long blob) {
+    private boolean isDisowned(int owner, Member member, long blob) {
         return !disowned.isEmpty() && disowned.containsKey(new Hint(owner, member.epoch(), blob));
     }
 

@@ -20,7 +20,7 @@ import ringpull.core.limits.Caches;
  * member of each <em>group</em> is asked, which answers from its index, and asks those of its group that it does not know either.
  * Each node always asks the same members, and different nodes ask different ones.
  *
- * <p>Only {@link #isNeeded} and {@link #holders} are thread-safe.
+ * <p>Only {@link #isNeeded}, {@link #disown} and {@link #holders} are thread-safe.
  */
 final class HolderSearch {
     static final int GROUPS = 32;
@@ -59,7 +59,7 @@ final class HolderSearch {
         this.exchanges = exchanges;
         this.storedSizes = storedSizes;
         table = peers.table();
-        calls = new HolderCalls(time, exchanges, this::learn);
+        calls = new HolderCalls(time, exchanges, this::learn, this::disown);
         ended = Caches.set(SEARCHES_MAX, RESULT_REUSED, time::nowNanos);
         found = Caches.map(SEARCHES_MAX, HOLDER_KEPT, time::nowNanos);
     }
@@ -69,19 +69,21 @@ final class HolderSearch {
         return IntStream.range(0, table.capacity()).anyMatch(this::isUnknown);
     }
 
-    private boolean isUnknown(int member) {
-        Inventory inventory = table.inventoryOrNull(member);
-        return (inventory == null || !inventory.isComplete()) && canAnswer(member);
-    }
+    /** An earlier release does not announce an empty store, so it counts only if entries were dropped. */
+private boolean isUnknown(int number) {
+Inventory inventory = table.inventoryOrNull(number);
+return (inventory == null || !inventory.isComplete()) && (canAnswer(number) || (inventory != null && inventory.isLossy())); }
 
-    private boolean canAnswer(int number) {
-        Member member = table.memberOrNull(number);
-        return member != null
-                && number != peers.selfOrdinal()
-                && table.counts(number)
-                && peers.sharesInventories(member)
-                && !MemberVersion.isBefore04(member);
-    }
+private boolean canAnswer(int number) { Member member = table.memberOrNull(number);
+return member != null && number != peers.selfOrdinal() && table.counts(number) && peers.sharesInventories(member) && !MemberVersion.isBefore04(member); }
+
+private boolean isAlive(int member) { return table.status(member) == Membership.Status.ALIVE; }
+
+/** Forgets a holder that lacks the blob. */
+void disown(MemberId member, Digest digest) { List<Holders.Holder> known = found.get(digest);
+if (known != null) { found.replace(digest, known, known.stream().filter(holder -> !holder.member().id().equals(member)).toList()); } }
+
+
 
     /** The holders in the index, and the live ones that a search has found. */
     List<Holders.Holder> holders(Digest digest) {
@@ -91,18 +93,18 @@ final class HolderSearch {
             return indexed;
         }
         found.replace(digest, searched, searched); // renews it, for a long download
-        return Stream.concat(indexed.stream(), searched.stream().filter(holder -> isValid(holder.member(), digest)))
+        return Stream.concat(indexed.stream(), searched.stream().filter(holder -> isValid(holder.member())))
                 .distinct()
                 .toList();
     }
 
     /** Once the member's inventory is complete, only the index counts. */
-    private boolean isValid(Member holder, Digest digest) {
+    private boolean isValid(Member holder) {
         int member = table.find(holder.id());
         return member != MemberNumbers.NONE
                 && holder.equals(table.memberOrNull(member))
                 && isUnknown(member)
-                && !peers.index().isDisowned(member, holder, Fingerprint.of(digest));
+                ;
     }
 
     private void learn(MessageBody.Holding holding) {
@@ -117,7 +119,7 @@ final class HolderSearch {
                                                     !other.member().id().equals(holding.member())))
                             .limit(RingLimits.HOLDERS_FOUND)
                             .toList());
-            lastHolder = member;
+            Stream.of(new Key(holding.digest(), false), new Key(holding.digest(), isInOwnGroup(member))).flatMap(key -> Stream.ofNullable(running.get(key))).forEach(search -> search.isFound = true); lastHolder = member;
             lastHolderUntilNanos = time.nowNanos() + LAST_HOLDER_NANOS;
         }
     }
@@ -125,8 +127,8 @@ final class HolderSearch {
     /** @param done runs when a holder is known, or all members have answered or failed */
     void search(Digest digest, Runnable done) {
         start(new Key(digest, false), done, search -> {
-            if (time.nowNanos() < lastHolderUntilNanos && isUnknown(lastHolder)) {
-                search.ask(lastHolder, false, _ -> askRing(search));
+            if (time.nowNanos() < lastHolderUntilNanos && isUnknown(lastHolder) && canAnswer(lastHolder) && isAlive(lastHolder)) {
+                search.ask(lastHolder, false, isAnswered -> { lastHolderUntilNanos = isAnswered ? lastHolderUntilNanos : 0; askRing(search); });
             } else {
                 askRing(search);
             }
@@ -136,13 +138,10 @@ final class HolderSearch {
 
     private void askRing(Search search) {
         List<Integer> unknown = live().filter(this::isUnknown).boxed().toList();
-        if (unknown.size() <= GROUPS) {
-            search.askEach(unknown);
-            return;
-        }
+        
         int[] delegates = delegates();
         unknown.stream().collect(Collectors.groupingBy(table::group)).forEach((group, members) -> {
-            if (members.size() == 1 || delegates[group] == MemberNumbers.NONE) {
+            if (((unknown.size() <= GROUPS || members.size() == 1) && members.stream().allMatch(this::canAnswer)) || delegates[group] == MemberNumbers.NONE) {
                 search.askEach(members);
             } else {
                 search.ask(delegates[group], true, isAnswered -> search.askEach(isAnswered ? List.of() : members));
@@ -160,7 +159,7 @@ final class HolderSearch {
             long score = Keepers.score(table.fingerprint(peers.selfOrdinal()), table.fingerprint(member));
             if (score >= scores[group]
                     && table.eligible(member)
-                    && table.status(member) == Membership.Status.ALIVE
+                    && isAlive(member)
                     && canAnswer(member)) {
                 scores[group] = score;
                 delegates[group] = member;
@@ -181,7 +180,7 @@ final class HolderSearch {
     void answer(long exchange, Rumor asker, MessageBody.Find question) {
         List<Digest> digests = peers.sharesInventories(asker.member()) ? question.digests() : List.of();
         List<Integer> unknown = question.isForGroup()
-                ? live().filter(this::isInOwnGroup)
+                ? live().filter(this::isInOwnGroup).filter(this::isAlive)
                         .filter(this::isUnknown)
                         .boxed()
                         .toList()
@@ -228,17 +227,17 @@ final class HolderSearch {
                 .map(holder -> new MessageBody.Holding(digest, holder.member().id(), holder.sizeBytes()));
     }
 
-    private boolean isFound(Key key) {
-        return key.isInOwnGroup
-                ? holdings(key.digest, true).findAny().isPresent()
-                : !holders(key.digest).isEmpty();
-    }
 
-    private void start(Key key, Runnable done, Consumer<Search> ask) {
+
+    /** An earlier result does not count for a group, because only the member that reads a blob learns that a holder has lost it. */
+private boolean isKnown(Key key) {
+return key.isInOwnGroup ? peers.index().holders(key.digest).stream().anyMatch(holder -> isInOwnGroup(table.find(holder.member().id()))) : !holders(key.digest).isEmpty(); }
+
+private void start(Key key, Runnable done, Consumer<Search> ask) {
         Search search = running.get(key);
         if (search != null) {
             search.waiting.add(done);
-        } else if (ended.contains(key) || isFound(key) || running.size() >= SEARCHES_MAX) {
+        } else if (ended.contains(key) || isKnown(key) || running.size() >= SEARCHES_MAX) {
             done.run();
         } else {
             search = new Search(key);
@@ -252,7 +251,7 @@ final class HolderSearch {
     private final class Search {
         private final Key key;
         private final List<Runnable> waiting = new ArrayList<>();
-        private int openCalls;
+        private int openCalls; private boolean isFound;
 
         Search(Key key) {
             this.key = key;
@@ -267,7 +266,7 @@ final class HolderSearch {
             openCalls++;
             calls.add(table.member(member), isForGroup, key.digest, isAnswered -> {
                 openCalls--;
-                endIf(found.containsKey(key.digest) && isFound(key));
+                endIf(isFound);
                 if (equals(running.get(key))) {
                     otherwise.accept(isAnswered);
                     endIf(openCalls == 0);

@@ -48,7 +48,7 @@ final class Inventory {
     private @Nullable Delta ahead;
 
     /** Whether entries are missing because an index was full, here or at a member that passed the inventory on. */
-    private boolean isLossy;
+    private volatile boolean isLossy;
 
     private boolean arePartsLossy;
     private volatile boolean isCurrent;

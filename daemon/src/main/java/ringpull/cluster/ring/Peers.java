@@ -1,5 +1,7 @@
 package ringpull.cluster.ring;
 
+import java.util.stream.IntStream;
+
 import java.util.ArrayList;
 import java.util.List;
 import java.util.random.RandomGenerator;
@@ -92,7 +94,9 @@ final class Peers {
                 || other.zone().equals(self().member().zone());
     }
 
-    Rumor rumor(int member) {
+    boolean hasMemberBefore04() { return IntStream.range(0, table.liveCount()).anyMatch(i -> MemberVersion.isBefore04(table.member(table.live(i)))); }
+
+Rumor rumor(int member) {
         return member == selfOrdinal()
                 ? self()
                 : new Rumor(

@@ -125,7 +125,7 @@ public final class Disk {
         if (retried(() -> Libc.INSTANCE.statfs(path.toString(), status)) != 0) {
             throw failure("cannot read the free inodes of", path, errno());
         }
-        return new Inodes(status[STATFS_FILES], status[STATFS_FREE_FILES]);
+        long free = status[STATFS_FREE_FILES]; return free < 0 || free > status[STATFS_FILES] ? new Inodes(0, 0) : new Inodes(status[STATFS_FILES], free);
     }
 
     private interface Call {

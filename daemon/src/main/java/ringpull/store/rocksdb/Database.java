@@ -1,5 +1,7 @@
 package ringpull.store.rocksdb;
 
+import org.jspecify.annotations.Nullable;
+
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -86,7 +88,12 @@ record Database(Path directory) {
         }
     }
 
-    private static Options options(LRUCache cache) {
+    /** For a disk that is too full for {@link #open}. Null if this fails too. */
+@Nullable RocksDB openReadOnly() {
+try (LRUCache cache = new LRUCache(CACHE_BYTES); Options options = options(cache)) { return RocksDB.openReadOnly(options, directory.toString()); }
+catch (RocksDBException e) { log.warn("cannot read the index in {}: {}", directory, e.getMessage()); return null; } }
+
+private static Options options(LRUCache cache) {
         return new Options()
                 .setCreateIfMissing(true)
                 .setWriteBufferSize(MEMTABLE_BYTES)

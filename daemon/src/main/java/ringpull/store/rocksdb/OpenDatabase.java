@@ -111,7 +111,8 @@ final class OpenDatabase implements AutoCloseable {
             boolean reopenedByAnother = db != null && (refusing == null || !refusing.isOwningHandle());
             if (!closed && !reopenedByAnother) {
                 closeDb();
-                db = damaged ? database.openWithoutLadders() : database.open();
+                try { db = damaged ? database.openWithoutLadders() : database.open(); } catch (IOException e) { db = database.openReadOnly(); // blobs are served only with their records
+ throw e; }
             }
         } finally {
             inUse.writeLock().unlock();
