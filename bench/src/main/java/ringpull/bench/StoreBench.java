@@ -55,7 +55,7 @@ final class StoreBench {
                 try (NodeProcess node = NodeProcess.start(config)) {
                     double readySeconds = Measure.secondsSince(start);
                     double cpuBefore = Measure.cpuSeconds(node.pid());
-                    for (long i = run.number("--new", 2_000); i > 0; i--) {
+                    for (long i = run.number("--new", 1_000); i > 0; i--) {
                         URI blob = node.mirror()
                                 .resolve(origin.blob(BLOB_KIB << 10).path(LocalRing.REPOSITORY) + "?ns="
                                         + LocalRing.REGISTRY);

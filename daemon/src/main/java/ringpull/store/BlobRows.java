@@ -7,7 +7,7 @@ import org.jspecify.annotations.Nullable;
 import ringpull.core.blob.Digest;
 
 /**
- * A hash table from digests to rows of a few numbers. A row takes about 70 bytes and is no object, so millions of them do not lengthen
+ * A hash table from digests to rows of a few numbers. A row takes about 80 bytes and is no object, so millions of them do not lengthen
  * a garbage collection. Rows keep their numbers, and those of removed rows are reused. Not thread-safe.
  */
 final class BlobRows {
@@ -84,8 +84,7 @@ final class BlobRows {
             firstFree = next(row);
             return row;
         }
-        if (end == buckets.length) {
-            buckets = new int[2 * end];
+        if (2 * end >= buckets.length) { buckets = new int[2 * buckets.length];
             Arrays.fill(buckets, NONE);
             for (int row = 0; row < end; row++) {
                 link(row);

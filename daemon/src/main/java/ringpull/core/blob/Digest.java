@@ -90,14 +90,12 @@ public final class Digest implements Comparable<Digest> {
         if (text.length() != PREFIX.length() + 2 * SIZE_BYTES || !text.startsWith(PREFIX)) {
             return Optional.empty();
         }
-        String hex = text.substring(PREFIX.length());
-        for (int i = 0; i < hex.length(); i++) {
-            char digit = hex.charAt(i);
-            if ((digit < '0' || digit > '9') && (digit < 'a' || digit > 'f')) {
-                return Optional.empty();
-            }
-        }
-        return Optional.of(new Digest(ByteBuffer.wrap(HEX.parseHex(hex))));
+        long[] words = new long[SIZE_BYTES / Long.BYTES];
+for (int i = 0; i < 2 * SIZE_BYTES; i++) { char digit = text.charAt(PREFIX.length() + i);
+// Digits and lower-case letters have the bit 0x20. Testing for either would be a mispredicted branch.
+if (!HexFormat.isHexDigit(digit) || (digit & 0x20) == 0) { return Optional.empty(); }
+words[i / 16] = words[i / 16] << 4 | HexFormat.fromHexDigit(digit); }
+return Optional.of(ofWords(words, 0));
     }
 
     /**
