@@ -1,5 +1,15 @@
 package ringpull.e2e;
 
+import ringpull.store.BlobStore;
+
+import ringpull.core.manifest.ManifestJson;
+
+import ringpull.store.rocksdb.FilledStore;
+
+import java.time.Instant;
+
+import com.fasterxml.jackson.databind.JsonNode;
+
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import static ringpull.e2e.Cluster.MIB;
@@ -156,7 +166,26 @@ class PreviousReleaseTest extends ClusterFixture {
         awaitDownloaded(first.size() + second.size());
     }
 
-    /** No registry has these blobs, so they can only come from the other node. */
+    @Test void aLargeStoreAndAPinnedListOfSeveralPagesSurviveARollback() throws IOException, InterruptedException {
+NodeConfig config = config("n1", "127.0.0.1");
+int cached = BlobStore.CACHED_RECORDS + 1;
+FilledStore.fill(config.directory().resolve("state"), cached, 1, Instant.now());
+Path data = Files.createDirectory(temp.resolve("data"));
+for (int i = 0; i <= ManifestJson.LAYERS_MAX; i++) { Files.writeString(data.resolve("f" + i), "file " + i % 100); }
+NodeProcess node = cluster.start(config);
+Ran.against(node.socket(), "add", "--pin", data.toString());
+JsonNode before = Ran.against(node.socket(), "ls", "--json").json();
+assertThat(before.findValuesAsText("unnamed_blobs")).containsExactly("" + cached);
+node.stop();
+
+node = lastRelease.start(cluster, config);
+assertThat(Ran.against(node.socket(), "ls", data.toString()).out()).contains(" pinned\n");
+node.stop();
+
+JsonNode after = Ran.against(cluster.start(config).socket(), "ls", "--json").json();
+for (String key : List.of("unnamed_blobs", "present_bytes", "complete", "pinned_by")) { assertThat(after.findValues(key)).as(key).isNotEmpty().isEqualTo(before.findValues(key)); } }
+
+/** No registry has these blobs, so they can only come from the other node. */
     @Test
     void blobsPassBothWaysInARingWithTheLastRelease() throws IOException, InterruptedException {
         NodeProcess old = lastRelease.start(cluster, config("o1", "127.0.0.1"));
