@@ -12,7 +12,7 @@ import ringpull.core.blob.Source;
 public interface Blobs {
     /**
      * Returns the blob from the store, or its shared download, which this call starts if none is running. Blocks only on the
-     * local disk, except for {@link Delivery.PassThrough}, which waits for the network. Call it on a virtual thread.
+     * local disk, except for {@link Delivery.PassThrough} and the search for a blob without a source. Call it on a virtual thread.
      */
     Delivery deliver(BlobRequest request) throws InterruptedException;
 
@@ -48,7 +48,7 @@ public interface Blobs {
         void accept(ByteBuffer bytes, String source, boolean isPeer) throws InterruptedException;
     }
 
-    /** Whether this node or another member has the blob. */
+    /** Whether this node or another member has the blob. May ask other members, and block for a second. */
     default boolean isHeld(Digest digest) {
         return false;
     }

@@ -103,6 +103,7 @@ final class Download {
 
     private void downloadWithRetries(WrongBytes wrongBytes)
             throws FetchFailed, StoreFull, IOException, InterruptedException {
+        choice.search();
         SourceOrder order = choice.order();
         boolean hadMismatch = false;
         FetchFailed last = new FetchFailed(Reason.NOT_HELD, "all sources failed");

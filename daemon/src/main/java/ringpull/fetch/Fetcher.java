@@ -153,7 +153,8 @@ public final class Fetcher implements Blobs, AutoCloseable {
         while (true) {
             BlobFetch fetch = running.get(digest);
             if (fetch == null) {
-                if (request.source().isEmpty() && sources.ring().holders(digest).isEmpty()) {
+                if (request.source().isEmpty()
+                        && sources.ring().find(digest, false).isEmpty()) {
                     return new Delivery.Nowhere(
                             Reason.NOT_HELD, "no node in the ring has it, and no registry was named");
                 }
@@ -203,7 +204,9 @@ public final class Fetcher implements Blobs, AutoCloseable {
         if (running.containsKey(digest)) {
             return parts.kept(digest, request.source(), part);
         }
-        List<Holder> holders = new HolderChoice(request, sources.ring(), cases, manifestSizes).trustedForParts();
+        HolderChoice choice = new HolderChoice(request, sources.ring(), cases, manifestSizes);
+        choice.search();
+        List<Holder> holders = choice.trustedForParts();
         return parts.read(
                 new Wanted(
                         digest,
@@ -255,6 +258,7 @@ public final class Fetcher implements Blobs, AutoCloseable {
             throw new IOException("private blobs are served only by their own digest, with credentials");
         }
         HolderChoice choice = new HolderChoice(request, sources.ring(), cases, manifestSizes);
+        choice.search();
         new UnstoredRead(request, sizeBytes, sources, trace(request.digest()), sink, timeouts)
                 .run(choice.trustedForParts(), choice.sparedForParts());
     }
@@ -288,12 +292,17 @@ public final class Fetcher implements Blobs, AutoCloseable {
 
     @Override
     public boolean isHeld(Digest digest) {
-        return store.find(digest).isPresent() || !sources.ring().holders(digest).isEmpty();
+        return isStored(digest) || !sources.ring().find(digest, true).isEmpty();
+    }
+
+    /** Like {@link #isHeld}, but asks no member. */
+    public boolean isKnownAsHeld(Digest digest) {
+        return isStored(digest) || !sources.ring().holders(digest).isEmpty();
     }
 
     @Override
     public boolean isStored(Digest digest) {
-        return store.find(digest).isPresent();
+        return store.summary(digest).isPresent();
     }
 
     @Override

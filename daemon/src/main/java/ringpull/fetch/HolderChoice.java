@@ -39,6 +39,14 @@ final class HolderChoice {
         return request.digest().isProvisional() ? List.of() : ring.holders(request.digest());
     }
 
+    /** Asks other members for holders, if this node knows none and may have missed some. Blocks. */
+    void search() {
+        if (!request.digest().isProvisional()) {
+            var _ = ring.find(
+                    request.digest(), request.source().flatMap(Source::known).isPresent());
+        }
+    }
+
     private Stream<Holder> asked() {
         return announced().stream()
                 .filter(holder -> !isSuspect(holder))

@@ -7,22 +7,27 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.function.Function;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import ringpull.catalog.hub.ModelFiles;
 import ringpull.catalog.image.Image;
 import ringpull.cluster.ring.Holders;
 import ringpull.cluster.ring.Member;
 import ringpull.cluster.ring.Membership;
 import ringpull.core.blob.Digest;
+import ringpull.core.limits.Tasks;
 import ringpull.core.manifest.ImagePart;
 import ringpull.store.BlobStore;
 import ringpull.store.BlobStore.PartialInfo;
-import ringpull.store.StoredBlob;
+import ringpull.store.BlobSummary;
 import ringpull.v1.HoldersReply;
 
-/** Builds the reply to {@code holders} from this node's store and the other members' inventories in memory. */
+/** Builds the reply to {@code holders} from this node's store and the other members' inventories. */
 final class HoldersAnswer {
     /** Limit of rows in a reply. Each blob gets an equal share, and its exact number of holders. */
     static final int ROWS_MAX = 50_000;
+
+    /** Limit of blobs without a known holder about which other members are asked. */
+    private static final int SEARCHES_MAX = 1_024;
 
     private final Member self;
     private final Holders ring;
@@ -37,14 +42,16 @@ final class HoldersAnswer {
                 .collect(Collectors.toMap(PartialInfo::digest, Function.identity(), (one, other) -> one));
     }
 
-    HoldersReply of(Digest digest) {
+    HoldersReply of(Digest digest) throws InterruptedException {
+        search(Stream.of(digest));
         return HoldersReply.newBuilder()
                 .setRoot(digest.toString())
                 .addBlobs(blob(digest, ROWS_MAX).setRole("blob"))
                 .build();
     }
 
-    HoldersReply of(Image image) {
+    HoldersReply of(Image image) throws InterruptedException {
+        search(image.parts().stream().map(ImagePart::digest));
         HoldersReply.Builder reply = HoldersReply.newBuilder()
                 .setImage(image.name().toString())
                 .setRoot(image.root().toString());
@@ -59,7 +66,8 @@ final class HoldersAnswer {
         return reply.build();
     }
 
-    HoldersReply of(ModelFiles model) {
+    HoldersReply of(ModelFiles model) throws InterruptedException {
+        search(model.files().stream().flatMap(file -> file.digest().stream()));
         HoldersReply.Builder reply = HoldersReply.newBuilder()
                 .setImage(model.name().toString())
                 .setRoot(model.commit())
@@ -75,6 +83,13 @@ final class HoldersAnswer {
                     .setNote(file.note()));
         }
         return reply.build();
+    }
+
+    private void search(Stream<Digest> blobs) throws InterruptedException {
+        List<Digest> unknown = blobs.filter(blob -> ring.holders(blob).isEmpty())
+                .limit(SEARCHES_MAX)
+                .toList();
+        var _ = Tasks.inParallel("find", SEARCHES_MAX, unknown, blob -> () -> ring.find(blob, false));
     }
 
     /** States the age of a stale hub response; empty if the response is current. */
@@ -103,7 +118,7 @@ final class HoldersAnswer {
     }
 
     private Optional<HoldersReply.Holder> own(Digest digest) {
-        Optional<StoredBlob> stored = store.find(digest);
+        Optional<BlobSummary> stored = store.summary(digest);
         if (stored.isPresent()) {
             long sizeBytes = stored.get().sizeBytes();
             return Optional.of(holder(self, sizeBytes, sizeBytes, true));

@@ -29,6 +29,7 @@ import ringpull.core.blob.Source;
 import ringpull.core.hash.HashThreads;
 import ringpull.core.limits.Caches;
 import ringpull.core.limits.FoldedLog;
+import ringpull.core.limits.Tasks;
 import ringpull.core.limits.Wait;
 import ringpull.core.text.Problem;
 import ringpull.fetch.Recipes;
@@ -46,6 +47,10 @@ public final class PublishedNames implements Tags, AutoCloseable {
     private static final long ANNOUNCEMENT_POLL_MILLIS = 10;
     private static final int SEEN_MAX = 256;
     private static final int SUPERSEDED_MAX = 4;
+
+    /** The holders of further blobs are searched when their downloads start. */
+    private static final int SEARCHES_MAX = 256;
+
     private static final Duration WAIT = Duration.ofSeconds(15);
 
     /** A wait renews its queries this often. */
@@ -276,6 +281,9 @@ public final class PublishedNames implements Tags, AutoCloseable {
     }
 
     private void awaitHolders(Collection<Digest> blobs, long endNanos) throws InterruptedException {
+        List<Digest> unknown =
+                blobs.stream().filter(blob -> !isHeld(blob)).limit(SEARCHES_MAX).toList();
+        var _ = Tasks.inParallel("find", SEARCHES_MAX, unknown, blob -> () -> parts.ring.find(blob, false));
         for (Digest blob : blobs) {
             while (!isHeld(blob) && endNanos - System.nanoTime() > 0) {
                 Thread.sleep(ANNOUNCEMENT_POLL_MILLIS);
@@ -284,7 +292,7 @@ public final class PublishedNames implements Tags, AutoCloseable {
     }
 
     private boolean isStored(Digest digest) {
-        return parts.store.find(digest).isPresent();
+        return parts.store.summary(digest).isPresent();
     }
 
     private boolean isHeld(Digest digest) {

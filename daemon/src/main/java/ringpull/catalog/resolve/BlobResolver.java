@@ -32,7 +32,7 @@ final class BlobResolver implements Resolver<Reference.Blob> {
                         .filter(partial -> partial.digest().equals(digest))
                         .map(BlobStore.PartialInfo::sizeBytes)
                         .findFirst())
-                .or(() -> services.ring().holders(digest).stream()
+                .or(() -> services.ring().find(digest, false).stream()
                         .min(Comparator.comparing(holder -> holder.member().name()))
                         .map(Holders.Holder::sizeBytes))
                 .orElseThrow(() -> new ImageFailed(

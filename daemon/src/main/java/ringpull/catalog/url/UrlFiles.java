@@ -101,7 +101,7 @@ public final class UrlFiles {
     private Optional<Long> heldBytes(Digest digest) {
         return store.find(digest)
                 .map(StoredBlob::sizeBytes)
-                .or(() -> ring.holders(digest).stream()
+                .or(() -> ring.find(digest, true).stream()
                         .map(Holders.Holder::sizeBytes)
                         .findFirst());
     }

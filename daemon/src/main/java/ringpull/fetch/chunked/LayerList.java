@@ -112,7 +112,7 @@ final class LayerList {
         Stream.of(List.of(layer), own(), earlier)
                 .flatMap(List::stream)
                 .distinct()
-                .filter(listed -> node.fetcher().isHeld(storedName(listed)))
+                .filter(listed -> node.fetcher().isKnownAsHeld(storedName(listed)))
                 .limit(LAYERS_MAX)
                 .forEach(listed -> bytes.put(listed.bytes()));
         Optional<Digest> replaced = ownDigest();

@@ -71,7 +71,7 @@ final class LayerRecipe implements Recipe {
             return skipped("this node is busy rebuilding other layers");
         }
         try (registry) {
-            if (node.fetcher().isHeld(trace.digest())) {
+            if (node.fetcher().isKnownAsHeld(trace.digest())) {
                 return Optional.empty(); // the others did not wait for this turn
             }
             Optional<List<Step>> steps = plan();
