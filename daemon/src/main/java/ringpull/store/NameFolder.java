@@ -1,7 +1,11 @@
 package ringpull.store;
 
+import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.InvalidProtocolBufferException;
+import com.google.protobuf.UnknownFieldSet;
+import com.google.protobuf.WireFormat;
 import java.io.IOException;
+import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
@@ -48,6 +52,30 @@ final class NameFolder {
 
     /** Converts every record. One that the conversion rejects is from a later release, and is skipped. */
     <T> List<T> readAll(Function<StoredName, T> convert) throws IOException {
+        return readAll(StoredName::parseFrom, convert);
+    }
+
+    /** Reads every record without its parts. */
+    List<NamedContent> readHeaders() throws IOException {
+        return readAll(NameFolder::parseHeader, this::decode);
+    }
+
+    private interface Parser {
+        StoredName parse(CodedInputStream in) throws IOException;
+    }
+
+    /** Fields are written in the order of their numbers, so the parts follow the header. */
+    private static StoredName parseHeader(CodedInputStream in) throws IOException {
+        UnknownFieldSet.Builder fields = UnknownFieldSet.newBuilder();
+        for (int tag = in.readTag();
+                tag != 0 && WireFormat.getTagFieldNumber(tag) != StoredName.PARTS_FIELD_NUMBER;
+                tag = in.readTag()) {
+            fields.mergeFieldFrom(tag, in);
+        }
+        return StoredName.parseFrom(fields.build().toByteString());
+    }
+
+    private <T> List<T> readAll(Parser parser, Function<StoredName, T> convert) throws IOException {
         List<Path> files;
         try (Stream<Path> all = Files.list(folder)) {
             files = all.filter(file -> !file.endsWith(NEXT)).toList();
@@ -56,18 +84,18 @@ final class NameFolder {
         }
         List<T> records = new ArrayList<>();
         for (Path file : files) {
-            read(file, convert).ifPresent(records::add);
+            read(file, parser, convert).ifPresent(records::add);
         }
         return records;
     }
 
     Optional<NamedContent> read(String id) throws IOException {
-        return read(file(id), this::decode);
+        return read(file(id), StoredName::parseFrom, this::decode);
     }
 
-    private static <T> Optional<T> read(Path file, Function<StoredName, T> convert) throws IOException {
-        try {
-            StoredName stored = StoredName.parseFrom(Files.readAllBytes(file));
+    private static <T> Optional<T> read(Path file, Parser parser, Function<StoredName, T> convert) throws IOException {
+        try (InputStream in = Files.newInputStream(file)) {
+            StoredName stored = parser.parse(CodedInputStream.newInstance(in));
             if (stored.getName().isEmpty()) {
                 throw new InvalidProtocolBufferException("it has no name");
             }

@@ -53,6 +53,11 @@ public record NamedContent(String name, Kind kind, String version, List<Part> pa
                 : name + " " + version;
     }
 
+    /** The same without parts. */
+    public NamedContent header() {
+        return with(List.of());
+    }
+
     /** The same with other parts. */
     public NamedContent with(List<Part> others) {
         return new NamedContent(name, kind, version, others, recordedAt);

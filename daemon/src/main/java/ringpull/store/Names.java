@@ -4,13 +4,14 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
+import ringpull.core.blob.Digest;
 import ringpull.core.blob.PrivateNames;
 import ringpull.v1.StoredName;
 
 /** The records of what each name consists of. They stay on disk, so they cost an idle daemon no memory. Thread-safe. */
 public final class Names {
     /** A record does not grow beyond this. Further files of a data set have no name. */
-    private static final int PARTS_MAX = 65_536;
+    private static final int PARTS_MAX = 1 << 18;
 
     private final NameFolder folder;
     private final PrivateNames privateNames;
@@ -55,9 +56,14 @@ public final class Names {
         }
     }
 
-    /** Reads every record. */
-    public List<NamedContent> all() throws IOException {
-        return folder.readAll(folder::decode);
+    /** Reads the {@link NamedContent#header} of every record. */
+    public List<NamedContent> headers() throws IOException {
+        return folder.readHeaders();
+    }
+
+    /** Reads the record with this {@link NamedContent#id}. */
+    public Optional<NamedContent> find(String id) throws IOException {
+        return folder.read(id);
     }
 
     public boolean isEmpty() throws IOException {
@@ -75,12 +81,16 @@ public final class Names {
     }
 
     /** The stored blob of a part: the public one, or else the private one from the part's origin. */
-    public Optional<StoredBlob> stored(NamedContent.Part part) {
+    public Optional<BlobSummary> stored(NamedContent.Part part) {
         int slash = part.source().indexOf('/');
-        return complete.find(part.digest())
+        return summary(part.digest())
                 .or(() -> slash < 0 || part.digest().isPrivate()
                         ? Optional.empty()
-                        : complete.find(privateNames.name(part.source().substring(0, slash), part.digest())));
+                        : summary(privateNames.name(part.source().substring(0, slash), part.digest())));
+    }
+
+    private Optional<BlobSummary> summary(Digest digest) {
+        return complete.find(digest).map(StoredBlob::summary);
     }
 
     /** Whether a part has yet to be downloaded. An empty file never has. */

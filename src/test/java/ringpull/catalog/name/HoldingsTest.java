@@ -52,13 +52,13 @@ class HoldingsTest {
         record("hf://a/old", "1", base, own);
         record("hf://a/new", "1", base);
 
-        assertThat(new Holdings(store).entries())
+        assertThat(new Holdings(store).listed())
                 .map(entry -> entry.content().name())
                 .containsExactly("hf://a/new");
         new Holdings(store).forgetObsolete(Instant.EPOCH.plusSeconds(60));
-        assertThat(store.names().all()).hasSize(2);
+        assertThat(store.names().headers()).hasSize(2);
         new Holdings(store).forgetObsolete(Instant.EPOCH.plus(Duration.ofDays(1)));
-        assertThat(store.names().all()).map(NamedContent::name).containsExactly("hf://a/new");
+        assertThat(store.names().headers()).map(NamedContent::name).containsExactly("hf://a/new");
     }
 
     @Test
@@ -80,7 +80,7 @@ class HoldingsTest {
         store.pins().release(store.pins().all().getFirst());
         assertThat(remove("hf://a/b").getFreedBytes()).isEqualTo(300);
         assertThat(store.list()).isEmpty();
-        assertThat(store.names().all()).isEmpty();
+        assertThat(store.names().headers()).isEmpty();
     }
 
     @Test
@@ -121,7 +121,7 @@ class HoldingsTest {
         store.noteSource(own.digest(), new Source.Hub("a/b/resolve/" + commit + "/config.json").wireName());
 
         try (NameRecorder names = NameRecorder.start(store, InstantSource.system())) {
-            assertThat(names.holdings().entries())
+            assertThat(names.holdings().listed())
                     .map(entry -> entry.content().version())
                     .containsExactly(commit);
         }

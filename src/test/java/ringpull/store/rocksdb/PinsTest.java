@@ -278,7 +278,7 @@ class PinsTest {
 
         try (RocksBlobStore store = open(MIB)) {
             assertThat(store.pins().all()).isEmpty();
-            assertThat(store.names().all()).isEmpty();
+            assertThat(store.names().headers()).isEmpty();
         }
         assertThat(damaged).doesNotExist();
         assertThat(empty).doesNotExist();

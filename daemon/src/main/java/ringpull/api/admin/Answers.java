@@ -5,6 +5,7 @@ import io.grpc.StatusRuntimeException;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.util.concurrent.Semaphore;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -49,7 +50,7 @@ final class Answers {
             fail(caller, Status.INVALID_ARGUMENT, e.getMessage());
         } catch (StoreFull e) {
             fail(caller, Status.RESOURCE_EXHAUSTED, e.getMessage());
-        } catch (IOException e) {
+        } catch (IOException | UncheckedIOException e) {
             fail(
                     caller,
                     Status.FAILED_PRECONDITION,
@@ -75,7 +76,14 @@ final class Answers {
     /** Like {@link #send}, but a caller that disconnects interrupts the work. gRPC reports that only after this method has returned. */
     <T> void stream(StreamObserver<T> caller, LongWork<T> work) {
         ServerCallStreamObserver<T> call = (ServerCallStreamObserver<T>) caller;
-        Thread thread = Thread.ofVirtual()
+        Thread thread = unstarted(call, work);
+        call.setOnCancelHandler(thread::interrupt);
+        thread.start();
+    }
+
+    /** Creates the thread that answers a call. */
+    <T> Thread unstarted(ServerCallStreamObserver<T> call, LongWork<T> work) {
+        return Thread.ofVirtual()
                 .name("admin")
                 .unstarted(() -> send(
                         call,
@@ -86,8 +94,6 @@ final class Answers {
                                 }
                             }
                         })));
-        call.setOnCancelHandler(thread::interrupt);
-        thread.start();
     }
 
     private static void fail(StreamObserver<?> caller, Status status, @Nullable String why) {

@@ -26,9 +26,9 @@ import ringpull.cluster.ring.RingLimits;
 import ringpull.cluster.ring.wire.RingNode;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.Reference;
+import ringpull.store.BlobSummary;
 import ringpull.store.FileBlobStore;
 import ringpull.store.NamedContent;
-import ringpull.store.StoredBlob;
 import ringpull.v1.CopyReply;
 import ringpull.v1.CopyRequest;
 import ringpull.v1.CopyingGrpc;
@@ -90,12 +90,12 @@ public final class CopyService extends CopyingGrpc.CopyingImplBase {
             return CopyReply.getDefaultInstance();
         }
         NamedContent content = published.get().publisher().content(request.getName(), Digest.parse(request.getRoot()));
-        List<StoredBlob> blobs = content.parts().stream()
+        List<BlobSummary> blobs = content.parts().stream()
                 .filter(part -> part.sizeBytes() > 0)
                 .flatMap(part -> store.names().stored(part).stream())
                 .toList();
         TakeRequest.Builder take = new HandoverBatch(content, blobs, request.getPin(), keep, "")
-                .request(store.names())
+                .request(store)
                 .setMayEvict(true)
                 .setIsNextVersion(keep > 0);
         if (isPublished) {

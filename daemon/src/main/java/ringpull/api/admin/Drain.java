@@ -93,8 +93,7 @@ public final class Drain {
      */
     DrainEvent handOver(String cordon, Duration timeout, Consumer<DrainEvent> progress)
             throws IOException, InterruptedException {
-        DrainEvent result = new Handover(
-                        ring, others, store.names(), published.get(), records, cordon, timeout, progress)
+        DrainEvent result = new Handover(ring, others, store, published.get(), records, cordon, timeout, progress)
                 .run(names.holdings(), blob -> blob.sizeBytes() > 0 && !isWithheld.test(blob.digest()));
         String success = cordon.isEmpty() ? "drained" : "handed over";
         String failure = cordon.isEmpty() ? "drain failed" : "handover failed";

@@ -1,15 +1,14 @@
 package ringpull.api.admin;
 
+import com.google.common.collect.Iterators;
 import io.grpc.Deadline;
 import java.io.IOException;
 import java.time.Duration;
-import java.time.Instant;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
-import java.util.LinkedHashMap;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -35,11 +34,10 @@ import ringpull.core.blob.Chunk;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.Reference;
 import ringpull.core.limits.Tasks;
-import ringpull.store.NamedContent;
-import ringpull.store.Names;
+import ringpull.store.BlobSummary;
+import ringpull.store.FileBlobStore;
 import ringpull.store.PinOwner;
 import ringpull.store.Pins;
-import ringpull.store.StoredBlob;
 import ringpull.v1.DrainEvent;
 import ringpull.v1.MissedNode;
 import ringpull.v1.TakeRequest;
@@ -53,9 +51,15 @@ final class Handover {
     private static final int MEMBERS_TRIED_MAX = 8;
     private static final int UNSAVED_NAMED_MAX = 1_000;
 
+    /** About this many blobs are planned and delivered before the next ones are read. */
+    private static final int WINDOW_BLOBS = 16_384;
+
+    /** Last copies without a name are grouped up to this size. A larger one goes alone, to any member that has space for it. */
+    private static final long GROUPED_BYTES_MAX = 1 << 20;
+
     private final RingNode ring;
     private final OtherMembers others;
-    private final Names names;
+    private final FileBlobStore store;
     private final PublishedNames published;
     private final RecordTransfer records;
     private final Deadline end;
@@ -66,13 +70,12 @@ final class Handover {
     /** This and the following fields are guarded by the monitor. */
     private final DrainEvent.Builder figures = DrainEvent.newBuilder();
 
-    private final Set<Digest> safe = new HashSet<>();
-    private final List<Taken> taken = new ArrayList<>();
-    private final List<Failure> failures = new ArrayList<>();
+    private final Map<Digest, Member> takers = new HashMap<>();
+    private final Set<Digest> unsaved = new HashSet<>();
+    private final List<Taken> unpinned = new ArrayList<>();
+    private final List<DrainEvent.Unsaved> failures = new ArrayList<>();
 
-    private record Taken(HandoverBatch batch, Member by) {}
-
-    private record Failure(HandoverBatch batch, String reason) {}
+    private record Taken(String description, List<Digest> blobs, Member by) {}
 
     /**
      * @param cordon the id of this node's cordon, or empty for a drain
@@ -81,7 +84,7 @@ final class Handover {
     Handover(
             RingNode ring,
             OtherMembers others,
-            Names names,
+            FileBlobStore store,
             PublishedNames published,
             RecordTransfer records,
             String cordon,
@@ -89,7 +92,7 @@ final class Handover {
             Consumer<DrainEvent> progress) {
         this.ring = ring;
         this.others = others;
-        this.names = names;
+        this.store = store;
         this.published = published;
         this.records = records;
         this.end = OtherMembers.after(timeout);
@@ -116,73 +119,92 @@ final class Handover {
     }
 
     /** @param isWorthSaving selects the blobs to hand over */
-    DrainEvent run(Holdings holdings, Predicate<StoredBlob> isWorthSaving) throws IOException, InterruptedException {
-        List<HandoverBatch> batches = plan(holdings, isWorthSaving);
+    DrainEvent run(Holdings holdings, Predicate<BlobSummary> isWorthSaving) throws IOException, InterruptedException {
+        // Small blobs without a name are cached answers, which go with their records.
+        Predicate<BlobSummary> isWanted =
+                isWorthSaving.and(blob -> blob.sizeBytes() > HomeAnswers.SMALL_BYTES || holdings.isNamed(blob));
         synchronized (this) {
-            figures.setTotalBytes(batches.stream()
-                    .flatMap(batch -> batch.blobs().stream())
-                    .collect(Collectors.toMap(StoredBlob::digest, StoredBlob::sizeBytes, Math::max))
-                    .values()
-                    .stream()
-                    .mapToLong(Long::longValue)
+            figures.setTotalBytes(store.blobs()
+                    .filter(isWanted)
+                    .mapToLong(BlobSummary::sizeBytes)
                     .sum());
             progress.accept(figures.build());
         }
-        each(batches, BATCHES_AT_ONCE, this::deliver);
-        each(delivered(), BATCHES_AT_ONCE, this::confirm); // a later parcel may have displaced an earlier one
-        Map<Digest, Member> takers = new HashMap<>();
-        delivered().forEach(delivery -> delivery.batch.blobs().forEach(blob -> takers.put(blob.digest(), delivery.by)));
+        deliverNames(holdings, isWorthSaving);
+        Iterator<List<BlobSummary>> rest = Iterators.partition(
+                store.blobs().filter(isWanted).filter(this::isUntried).iterator(), WINDOW_BLOBS);
+        while (rest.hasNext()) {
+            each(withoutNames(rest.next()), BATCHES_AT_ONCE, this::deliver);
+        }
+        each(unpinned, BATCHES_AT_ONCE, this::confirm); // a later batch may have displaced an earlier one
         new RecordHandover(ring, others, records, end)
-                .run(takers, isWorthSaving)
-                .ifPresent(why -> failed("the records by which other nodes find models and URLs", why));
+                .run(takers, blob -> isWorthSaving.test(blob.summary()))
+                .ifPresent(why -> failed("the records by which other nodes find models and URLs", List.of(), why));
         for (String name : published.handOver(() -> !end.isExpired())) {
-            failed("the record of " + name, "no other node has confirmed it: see ringpull members");
+            failed("the record of " + name, List.of(), "no other node has confirmed it: see ringpull members");
         }
         return result();
     }
 
-    /** Pinned names come first, then names with a last copy, each as a whole. The other blobs go to a member that already has them. */
-    private List<HandoverBatch> plan(Holdings holdings, Predicate<StoredBlob> isWorthSaving) throws IOException {
-        List<HandoverBatch> batches = new ArrayList<>();
-        Map<Digest, StoredBlob> rest = new LinkedHashMap<>();
-        for (Holdings.Entry entry : holdings.entries()) {
-            List<StoredBlob> blobs =
+    /** Pinned names come first, then names with a last copy, each as a whole. */
+    private void deliverNames(Holdings holdings, Predicate<BlobSummary> isWorthSaving)
+            throws IOException, InterruptedException {
+        Set<String> pinned = store.pins().all().stream()
+                .filter(CordonPins::isHandedOver)
+                .map(pin -> pin.content().id())
+                .collect(Collectors.toSet());
+        Iterator<Holdings.Entry> entries = Iterators.concat(
+                holdings.entries(header -> pinned.contains(header.id())).iterator(),
+                holdings.entries(header -> !pinned.contains(header.id())).iterator());
+        List<HandoverBatch> window = new ArrayList<>();
+        int parts = 0;
+        while (entries.hasNext()) {
+            Holdings.Entry entry = entries.next();
+            List<BlobSummary> blobs =
                     entry.blobs().stream().filter(isWorthSaving).toList();
             for (HandoverBatch batch : batches(entry, blobs)) {
                 if (!blobs.isEmpty()
                         && (batch.isKept()
                                 || blobs.stream().anyMatch(blob -> holders(blob).isEmpty()))) {
-                    batches.addAll(divided(batch));
+                    window.add(batch);
+                    parts += entry.content().parts().size();
                 }
             }
-            blobs.forEach(blob -> rest.put(blob.digest(), blob));
+            if (parts >= WINDOW_BLOBS) {
+                each(window, BATCHES_AT_ONCE, this::deliver);
+                window.clear();
+                parts = 0;
+            }
         }
-        batches.sort(Comparator.comparing(batch -> !batch.isKept()));
-        // Small blobs without a name are cached answers, which go with their records.
-        holdings.unnamed().stream()
-                .filter(isWorthSaving)
-                .filter(blob -> blob.sizeBytes() > HomeAnswers.SMALL_BYTES)
-                .forEach(blob -> rest.put(blob.digest(), blob));
-        batches.forEach(batch -> batch.blobs().forEach(blob -> rest.remove(blob.digest())));
-        Map<MemberId, List<StoredBlob>> byHolder = new HashMap<>();
-        for (StoredBlob blob : rest.values()) {
+        each(window, BATCHES_AT_ONCE, this::deliver);
+    }
+
+    private synchronized boolean isUntried(BlobSummary blob) {
+        return !takers.containsKey(blob.digest()) && !unsaved.contains(blob.digest());
+    }
+
+    /** Groups blobs by a member that already has them. */
+    private synchronized List<HandoverBatch> withoutNames(List<BlobSummary> blobs) {
+        List<HandoverBatch> batches = new ArrayList<>();
+        Map<Optional<MemberId>, List<BlobSummary>> byHolder = new HashMap<>();
+        for (BlobSummary blob : blobs) {
             List<Member> holders = holders(blob);
-            if (holders.isEmpty()) {
+            if (holders.isEmpty() && blob.sizeBytes() > GROUPED_BYTES_MAX) {
                 batches.addAll(HandoverBatch.of(List.of(blob), cordon));
-            } else if (holders.stream().noneMatch(Handover::isOfEarlierRelease)) {
+            } else if (holders.stream().anyMatch(Handover::isOfEarlierRelease)) {
+                figures.setTotalBytes(figures.getTotalBytes() - blob.sizeBytes());
+            } else {
                 byHolder.computeIfAbsent(
-                                Collections.min(holders, Comparator.comparing(Member::id))
-                                        .id(),
-                                _ -> new ArrayList<>())
+                                holders.stream().map(Member::id).min(Comparator.naturalOrder()), _ -> new ArrayList<>())
                         .add(blob);
             }
         }
-        byHolder.values().forEach(blobs -> batches.addAll(HandoverBatch.of(blobs, cordon)));
+        byHolder.values().forEach(group -> batches.addAll(HandoverBatch.of(group, cordon)));
         return batches;
     }
 
     /** A pin that this node took over in another member's cordon still belongs to that cordon, as long as that member is in the ring. */
-    private List<HandoverBatch> batches(Holdings.Entry entry, List<StoredBlob> blobs) throws IOException {
+    private List<HandoverBatch> batches(Holdings.Entry entry, List<BlobSummary> blobs) throws IOException {
         Map<String, List<Pins.Pin>> byCordon = entry.pins().stream()
                 .filter(CordonPins::isHandedOver)
                 .collect(Collectors.groupingBy(
@@ -214,26 +236,11 @@ final class Handover {
     }
 
     private TakeRequest request(HandoverBatch batch) {
-        TakeRequest.Builder request = batch.request(names);
+        TakeRequest.Builder request = batch.request(store);
         if (Reference.parse(batch.content().name()) instanceof Reference.Published) {
             published.record(batch.content().name()).ifPresent(request::setPublished);
         }
         return request.build();
-    }
-
-    /** The blobs of a name that does not fit into a message go without it. Its pin is kept in the plan, to be reported as not saved. */
-    private List<HandoverBatch> divided(HandoverBatch batch) {
-        if (fits(request(batch))) {
-            return List.of(batch);
-        }
-        return Stream.concat(
-                        HandoverBatch.of(batch.blobs(), cordon).stream(),
-                        Stream.of(batch).filter(HandoverBatch::isKept))
-                .toList();
-    }
-
-    private static boolean fits(TakeRequest request) {
-        return request.getSerializedSize() < RingLimits.MESSAGE_BYTES - 1_024;
     }
 
     /** Such a member cannot confirm a blob, but it cannot be drained either. */
@@ -241,7 +248,7 @@ final class Handover {
         return MemberVersion.of(member).isEmpty();
     }
 
-    private List<Member> holders(StoredBlob blob) {
+    private List<Member> holders(BlobSummary blob) {
         return ring.holders(blob.digest()).stream()
                 .map(Holders.Holder::member)
                 .filter(member -> staying.contains(member.id()))
@@ -268,10 +275,7 @@ final class Handover {
 
     private void deliver(HandoverBatch batch) {
         TakeRequest request = request(batch);
-        if (!fits(request)) {
-            failed(batch, "it has too many files for its pin to be handed over: pin it on another node");
-            return;
-        }
+
         List<String> reasons = new ArrayList<>();
         List<Member> candidates = candidates(batch);
         // Pinned content may displace the last copies in a full store, but only if no member has space without that.
@@ -293,7 +297,18 @@ final class Handover {
         String why = reasons.isEmpty()
                 ? "no other node is available"
                 : reasons.stream().limit(2).collect(Collectors.joining("; "));
-        failed(batch, end.isExpired() ? "the timeout has passed: run drain again, or raise --timeout" : why);
+        boolean isDivided =
+                !batch.content().name().isEmpty() && !TakePieces.fitsOneMessage(request) && !end.isExpired();
+        if (isDivided) {
+            // Earlier releases take no list of this length, and several members together may have space for it.
+            HandoverBatch.of(batch.blobs(), cordon).forEach(this::deliver);
+        }
+        if (!isDivided || batch.isKept()) {
+            failed(
+                    batch.description(),
+                    batch.blobs(),
+                    end.isExpired() ? "the timeout has passed: run drain again, or raise --timeout" : why);
+        }
     }
 
     private Optional<MissedNode> take(Member member, TakeRequest request) {
@@ -310,9 +325,14 @@ final class Handover {
      * keeps serving.
      */
     private synchronized void delivered(HandoverBatch batch, Member member) {
-        taken.add(new Taken(batch, member));
-        for (StoredBlob blob : batch.blobs()) {
-            if (safe.add(blob.digest())) {
+        if (!batch.isKept()) {
+            unpinned.add(new Taken(
+                    batch.description(),
+                    batch.blobs().stream().map(BlobSummary::digest).toList(),
+                    member));
+        }
+        for (BlobSummary blob : batch.blobs()) {
+            if (takers.put(blob.digest(), member) == null) {
                 figures.setSafeBytes(figures.getSafeBytes() + blob.sizeBytes());
                 if (cordon.isEmpty()) {
                     ring.drop(blob.digest());
@@ -322,52 +342,46 @@ final class Handover {
         progress.accept(figures.build());
     }
 
-    private synchronized List<Taken> delivered() {
-        return List.copyOf(taken);
-    }
-
     private void confirm(Taken delivery) {
-        HandoverBatch batch = delivery.batch;
-        if (!batch.isKept() && !end.isExpired()) {
-            take(delivery.by, batch.request(names).setCheckOnly(true).build())
-                    .filter(_ -> !end.isExpired())
-                    .ifPresent(missed -> failed(batch, missed.getNode() + ": " + missed.getDetail()));
+        List<BlobSummary> blobs = delivery.blobs.stream()
+                .flatMap(digest -> store.summary(digest).stream())
+                .toList();
+        HandoverBatch.of(blobs, cordon).stream()
+                .takeWhile(_ -> !end.isExpired())
+                .flatMap(batch -> take(
+                        delivery.by, batch.request(store).setCheckOnly(true).build())
+                        .stream())
+                .findFirst()
+                .filter(_ -> !end.isExpired())
+                .ifPresent(missed -> failed(delivery.description, blobs, missed.getNode() + ": " + missed.getDetail()));
+    }
+
+    private synchronized void failed(String description, List<BlobSummary> blobs, String reason) {
+        blobs.forEach(blob -> unsaved.add(blob.digest()));
+        figures.setUnsavedTotal(figures.getUnsavedTotal() + 1);
+        if (failures.size() < UNSAVED_NAMED_MAX) {
+            failures.add(DrainEvent.Unsaved.newBuilder()
+                    .setName(description)
+                    .setSizeBytes(
+                            blobs.stream().mapToLong(BlobSummary::sizeBytes).sum())
+                    .setReason(reason)
+                    .build());
         }
-    }
-
-    private synchronized void failed(HandoverBatch batch, String reason) {
-        failures.add(new Failure(batch, reason));
-    }
-
-    private synchronized void failed(String record, String reason) {
-        failed(
-                new HandoverBatch(
-                        new NamedContent(record, NamedContent.Kind.FILES, "", List.of(), Instant.EPOCH),
-                        List.of(),
-                        false,
-                        0,
-                        cordon),
-                reason);
     }
 
     /** What could not be saved stays available to the other members for as long as this node runs. */
     private synchronized DrainEvent result() {
-        for (Failure failure : failures) {
-            for (StoredBlob blob : failure.batch.blobs()) {
-                if (safe.remove(blob.digest())) {
-                    figures.setSafeBytes(figures.getSafeBytes() - blob.sizeBytes());
-                }
-                names.stored(new NamedContent.Part(blob.digest(), 0, "", ""))
-                        .ifPresent(still -> ring.hold(still.digest(), still.sizeBytes()));
+        unsaved.stream().flatMap(digest -> store.summary(digest).stream()).forEach(blob -> {
+            if (takers.containsKey(blob.digest())) {
+                figures.setSafeBytes(figures.getSafeBytes() - blob.sizeBytes());
             }
-            if (figures.getUnsavedCount() < UNSAVED_NAMED_MAX) {
-                figures.addUnsaved(DrainEvent.Unsaved.newBuilder()
-                        .setName(failure.batch.description())
-                        .setSizeBytes(failure.batch.sizeBytes())
-                        .setReason(failure.reason));
-            }
+            ring.hold(blob.digest(), blob.sizeBytes());
+        });
+        // Blobs may have arrived or been evicted since the total was computed.
+        if (unsaved.isEmpty()) {
+            figures.setTotalBytes(figures.getSafeBytes());
         }
-        return figures.setUnsavedTotal(failures.size()).setFinal(true).build();
+        return figures.addAllUnsaved(failures).setFinal(true).build();
     }
 
     static <T> void each(List<T> items, int atOnce, Consumer<T> work) throws InterruptedException {

@@ -5,7 +5,10 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import ringpull.core.blob.Digest;
+import ringpull.store.BlobSummary;
+import ringpull.store.FileBlobStore;
 import ringpull.store.NamedContent;
 import ringpull.store.Names;
 import ringpull.store.StoredBlob;
@@ -20,15 +23,11 @@ import ringpull.v1.TakeRequest;
  * @param keep the number of versions that its name keeps, if a publisher has pinned the content; otherwise 0
  * @param cordon the id of the cordon that the batch and its pins belong to; empty if there is none
  */
-record HandoverBatch(NamedContent content, List<StoredBlob> blobs, boolean isPinned, int keep, String cordon) {
+record HandoverBatch(NamedContent content, List<BlobSummary> blobs, boolean isPinned, int keep, String cordon) {
     private static final int BLOBS_MAX = 256;
 
     boolean isKept() {
         return isPinned || keep > 0;
-    }
-
-    long sizeBytes() {
-        return blobs.stream().mapToLong(StoredBlob::sizeBytes).sum();
     }
 
     String description() {
@@ -38,10 +37,10 @@ record HandoverBatch(NamedContent content, List<StoredBlob> blobs, boolean isPin
     }
 
     /** Divides blobs into batches without a name. */
-    static List<HandoverBatch> of(List<StoredBlob> blobs, String cordon) {
+    static List<HandoverBatch> of(List<BlobSummary> blobs, String cordon) {
         List<HandoverBatch> batches = new ArrayList<>();
         for (int from = 0; from < blobs.size(); from += BLOBS_MAX) {
-            List<StoredBlob> some = blobs.subList(from, Math.min(blobs.size(), from + BLOBS_MAX));
+            List<BlobSummary> some = blobs.subList(from, Math.min(blobs.size(), from + BLOBS_MAX));
             List<NamedContent.Part> parts = some.stream()
                     .map(blob -> new NamedContent.Part(blob.digest(), blob.sizeBytes(), "", ""))
                     .toList();
@@ -51,9 +50,10 @@ record HandoverBatch(NamedContent content, List<StoredBlob> blobs, boolean isPin
         return batches;
     }
 
-    TakeRequest.Builder request(Names names) {
+    TakeRequest.Builder request(FileBlobStore store) {
+        Names names = store.names();
         NamedContent stored = names.asStored(content);
-        Map<Digest, StoredBlob> byDigest = new HashMap<>();
+        Map<Digest, BlobSummary> byDigest = new HashMap<>();
         blobs.forEach(blob -> byDigest.put(blob.digest(), blob));
         TakeRequest.Builder request = TakeRequest.newBuilder()
                 .setContent(names.encode(stored))
@@ -61,9 +61,13 @@ record HandoverBatch(NamedContent content, List<StoredBlob> blobs, boolean isPin
                 .setKeep(keep)
                 .setCordon(cordon);
         for (int i = 0; i < stored.parts().size(); i++) {
-            StoredBlob blob = byDigest.remove(stored.parts().get(i).digest());
+            BlobSummary blob = byDigest.remove(stored.parts().get(i).digest());
             if (blob != null) {
-                request.addBlobs(TakeRequest.Blob.newBuilder().setPart(i).addAllSources(blob.sources()));
+                request.addBlobs(TakeRequest.Blob.newBuilder()
+                        .setPart(i)
+                        .addAllSources(store.find(blob.digest())
+                                .map(StoredBlob::sources)
+                                .orElse(Set.of())));
             }
         }
         return request;

@@ -1,5 +1,6 @@
 package ringpull.api.admin;
 
+import com.google.common.collect.Comparators;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import java.io.IOException;
@@ -27,12 +28,12 @@ import ringpull.core.blob.Digest;
 import ringpull.core.blob.Source;
 import ringpull.core.manifest.ImagePart;
 import ringpull.store.BlobStore;
+import ringpull.store.BlobSummary;
 import ringpull.store.FileBlobStore;
 import ringpull.store.ImportedBlobs;
 import ringpull.store.NamedContent;
 import ringpull.store.PinOwner;
 import ringpull.store.StoreFull;
-import ringpull.store.StoredBlob;
 import ringpull.v1.HandedRecord;
 import ringpull.v1.TakeRequest;
 
@@ -40,6 +41,9 @@ import ringpull.v1.TakeRequest;
 public final class Intake {
     private static final Logger log = LoggerFactory.getLogger(Intake.class);
     private static final int NAME_CHARS_MAX = 4_096;
+
+    /** Limit of blobs that are evicted for one request. */
+    private static final int EVICTED_MAX = 250_000;
 
     private final FileBlobStore store;
     private final Images images;
@@ -89,7 +93,7 @@ public final class Intake {
                 pins.pin(sizes);
             }
             blobs.keySet().stream()
-                    .filter(blob -> store.find(blob.digest()).isEmpty())
+                    .filter(blob -> store.summary(blob.digest()).isEmpty())
                     .forEach(blob -> missing.put(blob, Source.RING_ONLY));
             if (!missing.isEmpty()) {
                 if (request.getCheckOnly()) {
@@ -198,14 +202,15 @@ public final class Intake {
         long neededBytes = Stream.concat(promised.stream(), missing.stream())
                 .distinct()
                 .filter(part -> !begun.contains(part.digest())
-                        && store.find(part.digest()).isEmpty())
+                        && store.summary(part.digest()).isEmpty())
                 .mapToLong(ImagePart::sizeBytes)
                 .sum();
         BlobStore.Usage usage = store.usage();
         long lackingBytes = neededBytes + usage.usedBytes() + usage.reservedBytes() - usage.quotaBytes();
-        List<StoredBlob> replicated = lackingBytes > 0 ? replicated(wanted) : List.of();
-        if (lackingBytes <= replicated.stream().mapToLong(StoredBlob::sizeBytes).sum()) {
-            for (StoredBlob blob : replicated) {
+        List<BlobSummary> replicated = lackingBytes > 0 ? replicated(wanted) : List.of();
+        if (lackingBytes
+                <= replicated.stream().mapToLong(BlobSummary::sizeBytes).sum()) {
+            for (BlobSummary blob : replicated) {
                 if (lackingBytes > 0 && store.discard(blob.digest())) {
                     lackingBytes -= blob.sizeBytes();
                 }
@@ -224,14 +229,13 @@ public final class Intake {
     }
 
     /** The blobs that this node can give up, the least recently used first. */
-    private List<StoredBlob> replicated(Set<Digest> wanted) {
+    private List<BlobSummary> replicated(Set<Digest> wanted) {
         Set<MemberId> staying = Handover.staying(ring);
-        return store.list().stream()
+        return store.blobs()
                 .filter(blob -> !wanted.contains(blob.digest()) && store.isEvictable(blob.digest()))
                 .filter(blob -> ring.holders(blob.digest()).stream()
                         .anyMatch(holder -> staying.contains(holder.member().id())))
-                .sorted(Comparator.comparing(StoredBlob::lastUse))
-                .toList();
+                .collect(Comparators.least(EVICTED_MAX, Comparator.comparing(BlobSummary::lastUse)));
     }
 
     private void download(Map<ImagePart, Source> missing, Map<ImagePart, List<String>> sources, LongConsumer received)

@@ -1,8 +1,11 @@
 package ringpull.api.admin;
 
 import io.grpc.Status;
+import io.grpc.StatusRuntimeException;
+import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import java.util.Optional;
+import java.util.concurrent.Semaphore;
 import ringpull.cluster.ring.Membership;
 import ringpull.cluster.ring.wire.ControlPort;
 import ringpull.core.limits.FoldedLog;
@@ -15,6 +18,7 @@ import ringpull.v1.NodeRemoval;
 import ringpull.v1.RemoveRequest;
 import ringpull.v1.Saved;
 import ringpull.v1.SavingsRequest;
+import ringpull.v1.TakePiece;
 import ringpull.v1.TakeProgress;
 import ringpull.v1.TakeRecordsReply;
 import ringpull.v1.TakeRecordsRequest;
@@ -23,6 +27,7 @@ import ringpull.v1.TakeRequest;
 /** Carries out the commands of other members, if they have a certificate and the configuration allows it. */
 public final class MemberAdminService extends MemberAdminGrpc.MemberAdminImplBase {
     private static final FoldedLog log = FoldedLog.of(MemberAdminService.class);
+    private static final String TAKE = "drain or add --copies";
 
     private final NodeAdmin node;
     private final Savings savings;
@@ -31,6 +36,7 @@ public final class MemberAdminService extends MemberAdminGrpc.MemberAdminImplBas
     private final Membership membership;
     private final boolean isEnabled;
     private final Answers answers = new Answers();
+    private final Semaphore listBytes = new Semaphore(TakePieces.BYTES_MAX);
 
     /** @param isEnabled {@code [ring] remote_commands} */
     public MemberAdminService(
@@ -68,15 +74,31 @@ public final class MemberAdminService extends MemberAdminGrpc.MemberAdminImplBas
 
     @Override
     public void take(TakeRequest request, StreamObserver<TakeProgress> caller) {
+        answers.stream(caller, taking(request, ControlPort.caller()));
+    }
+
+    @Override
+    public StreamObserver<TakePiece> takeInPieces(StreamObserver<TakeProgress> caller) {
+        ServerCallStreamObserver<TakeProgress> call = (ServerCallStreamObserver<TakeProgress>) caller;
         Optional<String> id = ControlPort.caller();
-        answers.stream(caller, progress -> {
+        TakePieces pieces = new TakePieces(call, listBytes, request -> answers.unstarted(call, taking(request, id)));
+        try {
+            var _ = admit(TAKE, id); // before any piece takes memory
+        } catch (StatusRuntimeException e) {
+            pieces.refuse(e.getStatus());
+        }
+        return pieces;
+    }
+
+    private Answers.LongWork<TakeProgress> taking(TakeRequest request, Optional<String> id) {
+        return progress -> {
             intake.take(
                     request,
-                    admit("drain or add --copies", id),
+                    admit(TAKE, id),
                     bytes -> progress.accept(
                             TakeProgress.newBuilder().setReceivedBytes(bytes).build()));
             return TakeProgress.getDefaultInstance();
-        });
+        };
     }
 
     @Override

@@ -1,5 +1,6 @@
 package ringpull.api.admin;
 
+import com.google.common.collect.Comparators;
 import io.grpc.Status;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -10,11 +11,14 @@ import java.util.HashSet;
 import java.util.HexFormat;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.LongSummaryStatistics;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import ringpull.catalog.hub.WholeModels;
@@ -30,13 +34,13 @@ import ringpull.core.blob.Digest;
 import ringpull.core.blob.Reference;
 import ringpull.core.blob.Source;
 import ringpull.core.text.MountPoints;
+import ringpull.store.BlobSummary;
 import ringpull.store.FileBlobStore;
 import ringpull.store.ImportedBlobs;
 import ringpull.store.NamedContent;
 import ringpull.store.PinOwner;
 import ringpull.store.Pins;
 import ringpull.store.StoreFull;
-import ringpull.store.StoredBlob;
 import ringpull.v1.ListEntry;
 import ringpull.v1.ListReply;
 import ringpull.v1.ListRequest;
@@ -89,7 +93,7 @@ public final class NodeAdmin {
         if (Reference.parse(name) instanceof Reference.Blob blob
                 && blob.digest().digits().length() < Reference.Versioned.DIGITS_MIN) {
             return blob.digest()
-                    .among(store.list().stream().map(StoredBlob::digest))
+                    .among(store.blobs().map(BlobSummary::digest))
                     .map(Digest::toString)
                     .orElse(name);
         }
@@ -101,35 +105,41 @@ public final class NodeAdmin {
         Optional<NamePattern> pattern =
                 Optional.of(request.getName()).filter(name -> !name.isEmpty()).map(NamePattern::parse);
         Holdings holdings = names.holdings();
-        List<StoredBlob> unnamed = holdings.unnamed();
+        LongSummaryStatistics unnamed =
+                holdings.unnamed().mapToLong(BlobSummary::sizeBytes).summaryStatistics();
         ListReply.Builder reply = ListReply.newBuilder()
-                .setUnnamedBlobs(unnamed.size())
-                .setUnnamedBytes(
-                        unnamed.stream().mapToLong(StoredBlob::sizeBytes).sum());
-        List<Holdings.Entry> entries = request.getUnnamed()
-                ? unnamed.stream()
-                        .filter(blob -> pattern.isEmpty() || pattern.get().selects(blob.digest()))
-                        .sorted(Comparator.comparingLong(StoredBlob::sizeBytes).reversed())
-                        .map(NodeAdmin::entry)
-                        .toList()
-                : pattern.map(holdings::select).orElseGet(holdings::listed);
+                .setUnnamedBlobs(Math.toIntExact(unnamed.getCount()))
+                .setUnnamedBytes(unnamed.getSum());
         long asked = Math.max(
                 BLOBS_ASKED_MIN,
                 HOLDERS_MAX
                         / Math.max(
-                                1, (long) entries.size() * membership.members().size()));
-        for (Holdings.Entry entry : entries.subList(0, Math.min(ENTRIES_MAX, entries.size()))) {
-            reply.addEntries(row(entry)
-                    .setComplete(isComplete(entry))
-                    .setSignature(signature.apply(entry.content()))
-                    .setKind(
-                            request.getUnnamed()
-                                    ? "blob"
-                                    : entry.content().kind().toString())
-                    .setNodes((entry.isComplete() ? 1 : 0)
-                            + (countsHolders ? otherHolders(entry, asked).size() : 0)));
+                                1, (long) holdings.size() * membership.members().size()));
+        Function<Holdings.Entry, ListEntry.Builder> describe = entry -> row(entry)
+                .setLastUseMs(holdings.lastUse(entry).toEpochMilli())
+                .setComplete(isComplete(entry))
+                .setSignature(signature.apply(entry.content()))
+                .setKind(request.getUnnamed() ? "blob" : entry.content().kind().toString())
+                .setNodes((entry.isComplete() ? 1 : 0)
+                        + (countsHolders ? otherHolders(entry, asked).size() : 0));
+        if (request.getUnnamed()) {
+            Predicate<BlobSummary> isSelected =
+                    blob -> pattern.isEmpty() || pattern.get().selects(blob.digest());
+            holdings.unnamed()
+                    .filter(isSelected)
+                    .collect(Comparators.greatest(ENTRIES_MAX, Comparator.comparingLong(BlobSummary::sizeBytes)))
+                    .forEach(blob -> reply.addEntries(describe.apply(entry(blob))));
+            return reply.setTotal(Math.toIntExact(
+                            holdings.unnamed().filter(isSelected).count()))
+                    .build();
         }
-        return reply.setTotal(entries.size()).build();
+        pattern.map(holdings::select).orElseGet(holdings::listed).forEach(entry -> {
+            if (reply.getEntriesCount() < ENTRIES_MAX) {
+                reply.addEntries(describe.apply(entry));
+            }
+            reply.setTotal(reply.getTotal() + 1);
+        });
+        return reply.build();
     }
 
     /** Whether this node has all that the name stands for, and not only the files of a model that were requested. */
@@ -142,14 +152,13 @@ public final class NodeAdmin {
         }
     }
 
-    private static Holdings.Entry entry(StoredBlob blob) {
+    private static Holdings.Entry entry(BlobSummary blob) {
         String digest = blob.digest().toString();
         return new Holdings.Entry(
                 new NamedContent(digest, NamedContent.Kind.FILES, digest, List.of(), blob.lastUse()),
                 List.of(),
                 List.of(blob),
-                List.of(),
-                blob.lastUse());
+                List.of());
     }
 
     private static ListEntry.Builder row(Holdings.Entry entry) {
@@ -159,7 +168,6 @@ public final class NodeAdmin {
                 .setSizeBytes(entry.sizeBytes())
                 .setPresentBytes(entry.presentBytes())
                 .setBlobs(entry.blobs().size() + entry.missing().size())
-                .setLastUseMs(entry.lastUse().toEpochMilli())
                 .setBlobSet(entry.content().kind() == NamedContent.Kind.MODEL ? blobSet(entry.content()) : 0)
                 .addAllMountPoints(entry.mountPoints())
                 .setPrivate(
@@ -213,7 +221,8 @@ public final class NodeAdmin {
 
     /** The digests of the added files that a name selects. Other nodes know such files only by their digest. */
     synchronized List<String> digestsOfAdded(String name) throws IOException {
-        return names.holdings().select(NamePattern.parse(name)).stream()
+        return names.holdings()
+                .select(NamePattern.parse(name))
                 .map(Holdings.Entry::content)
                 .filter(content -> content.kind() == NamedContent.Kind.FILES)
                 .map(NamedContent::version)
@@ -251,15 +260,15 @@ public final class NodeAdmin {
     synchronized PinReply pin(PinRequest request) throws IOException, StoreFull, InterruptedException {
         NamePattern pattern = NamePattern.parse(request.getName());
         refuseIfAmbiguous(pattern);
-        List<Holdings.Entry> selected = names.holdings().select(pattern).stream()
+        Stream<Holdings.Entry> selected = names.holdings()
+                .select(pattern)
                 .filter(entry -> request.getVersion().isEmpty()
                         ? entry.isComplete()
-                        : entry.content().version().equals(request.getVersion()))
-                .toList();
+                        : entry.content().version().equals(request.getVersion()));
         Map<String, NamedContent> newest = new LinkedHashMap<>();
         selected.forEach(entry -> newest.putIfAbsent(entry.content().name(), entry.content()));
         if (newest.isEmpty() && pattern.isDigest()) {
-            store.list().stream()
+            store.blobs()
                     .filter(blob -> !blob.digest().isPrivate() && pattern.selects(blob.digest()))
                     .findAny()
                     .ifPresent(blob -> {
@@ -297,7 +306,8 @@ public final class NodeAdmin {
 
     synchronized PinReply release(PinRequest request) throws IOException {
         NamePattern pattern = NamePattern.parse(request.getName());
-        List<Pins.Pin> pins = names.holdings().select(pattern).stream()
+        List<Pins.Pin> pins = names.holdings()
+                .select(pattern)
                 .flatMap(entry -> entry.pins().stream())
                 .toList();
         PinReply.Builder reply = PinReply.newBuilder();
@@ -329,7 +339,7 @@ public final class NodeAdmin {
     }
 
     private void refuseIfAmbiguous(NamePattern pattern) throws IOException {
-        if (pattern.hasQuery() && names.holdings().select(pattern).size() > 1) {
+        if (pattern.hasQuery() && names.holdings().select(pattern).count() > 1) {
             throw new IllegalArgumentException("several files were downloaded from " + pattern
                     + ", and their queries are not recorded: name one by its version in ringpull ls");
         }

@@ -22,6 +22,7 @@ import ringpull.core.limits.Tasks;
 import ringpull.core.limits.Wait;
 import ringpull.v1.MemberAdminGrpc;
 import ringpull.v1.MissedNode;
+import ringpull.v1.TakeProgress;
 import ringpull.v1.TakeRequest;
 
 /** Sends a command to every other member, and reports those that did not carry it out. */
@@ -105,10 +106,14 @@ public final class OtherMembers {
 
     /** Has a member download and confirm blobs. Returns empty if it has. */
     Optional<MissedNode> take(Member member, Deadline end, TakeRequest request, LongConsumer received) {
-        return callWhileAlive(
-                member,
-                end,
-                stub -> stub.take(request).forEachRemaining(step -> received.accept(step.getReceivedBytes())));
+        Consumer<TakeProgress> progress = step -> received.accept(step.getReceivedBytes());
+        return callWhileAlive(member, end, stub -> {
+            if (TakePieces.fitsOneMessage(request)) {
+                stub.take(request).forEachRemaining(progress);
+            } else {
+                TakePieces.send(stub, request, progress);
+            }
+        });
     }
 
     /** Like {@link #call}, for a deadline that is far away. The call also ends when the ring declares the member dead. */

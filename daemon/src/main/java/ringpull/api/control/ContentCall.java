@@ -148,7 +148,7 @@ final class ContentCall {
     private void pinStored(Map<ImagePart, Source> blobs) {
         try {
             pin(blobs.keySet().stream()
-                    .filter(part -> sources.store().find(part.digest()).isPresent())
+                    .filter(part -> sources.store().summary(part.digest()).isPresent())
                     .toList());
         } catch (StoreFull e) {
             // The fetch reports how much space it needs in all.
@@ -364,7 +364,7 @@ final class ContentCall {
         List<PartProgress> checked = new ArrayList<>();
         for (PartProgress end : parts) {
             boolean arrived = end.state() == PartProgress.State.HERE || end.state() == PartProgress.State.DONE;
-            if (arrived && sources.store().find(end.part().digest()).isEmpty()) {
+            if (arrived && sources.store().summary(end.part().digest()).isEmpty()) {
                 PartProgress lost = PartProgress.failed(
                         end.part(),
                         Reason.NOT_HELD,
@@ -384,7 +384,9 @@ final class ContentCall {
                 .filter(end -> end.state() == PartProgress.State.FAILED)
                 .map(end -> end.part().digest())
                 .toList();
-        failed.stream().filter(digest -> sources.store().find(digest).isEmpty()).forEach(pins::unpin);
+        failed.stream()
+                .filter(digest -> sources.store().summary(digest).isEmpty())
+                .forEach(pins::unpin);
         return failed.size();
     }
 

@@ -29,7 +29,7 @@ final class MissingBlobs implements BooleanSupplier {
         if (blobs == null) {
             blobs = name.map(this::blobsOf).orElse(UNKNOWN);
         }
-        return blobs.stream().anyMatch(blob -> sources.store().find(blob).isEmpty());
+        return blobs.stream().anyMatch(blob -> sources.store().summary(blob).isEmpty());
     }
 
     private List<Digest> blobsOf(Granted.Name wanted) {

@@ -3,6 +3,7 @@ package ringpull.api.control;
 import io.grpc.Status;
 import io.grpc.stub.StreamObserver;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -65,7 +66,7 @@ public final class MountPinsService extends MountPinsGrpc.MountPinsImplBase {
             // Listed before the pin, which syncs them: the mount must not link a file that arrives later.
             MountPinReply.Builder reply = MountPinReply.newBuilder();
             pulled.keySet().stream()
-                    .filter(digest -> store.find(digest).isPresent())
+                    .filter(digest -> store.summary(digest).isPresent())
                     .forEach(digest -> reply.putFiles(digest.toString(), digest.fileName()));
 
             NamedContent content = content(request, pulled);
@@ -78,9 +79,9 @@ public final class MountPinsService extends MountPinsGrpc.MountPinsImplBase {
     /** The pulled blobs, under the name that the pull has recorded. A folder of S3 and a single blob have none yet. */
     private NamedContent content(MountPinRequest request, Map<Digest, Long> pulled) throws IOException {
         String name = NamePattern.recorded(request.getName());
-        NamedContent recorded = names.holdings().entries().stream()
+        NamedContent recorded = names.holdings()
+                .entries(header -> header.version().equals(request.getVersion()))
                 .map(Holdings.Entry::content)
-                .filter(content -> content.version().equals(request.getVersion()))
                 .max(Comparator.comparing(content -> content.name().equals(name)))
                 .orElseGet(() -> unrecorded(name, request.getVersion(), pulled.keySet()));
         Map<Digest, NamedContent.Part> known = new HashMap<>();
@@ -144,7 +145,7 @@ public final class MountPinsService extends MountPinsGrpc.MountPinsImplBase {
         try {
             observer.onNext(answer.make());
             observer.onCompleted();
-        } catch (IOException | StoreFull e) {
+        } catch (IOException | UncheckedIOException | StoreFull e) {
             observer.onError(Status.FAILED_PRECONDITION
                     .withDescription("cannot change the pin of the mount: " + e.getMessage())
                     .asRuntimeException());

@@ -44,7 +44,7 @@ final class StatusAnswer {
                 .setStoreLimitKey(capacity.key())
                 .setStoreAvailableBytes(capacity.availableBytes())
                 .setStoreDirectory(sources.store().directory().toAbsolutePath().toString())
-                .setBlobsComplete(sources.store().list().size())
+                .setBlobsComplete(Math.toIntExact(sources.store().total().blobs()))
                 .setBlobsPartial(sources.store().partials().size())
                 .setMembersAlive(count(members, Status.ALIVE))
                 .setMembersSuspect(count(members, Status.SUSPECT))

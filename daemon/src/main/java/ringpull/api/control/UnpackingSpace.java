@@ -36,10 +36,10 @@ final class UnpackingSpace {
     /** Assumes that the files are as large as their layers. An image that is mounted already has been unpacked. */
     private static long neededBytes(Map<String, Long> layers, BlobStore store) {
         if (store.pins().of(PinOwner.Kind.MOUNT).stream()
-                .anyMatch(pin -> digests(Stream.of(pin)).containsAll(layers.keySet()))) {
+                .anyMatch(pin -> digests(Stream.of(pin), layers.keySet()).containsAll(layers.keySet()))) {
             return 0;
         }
-        Set<String> pinned = digests(store.pins().all().stream());
+        Set<String> pinned = digests(store.pins().all().stream(), layers.keySet());
         long neededBytes = 0;
         for (Map.Entry<String, Long> layer : layers.entrySet()) {
             boolean hasSpace = pinned.contains(layer.getKey())
@@ -51,9 +51,10 @@ final class UnpackingSpace {
         return neededBytes;
     }
 
-    private static Set<String> digests(Stream<Pins.Pin> pins) {
+    private static Set<String> digests(Stream<Pins.Pin> pins, Set<String> among) {
         return pins.flatMap(pin -> pin.content().parts().stream())
                 .map(part -> part.digest().toString())
+                .filter(among::contains)
                 .collect(Collectors.toSet());
     }
 }

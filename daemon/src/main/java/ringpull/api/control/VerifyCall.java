@@ -2,8 +2,7 @@ package ringpull.api.control;
 
 import io.grpc.Status;
 import io.grpc.stub.ServerCallStreamObserver;
-import java.util.Comparator;
-import java.util.List;
+import java.util.Iterator;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicLong;
 import ringpull.core.blob.Digest;
@@ -11,7 +10,7 @@ import ringpull.core.hash.Sha256;
 import ringpull.jobs.scrub.Verified;
 import ringpull.jobs.scrub.Verifier;
 import ringpull.store.BlobStore;
-import ringpull.store.StoredBlob;
+import ringpull.store.BlobSummary;
 import ringpull.v1.VerifyEvent;
 
 /** One verification for one caller, blob by blob. */
@@ -27,19 +26,19 @@ final class VerifyCall {
 
     /** @param digest empty for all stored blobs */
     void run(Verifier verifier, BlobStore store, Optional<Digest> digest) throws InterruptedException {
-        List<StoredBlob> blobs = store.list().stream()
+        Iterator<BlobSummary> blobs = store.blobs()
                 .filter(blob ->
                         digest.isEmpty() || digest.get().equals(blob.digest().content()))
-                .sorted(Comparator.comparing(StoredBlob::digest))
-                .toList();
-        if (digest.isPresent() && blobs.isEmpty()) {
+                .iterator();
+        if (digest.isPresent() && !blobs.hasNext()) {
             throw Status.NOT_FOUND
                     .withDescription(digest.get() + " is not complete on this node")
                     .asRuntimeException();
         }
         VerifyEvent.Result.Builder result =
                 VerifyEvent.Result.newBuilder().setHasher(Sha256.fastest().name());
-        for (StoredBlob blob : blobs) {
+        while (blobs.hasNext()) {
+            BlobSummary blob = blobs.next();
             Verified verified = verifier.verify(blob.digest(), new Report(blob));
             switch (verified.outcome()) {
                 case SOUND -> result.setBytes(result.getBytes() + verified.sizeBytes());
@@ -48,7 +47,9 @@ final class VerifyCall {
                 case GONE -> {}
             }
             result.setBlobs(result.getBlobs() + 1);
-            send(VerifyEvent.newBuilder().setBlob(ended(blob, verified)).build());
+            if (verified.outcome() != Verified.Outcome.SOUND || call.isReady()) {
+                send(VerifyEvent.newBuilder().setBlob(ended(blob, verified)).build());
+            }
         }
         send(VerifyEvent.newBuilder().setResult(result).build());
         call.onCompleted();
@@ -56,10 +57,10 @@ final class VerifyCall {
 
     /** Sends progress events while a large blob is verified. */
     private final class Report implements Verifier.Progress {
-        private final StoredBlob blob;
+        private final BlobSummary blob;
         private final AtomicLong verified = new AtomicLong();
 
-        Report(StoredBlob blob) {
+        Report(BlobSummary blob) {
             this.blob = blob;
         }
 
@@ -67,7 +68,7 @@ final class VerifyCall {
         public void verified(long bytes) {
             long now = verified.addAndGet(bytes);
             boolean due = now / PROGRESS_BYTES > (now - bytes) / PROGRESS_BYTES;
-            // A slow caller misses progress events but no final ones, which bounds the queue.
+            // A slow caller misses progress events and sound blobs, but no findings, which bounds the queue.
             if (due && call.isReady()) {
                 send(VerifyEvent.newBuilder()
                         .setBlob(VerifyEvent.Blob.newBuilder()
@@ -80,7 +81,7 @@ final class VerifyCall {
         }
     }
 
-    private static VerifyEvent.Blob.Builder ended(StoredBlob blob, Verified verified) {
+    private static VerifyEvent.Blob.Builder ended(BlobSummary blob, Verified verified) {
         return VerifyEvent.Blob.newBuilder()
                 .setDigest(blob.digest().toString())
                 .setSizeBytes(blob.sizeBytes())

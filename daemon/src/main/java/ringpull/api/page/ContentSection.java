@@ -25,23 +25,21 @@ final class ContentSection {
     private static final int DIGITS_MIN = 6;
 
     private final StatusPage.Sources sources;
-    private final Privacy privacy;
-    private final Cached<List<Holdings.Entry>> entries;
+    private final Cached<List<ListedName>> entries;
 
     /** @param visible the public names, most recently used first */
-    private record Listing(List<Holdings.Entry> visible, int privateNames) {}
+    private record Listing(List<ListedName> visible, int privateNames) {}
 
-    ContentSection(StatusPage.Sources sources, Cached<List<Holdings.Entry>> entries, Privacy privacy) {
+    ContentSection(StatusPage.Sources sources, Cached<List<ListedName>> entries) {
         this.sources = sources;
-        this.privacy = privacy;
         this.entries = entries;
     }
 
     private Listing read() throws IOException, InterruptedException {
-        List<Holdings.Entry> all = entries.get();
-        List<Holdings.Entry> visible = all.stream()
-                .filter(entry -> !privacy.isPrivate(entry))
-                .sorted(Comparator.comparing(Holdings.Entry::lastUse).reversed())
+        List<ListedName> all = entries.get();
+        List<ListedName> visible = all.stream()
+                .filter(name -> !name.isPrivate())
+                .sorted(Comparator.comparing(ListedName::lastUse).reversed())
                 .toList();
         return new Listing(visible, all.size() - visible.size());
     }
@@ -51,9 +49,10 @@ final class ContentSection {
         String text = search.strip().toLowerCase(Locale.ROOT);
         String digits = text.replaceFirst("^(?:.*@)?sha256:", "");
         Optional<String> prefix = Optional.of(digits).filter(hex -> hex.matches("[0-9a-f]{" + DIGITS_MIN + ",64}"));
-        List<Holdings.Entry> found = all.visible.stream()
-                .filter(entry -> entry.content().name().toLowerCase(Locale.ROOT).contains(text)
-                        || prefix.filter(hex -> has(entry, hex)).isPresent())
+        List<ListedName> found = all.visible.stream()
+                .filter(name ->
+                        name.sample().content().name().toLowerCase(Locale.ROOT).contains(text)
+                                || prefix.filter(hex -> has(name.sample(), hex)).isPresent())
                 .toList();
         Map<MemberId, String> members = new HashMap<>();
         sources.membership()
@@ -69,7 +68,7 @@ final class ContentSection {
                         List.of("Name", "Kind", "Version", "Size", "Last used", "Holders", "State"),
                         found.stream()
                                 .limit(ROWS_MAX)
-                                .map(entry -> row(entry, members, running))
+                                .map(name -> row(name, members, running))
                                 .toList());
         return Html.join(Stream.of(
                 Digest.tryParse("sha256:" + digits).map(this::blob).orElse(Html.NONE),
@@ -100,14 +99,15 @@ final class ContentSection {
                 .map(_ -> sources.membership().self().name());
         List<String> holders = Stream.concat(
                         own,
-                        sources.holders().holders(digest).stream()
+                        sources.holders().find(digest, true).stream()
                                 .map(holder -> holder.member().name()))
                 .distinct()
                 .toList();
         return Html.of("<p>Nodes that hold the blob <code>%s</code>: %s</p>", digest.brief(), names(holders));
     }
 
-    private List<Object> row(Holdings.Entry entry, Map<MemberId, String> members, Set<Digest> running) {
+    private List<Object> row(ListedName name, Map<MemberId, String> members, Set<Digest> running) {
+        Holdings.Entry entry = name.sample();
         List<String> holders = Stream.concat(
                         entry.isComplete()
                                 ? Stream.of(sources.membership().self().name())
@@ -119,9 +119,9 @@ final class ContentSection {
         if (entry.missing().stream().anyMatch(part -> running.contains(part.digest()))) {
             state.add("downloading"); // the section of downloads has the figure
         } else if (entry.isComplete()) {
-            state.add(sources.node().isComplete(entry) ? "complete" : "partial");
+            state.add(name.isWhole() ? "complete" : "partial");
         } else {
-            state.add(Quantities.bytes(entry.presentBytes()) + " present");
+            state.add(Quantities.bytes(name.presentBytes()) + " present");
         }
         if (!entry.pins().isEmpty()) {
             state.add("pinned");
@@ -130,8 +130,8 @@ final class ContentSection {
                 Html.withShortHashes(entry.content().name()),
                 entry.content().kind(),
                 shortVersion(entry),
-                Quantities.bytes(entry.sizeBytes()),
-                Quantities.age(Duration.between(entry.lastUse(), sources.clock().instant())) + " ago",
+                Quantities.bytes(name.sizeBytes()),
+                Quantities.age(Duration.between(name.lastUse(), sources.clock().instant())) + " ago",
                 names(holders),
                 String.join(", ", state));
     }

@@ -16,13 +16,11 @@ final class MountsSection {
     private static final int ROWS_MAX = 50;
 
     private final StatusPage.Sources sources;
-    private final Cached<List<Holdings.Entry>> entries;
-    private final Privacy privacy;
+    private final Cached<List<ListedName>> entries;
 
-    MountsSection(StatusPage.Sources sources, Cached<List<Holdings.Entry>> entries, Privacy privacy) {
+    MountsSection(StatusPage.Sources sources, Cached<List<ListedName>> entries) {
         this.sources = sources;
         this.entries = entries;
-        this.privacy = privacy;
     }
 
     Html render(boolean showsNames) throws IOException, InterruptedException {
@@ -62,8 +60,8 @@ final class MountsSection {
         if (mounts == 0 || !showsNames) {
             return Html.note(mounts == 0 ? "Nothing is mounted." : "Mounts and volumes: " + mounts);
         }
-        List<Holdings.Entry> mounted = entries.get().stream()
-                .filter(entry -> !entry.mountPoints().isEmpty())
+        List<ListedName> mounted = entries.get().stream()
+                .filter(name -> !name.sample().mountPoints().isEmpty())
                 .toList();
         return Html.join(Stream.of(
                 Html.table(
@@ -73,9 +71,10 @@ final class MountsSection {
     }
 
     /** The folders of private content are hidden too, because they are often named after it. */
-    private List<Object> row(Holdings.Entry entry) {
-        String size = Quantities.bytes(entry.sizeBytes());
-        return privacy.isPrivate(entry)
+    private List<Object> row(ListedName name) {
+        Holdings.Entry entry = name.sample();
+        String size = Quantities.bytes(name.sizeBytes());
+        return name.isPrivate()
                 ? List.of(
                         "(private)", "", size, "mounts: " + entry.mountPoints().size())
                 : List.of(

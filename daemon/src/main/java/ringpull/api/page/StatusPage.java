@@ -11,7 +11,6 @@ import java.util.Objects;
 import java.util.function.Supplier;
 import ringpull.api.admin.NodeAdmin;
 import ringpull.api.admin.Savings;
-import ringpull.catalog.name.Holdings;
 import ringpull.catalog.name.NameRecorder;
 import ringpull.catalog.tag.RepositoryAccess;
 import ringpull.cluster.blame.Reputation;
@@ -60,10 +59,10 @@ public final class StatusPage implements MetricsPage.StatusView {
         saved = new SavedSection(sources.meters.traffic(), sources.savings);
         health = new HealthSections(sources);
         transfers = new TransfersSection(sources.downloads, privacy);
-        Cached<List<Holdings.Entry>> entries =
-                new Cached<>(Duration.ZERO, () -> sources.names.holdings().listed());
-        content = new ContentSection(sources, entries, privacy);
-        mounts = new MountsSection(sources, entries, privacy);
+        Cached<List<ListedName>> entries =
+                new Cached<>(Duration.ZERO, () -> ListedName.all(sources.names.holdings(), sources.node, privacy));
+        content = new ContentSection(sources, entries);
+        mounts = new MountsSection(sources, entries);
     }
 
     @Override

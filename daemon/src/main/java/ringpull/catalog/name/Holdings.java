@@ -1,6 +1,11 @@
 package ringpull.catalog.name;
 
+import com.google.common.collect.Comparators;
+import io.netty.util.collection.LongObjectHashMap;
+import io.netty.util.collection.LongObjectMap;
 import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -11,18 +16,23 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import ringpull.core.blob.Digest;
 import ringpull.origin.SignatureTags;
 import ringpull.store.BlobStore;
+import ringpull.store.BlobSummary;
 import ringpull.store.FileBlobStore;
 import ringpull.store.NamedContent;
 import ringpull.store.PinOwner;
 import ringpull.store.Pins;
-import ringpull.store.StoredBlob;
 
-/** A snapshot of this node's content by name: the records of names and pins, joined with the stored blobs. */
+/**
+ * This node's content by name: the records of names and pins, joined with the stored blobs. The records may list millions of blobs
+ * together, so streams read them one at a time, and throw {@link UncheckedIOException} if that fails. Used by one thread.
+ */
 public final class Holdings {
     /** Beyond this many records, the least recently used ones are forgotten. */
     private static final int NAMES_MAX = 16_384;
@@ -31,9 +41,31 @@ public final class Holdings {
     private static final Duration ARRIVAL_MAX = Duration.ofHours(1);
 
     private final FileBlobStore store;
-    private final List<Entry> entries = new ArrayList<>();
-    private final List<Entry> obsolete = new ArrayList<>();
-    private final Set<Digest> named = new HashSet<>();
+    private final List<NamedContent> headers;
+    private final Map<String, List<Pins.Pin>> pins;
+    private final Set<Digest> partial;
+
+    /** How the names use each stored blob, by its {@link #key}. It is computed when it is first needed. */
+    private @Nullable LongObjectMap<Use> uses;
+
+    private enum Use {
+        BY_ONE_INCOMPLETE,
+        BY_ONE_COMPLETE,
+        SHARED_BY_INCOMPLETE,
+        SHARED_WITH_COMPLETE;
+
+        boolean isShared() {
+            return this == SHARED_BY_INCOMPLETE || this == SHARED_WITH_COMPLETE;
+        }
+
+        boolean isByComplete() {
+            return this == BY_ONE_COMPLETE || this == SHARED_WITH_COMPLETE;
+        }
+
+        Use and(Use other) {
+            return isByComplete() || other.isByComplete() ? SHARED_WITH_COMPLETE : SHARED_BY_INCOMPLETE;
+        }
+    }
 
     /**
      * One version of a name.
@@ -42,17 +74,13 @@ public final class Holdings {
      * @param missing the distinct parts that are not
      */
     public record Entry(
-            NamedContent content,
-            List<Pins.Pin> pins,
-            List<StoredBlob> blobs,
-            List<NamedContent.Part> missing,
-            Instant lastUse) {
+            NamedContent content, List<Pins.Pin> pins, List<BlobSummary> blobs, List<NamedContent.Part> missing) {
         public boolean isComplete() {
             return missing.isEmpty();
         }
 
         public long presentBytes() {
-            return blobs.stream().mapToLong(StoredBlob::sizeBytes).sum();
+            return blobs.stream().mapToLong(BlobSummary::sizeBytes).sum();
         }
 
         public long sizeBytes() {
@@ -71,36 +99,49 @@ public final class Holdings {
         /** The stored and the missing blobs. */
         public Stream<Digest> digests() {
             return Stream.concat(
-                    blobs.stream().map(StoredBlob::digest), missing.stream().map(NamedContent.Part::digest));
+                    blobs.stream().map(BlobSummary::digest), missing.stream().map(NamedContent.Part::digest));
         }
     }
 
     Holdings(FileBlobStore store) throws IOException {
         this.store = store;
-        Map<String, NamedContent> contents = new HashMap<>();
-        store.names().all().forEach(content -> contents.put(content.id(), content));
-        Map<String, List<Pins.Pin>> pins = new HashMap<>();
-        for (Pins.Pin pin : store.pins().all()) {
-            contents.merge(pin.content().id(), pin.content(), (recorded, pinned) -> pinned.and(recorded));
-            pins.computeIfAbsent(pin.content().id(), _ -> new ArrayList<>()).add(pin);
-        }
+        pins = store.pins().all().stream()
+                .collect(Collectors.groupingBy(pin -> pin.content().id()));
+        Map<String, NamedContent> byId = new HashMap<>();
+        store.names().headers().forEach(header -> byId.put(header.id(), header));
+        pins.forEach((id, all) ->
+                all.forEach(pin -> byId.merge(id, pin.content().header(), (recorded, pinned) -> pinned.and(recorded))));
+        headers = byId.values().stream()
+                .sorted(Comparator.comparing(NamedContent::name)
+                        .thenComparing(NamedContent::recordedAt, Comparator.reverseOrder()))
+                .toList();
         // The partial blobs are listed first. Otherwise one that completes meanwhile would be in neither list.
-        Set<Digest> partial =
-                store.partials().stream().map(BlobStore.PartialInfo::digest).collect(Collectors.toSet());
-        List<Entry> all = new ArrayList<>();
-        contents.forEach((id, content) -> all.add(entry(content, pins.getOrDefault(id, List.of()))));
-        classify(all, partial);
-        entries.sort(Comparator.comparing((Entry entry) -> entry.content.name())
-                .thenComparing(entry -> entry.content.recordedAt(), Comparator.reverseOrder()));
+        partial = store.partials().stream().map(BlobStore.PartialInfo::digest).collect(Collectors.toSet());
+    }
+
+    /** Like {@link #entries(Predicate)}, including the obsolete ones. */
+    Stream<Entry> records(Predicate<NamedContent> selects) {
+        return headers.stream().filter(selects).flatMap(header -> read(header.id()).stream());
+    }
+
+    private Optional<Entry> read(String id) {
+        List<Pins.Pin> own = pins.getOrDefault(id, List.of());
+        try {
+            return Stream.concat(store.names().find(id).stream(), own.stream().map(Pins.Pin::content))
+                    .reduce((recorded, pinned) -> pinned.and(recorded))
+                    .map(content -> entry(content, own));
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
     }
 
     private Entry entry(NamedContent content, List<Pins.Pin> pins) {
-        List<StoredBlob> blobs = new ArrayList<>();
+        List<BlobSummary> blobs = new ArrayList<>();
         List<NamedContent.Part> missing = new ArrayList<>();
         Set<Digest> seen = new HashSet<>();
         for (NamedContent.Part part : content.parts()) {
             if (seen.add(part.digest())) {
-                Optional<StoredBlob> blob = store.names().stored(part);
+                Optional<BlobSummary> blob = store.names().stored(part);
                 if (blob.isPresent()) {
                     blobs.add(blob.get());
                 } else if (part.sizeBytes() > 0) {
@@ -108,53 +149,62 @@ public final class Holdings {
                 }
             }
         }
-        return new Entry(content, pins, blobs, missing, content.recordedAt());
+        return new Entry(content, pins, blobs, missing);
+    }
+
+    /** Empty if the blob belongs to no name. */
+    private Optional<Use> use(BlobSummary blob) {
+        if (uses == null) {
+            LongObjectMap<Use> all = new LongObjectHashMap<>();
+            records(_ -> true).forEach(entry -> {
+                Use use = entry.isComplete() ? Use.BY_ONE_COMPLETE : Use.BY_ONE_INCOMPLETE;
+                entry.blobs.forEach(each -> all.merge(key(each), use, Use::and));
+            });
+            uses = all;
+        }
+        return Optional.ofNullable(uses.get(key(blob)));
+    }
+
+    /** The first 64 bits of a digest tell the blobs of one store apart, in a fraction of the memory. */
+    private static long key(BlobSummary blob) {
+        return ByteBuffer.wrap(blob.digest().bytes()).getLong();
+    }
+
+    /** A name is obsolete, and not listed, if all that is left of it also belongs to complete names, as a base layer does. */
+    boolean isObsolete(Entry entry) {
+        return !entry.isComplete()
+                && entry.pins.isEmpty()
+                && entry.missing.stream().noneMatch(part -> partial.contains(part.digest()))
+                && entry.blobs.stream()
+                        .allMatch(blob -> use(blob).filter(Use::isByComplete).isPresent());
+    }
+
+    /** A blob that other names share counts only if the name has no blob of its own. */
+    public Instant lastUse(Entry entry) {
+        List<BlobSummary> own = entry.blobs.stream()
+                .filter(blob -> use(blob).filter(Use::isShared).isEmpty())
+                .toList();
+        return (own.isEmpty() ? entry.blobs : own)
+                .stream().map(BlobSummary::lastUse).reduce(entry.content.recordedAt(), Comparators::max);
+    }
+
+    /** An upper bound for the number of entries. */
+    public int size() {
+        return headers.size();
     }
 
     /**
-     * A name is obsolete if all that is left of it also belongs to complete names, as a base layer does. Such a shared blob says nothing
-     * about a name's last use either.
+     * The names in alphabetical order, each with its newest version first.
+     *
+     * @param selects receives the {@link NamedContent#header} of each
      */
-    private void classify(List<Entry> all, Set<Digest> partial) {
-        Set<Digest> inComplete = new HashSet<>();
-        Set<Digest> shared = new HashSet<>();
-        for (Entry entry : all) {
-            for (StoredBlob blob : entry.blobs) {
-                if (!named.add(blob.digest())) {
-                    shared.add(blob.digest());
-                }
-                if (entry.isComplete()) {
-                    inComplete.add(blob.digest());
-                }
-            }
-        }
-        for (Entry entry : all) {
-            boolean isObsolete = !entry.isComplete()
-                    && entry.pins.isEmpty()
-                    && entry.blobs.stream().allMatch(blob -> inComplete.contains(blob.digest()))
-                    && entry.missing.stream().noneMatch(part -> partial.contains(part.digest()));
-            boolean hasOwn = entry.blobs.stream().anyMatch(blob -> !shared.contains(blob.digest()));
-            Instant lastUse = entry.lastUse;
-            for (StoredBlob blob : entry.blobs) {
-                if (blob.lastUse().isAfter(lastUse) && !(hasOwn && shared.contains(blob.digest()))) {
-                    lastUse = blob.lastUse();
-                }
-            }
-            (isObsolete ? obsolete : entries)
-                    .add(new Entry(entry.content, entry.pins, entry.blobs, entry.missing, lastUse));
-        }
-    }
-
-    /** The names in alphabetical order, each with its newest version first. */
-    public List<Entry> entries() {
-        return entries;
+    public Stream<Entry> entries(Predicate<NamedContent> selects) {
+        return records(selects).filter(entry -> !isObsolete(entry));
     }
 
     /** The {@link #entries} that users see. The signatures of images are left out, unless they are pinned. */
-    public List<Entry> listed() {
-        return entries.stream()
-                .filter(entry -> !entry.pins.isEmpty() || !isSignature(entry.content))
-                .toList();
+    public Stream<Entry> listed() {
+        return entries(header -> pins.containsKey(header.id()) || !isSignature(header));
     }
 
     private static boolean isSignature(NamedContent content) {
@@ -162,35 +212,32 @@ public final class Holdings {
         return content.kind() == NamedContent.Kind.IMAGE && tag.startsWith("sha256-") && SignatureTags.isSignature(tag);
     }
 
-    public List<Entry> select(NamePattern pattern) {
-        return entries.stream().filter(entry -> pattern.selects(entry.content)).toList();
+    public Stream<Entry> select(NamePattern pattern) {
+        return entries(pattern::selects);
+    }
+
+    public boolean isNamed(BlobSummary blob) {
+        return use(blob).isPresent();
     }
 
     /** The stored blobs that belong to no name. */
-    public List<StoredBlob> unnamed() {
-        return store.list().stream()
-                .filter(blob -> !named.contains(blob.digest()))
-                .toList();
-    }
-
-    /** The records of which no blob of their own is left. They are not listed. */
-    List<Entry> obsolete() {
-        return obsolete;
+    public Stream<BlobSummary> unnamed() {
+        return store.blobs().filter(blob -> !isNamed(blob));
     }
 
     void forgetObsolete(Instant now) throws IOException {
-        List<Entry> forgotten = Stream.concat(
-                        obsolete.stream()
-                                .filter(entry -> entry.content
-                                        .recordedAt()
-                                        .plus(ARRIVAL_MAX)
-                                        .isBefore(now)),
-                        Stream.concat(entries.stream(), obsolete.stream())
-                                .sorted(Comparator.comparing(Entry::lastUse).reversed())
-                                .skip(NAMES_MAX))
+        record Aged(NamedContent header, Instant lastUse, boolean isObsolete) {}
+        List<Aged> newestFirst = records(_ -> true)
+                .map(entry -> new Aged(entry.content.header(), lastUse(entry), isObsolete(entry)))
+                .sorted(Comparator.comparing(Aged::lastUse).reversed())
                 .toList();
-        for (Entry entry : forgotten) {
-            store.names().forget(entry.content);
+        for (int i = 0; i < newestFirst.size(); i++) {
+            Aged name = newestFirst.get(i);
+            if (i >= NAMES_MAX
+                    || (name.isObsolete
+                            && name.header.recordedAt().plus(ARRIVAL_MAX).isBefore(now))) {
+                store.names().forget(name.header);
+            }
         }
     }
 }

@@ -1,6 +1,7 @@
 package ringpull.catalog.name;
 
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.net.URLDecoder;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -17,7 +18,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Executor;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -50,6 +50,12 @@ public final class NameRecorder implements Arrivals, AutoCloseable {
     private static final int MANIFESTS_MAX = 2_048;
     private static final int NAMES_PER_MANIFEST_MAX = 16;
 
+    /** Limit of blobs without a name for which one is derived after a start. */
+    private static final int ADOPTED_MAX = 65_536;
+
+    /** Each batch rewrites whole records, so the next one waits at least this many times as long as the last one took. */
+    private static final int WAIT_PER_BATCH = 4;
+
     /** Obsolete records are removed after this many writes. */
     private static final int WRITES_PER_CLEANUP = 512;
 
@@ -64,8 +70,7 @@ public final class NameRecorder implements Arrivals, AutoCloseable {
     private final InstantSource clock;
     private final BlockingQueue<Step> queue = new LinkedBlockingQueue<>(QUEUED_MAX);
     private final AtomicBoolean isScheduled = new AtomicBoolean();
-    private final Executor later =
-            CompletableFuture.delayedExecutor(BATCH_WAIT.toMillis(), TimeUnit.MILLISECONDS, Thread::startVirtualThread);
+    private volatile long batchNanos;
 
     /** The images that recently requested manifests belong to. This and the following fields are guarded by the monitor. */
     private final Map<Digest, List<Root>> images = Caches.map(MANIFESTS_MAX);
@@ -103,7 +108,9 @@ public final class NameRecorder implements Arrivals, AutoCloseable {
             log.warn("more than {} names are waiting to be recorded; some content will have no name", QUEUED_MAX);
         }
         if (isScheduled.compareAndSet(false, true)) {
-            later.execute(this::flushOrLog);
+            long waitNanos = Math.max(BATCH_WAIT.toNanos(), WAIT_PER_BATCH * batchNanos);
+            CompletableFuture.delayedExecutor(waitNanos, TimeUnit.NANOSECONDS, Thread::startVirtualThread)
+                    .execute(this::flushOrLog);
         }
     }
 
@@ -232,7 +239,10 @@ public final class NameRecorder implements Arrivals, AutoCloseable {
     private void adopt(Holdings holdings) throws IOException {
         hasAdopted = true;
         Map<Digest, StoredBlob> unnamed = new HashMap<>();
-        holdings.unnamed().forEach(blob -> unnamed.put(blob.digest(), blob));
+        holdings.unnamed()
+                .limit(ADOPTED_MAX)
+                .flatMap(blob -> store.find(blob.digest()).stream())
+                .forEach(blob -> unnamed.put(blob.digest(), blob));
         List<Root> roots = new ArrayList<>();
         store.tags().all().forEach((tag, record) -> {
             if (tag.source() instanceof Repository
@@ -295,9 +305,11 @@ public final class NameRecorder implements Arrivals, AutoCloseable {
         isScheduled.set(false);
         try {
             if (!closed) {
+                long start = System.nanoTime();
                 flush();
+                batchNanos = System.nanoTime() - start;
             }
-        } catch (IOException e) {
+        } catch (IOException | UncheckedIOException e) {
             log.warn("cannot record the names of new content: {}", e.toString());
         }
     }

@@ -4,19 +4,18 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
-import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
-import java.util.function.Predicate;
 import java.util.stream.Stream;
 import ringpull.core.blob.Digest;
 import ringpull.core.text.MountPoints;
+import ringpull.store.BlobSummary;
 import ringpull.store.FileBlobStore;
+import ringpull.store.NamedContent;
 import ringpull.store.PinOwner;
 import ringpull.store.Pins;
-import ringpull.store.StoredBlob;
 import ringpull.v1.NodeRemoval;
 
 /** One removal of names from this node. It keeps pinned names, and the blobs that other names need. */
@@ -28,12 +27,16 @@ public final class Removal {
     private final boolean isDryRun;
     private final boolean isForced;
     private final NodeRemoval.Builder result = NodeRemoval.newBuilder();
-    private final Set<Digest> needed = new HashSet<>();
+
+    /** The selected blobs that a remaining name needs, each with the first such name. */
+    private final Map<Digest, String> needed = new HashMap<>();
 
     /** The outcome for each blob that was dealt with: empty if it is gone or shared, otherwise why it stays. */
     private final Map<Digest, String> done = new HashMap<>();
 
     private final Map<Digest, Long> partialBytes = new HashMap<>();
+
+    private record Selected(NamedContent header, List<Pins.Pin> pins, List<Digest> blobs) {}
 
     /** @param isForced whether the operator's pins are released */
     public Removal(FileBlobStore store, Holdings holdings, boolean isDryRun, boolean isForced) {
@@ -46,35 +49,54 @@ public final class Removal {
 
     /** Returns what was done, without the node's name. */
     public NodeRemoval.Builder run(List<NamePattern> patterns) throws IOException {
-        Predicate<Holdings.Entry> isSelected =
-                entry -> patterns.stream().anyMatch(pattern -> pattern.selects(entry.content()));
-        List<Holdings.Entry> removed = new ArrayList<>();
-        for (Holdings.Entry entry : holdings.entries()) {
-            if (isSelected.test(entry) && mayRemove(entry)) {
-                removed.add(entry);
-            } else {
-                entry.digests().forEach(needed::add);
-            }
-        }
+        Map<String, Selected> removed = new LinkedHashMap<>();
+        List<NamedContent> obsolete = new ArrayList<>();
+        List<NamePattern> unmatched = new ArrayList<>(patterns);
+        // The versions of a data set have most blobs in common, and share their instances here.
+        Map<Digest, Digest> selected = new HashMap<>();
+        holdings.records(header -> patterns.stream().anyMatch(pattern -> pattern.selects(header)))
+                .forEach(entry -> {
+                    NamedContent header = entry.content().header();
+                    if (holdings.isObsolete(entry)) {
+                        obsolete.add(header);
+                        return;
+                    }
+                    unmatched.removeIf(pattern -> pattern.selects(header));
+                    if (mayRemove(entry)) {
+                        List<Digest> blobs = entry.digests()
+                                .map(blob -> selected.computeIfAbsent(blob, _ -> blob))
+                                .toList();
+                        removed.put(header.id(), new Selected(header, entry.pins(), blobs));
+                    }
+                });
+        List<Digest> singles = singleBlobs(unmatched);
+        singles.forEach(blob -> selected.put(blob, blob));
+        holdings.entries(header -> !selected.isEmpty() && !removed.containsKey(header.id()))
+                .forEach(entry -> entry.digests()
+                        .filter(selected::containsKey)
+                        .forEach(
+                                blob -> needed.putIfAbsent(blob, entry.content().name())));
         if (!isDryRun) {
             // All pins first, because the names may share blobs.
-            for (Pins.Pin pin :
-                    removed.stream().flatMap(entry -> entry.pins().stream()).toList()) {
+            for (Pins.Pin pin : removed.values().stream()
+                    .flatMap(name -> name.pins.stream())
+                    .toList()) {
                 store.pins().release(pin);
             }
-            for (Holdings.Entry entry :
-                    holdings.obsolete().stream().filter(isSelected).toList()) {
-                store.names().forget(entry.content());
+            for (NamedContent header : obsolete) {
+                store.names().forget(header);
             }
         }
-        for (Holdings.Entry entry : removed) {
-            if (remove(entry.content().name(), entry.digests().toList()) && !isDryRun) {
-                store.names().forget(entry.content());
+        for (Selected name : removed.values()) {
+            if (remove(name.header.name(), name.blobs) && !isDryRun) {
+                store.names().forget(name.header);
             }
         }
-        for (NamePattern pattern : patterns) {
-            if (holdings.select(pattern).isEmpty()) {
-                removeBlobs(pattern);
+        for (Digest blob : singles) {
+            if (needed.containsKey(blob)) {
+                refuse(blob + " is part of " + needed.get(blob) + ": remove that instead");
+            } else {
+                remove(blob.toString(), List.of(blob));
             }
         }
         if (!isDryRun) {
@@ -100,25 +122,20 @@ public final class Removal {
     }
 
     /** A digest that is no version of a name stands for one blob, of which there may be a public and private copies. */
-    private void removeBlobs(NamePattern pattern) throws IOException {
-        List<Digest> blobs = pattern.isDigest()
-                ? Stream.concat(store.list().stream().map(StoredBlob::digest), partialBytes.keySet().stream())
-                        .filter(pattern::selects)
-                        .toList()
-                : List.of();
-        if (blobs.isEmpty()) {
-            result.addUnknown(pattern.toString());
-        }
-        for (Digest blob : blobs) {
-            Optional<Holdings.Entry> user = holdings.entries().stream()
-                    .filter(entry -> needed.contains(blob) && entry.digests().anyMatch(blob::equals))
-                    .findFirst();
-            if (user.isPresent()) {
-                refuse(blob + " is part of " + user.get().content().name() + ": remove that instead");
-            } else {
-                remove(blob.toString(), List.of(blob));
+    private List<Digest> singleBlobs(List<NamePattern> patterns) {
+        List<Digest> blobs = new ArrayList<>();
+        for (NamePattern pattern : patterns) {
+            List<Digest> found = pattern.isDigest()
+                    ? Stream.concat(store.blobs().map(BlobSummary::digest), partialBytes.keySet().stream())
+                            .filter(pattern::selects)
+                            .toList()
+                    : List.of();
+            if (found.isEmpty()) {
+                result.addUnknown(pattern.toString());
             }
+            blobs.addAll(found);
         }
+        return blobs;
     }
 
     /** True if no blob stays, except for other names. */
@@ -142,11 +159,11 @@ public final class Removal {
 
     private String remove(Digest blob) throws IOException {
         Optional<Long> sizeBytes =
-                store.find(blob).map(StoredBlob::sizeBytes).or(() -> Optional.ofNullable(partialBytes.get(blob)));
+                store.summary(blob).map(BlobSummary::sizeBytes).or(() -> Optional.ofNullable(partialBytes.get(blob)));
         if (sizeBytes.isEmpty()) {
             return "";
         }
-        if (needed.contains(blob)) {
+        if (needed.containsKey(blob)) {
             result.setSharedBytes(result.getSharedBytes() + sizeBytes.get());
             return "";
         }

@@ -14,9 +14,9 @@ import ringpull.core.blob.Source;
 import ringpull.core.manifest.ImagePart;
 import ringpull.core.manifest.MalformedManifest;
 import ringpull.core.manifest.ManifestJson;
+import ringpull.store.BlobSummary;
 import ringpull.store.FileBlobStore;
 import ringpull.store.NamedContent;
-import ringpull.store.StoredBlob;
 
 /** Lists the parts of an image from the manifests on this node. It downloads nothing, so other platforms are left out. */
 final class StoredImage {
@@ -49,7 +49,7 @@ final class StoredImage {
         if (depth > INDEX_DEPTH_MAX || parts.size() + manifests.size() > PARTS_MAX || !manifests.add(digest)) {
             return;
         }
-        Optional<StoredBlob> blob = store.names()
+        Optional<BlobSummary> blob = store.names()
                 .stored(new NamedContent.Part(digest, 0, "", source))
                 .filter(found -> found.sizeBytes() <= ManifestJson.BYTES_MAX);
         Optional<BlobFile> opened =

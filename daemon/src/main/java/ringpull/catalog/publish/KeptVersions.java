@@ -10,6 +10,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HashSet;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -21,12 +22,12 @@ import ringpull.core.blob.ByteRange;
 import ringpull.core.blob.Digest;
 import ringpull.core.files.TextFile;
 import ringpull.core.files.WholeFile;
+import ringpull.store.BlobSummary;
 import ringpull.store.FileBlobStore;
 import ringpull.store.NamedContent;
 import ringpull.store.PinOwner;
 import ringpull.store.Pins;
 import ringpull.store.StoreFull;
-import ringpull.store.StoredBlob;
 import ringpull.v1.PublishRequest;
 import ringpull.v1.PublishedVersion;
 
@@ -78,7 +79,9 @@ final class KeptVersions {
         Set<PublishRequest.Sample> unmatched = new HashSet<>(samples);
         Set<Long> sizes =
                 samples.stream().map(PublishRequest.Sample::getSizeBytes).collect(Collectors.toSet());
-        for (StoredBlob blob : store.list()) {
+        Iterator<BlobSummary> blobs = store.blobs().iterator();
+        while (!unmatched.isEmpty() && blobs.hasNext()) {
+            BlobSummary blob = blobs.next();
             long sizeBytes = blob.sizeBytes();
             Optional<BlobFile> opened = sizes.contains(sizeBytes)
                             && sizeBytes > 0

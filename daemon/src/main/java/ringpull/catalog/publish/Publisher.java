@@ -9,6 +9,7 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -150,7 +151,10 @@ public final class Publisher {
 
     /** The newest version of a name that is complete on this node. */
     private Base named(String typed) throws IOException {
-        for (Holdings.Entry entry : parts.names().holdings().select(NamePattern.parse(typed))) {
+        Iterator<Holdings.Entry> versions =
+                parts.names().holdings().select(NamePattern.parse(typed)).iterator();
+        while (versions.hasNext()) {
+            Holdings.Entry entry = versions.next();
             NamedContent content = entry.content();
             Map<String, ImagePart> files = new HashMap<>();
             if (content.kind() == NamedContent.Kind.MODEL || content.kind() == NamedContent.Kind.URL) {

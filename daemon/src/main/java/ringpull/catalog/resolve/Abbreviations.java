@@ -14,7 +14,7 @@ import ringpull.core.blob.Reference;
 import ringpull.core.blob.TypedDigest;
 import ringpull.core.trace.Journal;
 import ringpull.store.BlobStore;
-import ringpull.store.StoredBlob;
+import ringpull.store.BlobSummary;
 
 /** Completes abbreviated digests and versions, and the paths of added files, from what this node knows. Thread-safe. */
 public final class Abbreviations {
@@ -62,8 +62,8 @@ public final class Abbreviations {
     public Digest digest(Reference.Blob blob) throws ImageFailed {
         TypedDigest typed = blob.digest();
         return typed.whole()
-                .or(() -> typed.among(
-                        Stream.concat(store.list().stream().map(StoredBlob::digest), journal.digests().stream())))
+                .or(() ->
+                        typed.among(Stream.concat(store.blobs().map(BlobSummary::digest), journal.digests().stream())))
                 .orElseThrow(() -> new ImageFailed(
                         Reason.NOT_FOUND,
                         "this node knows no blob that begins with " + typed + ": give all 64 hex digits"));
@@ -101,7 +101,8 @@ public final class Abbreviations {
     /** The versions that a name selects, the newest first. */
     private Stream<String> recorded(String name) throws ImageFailed {
         try {
-            return names.holdings().select(NamePattern.parse(name)).stream()
+            return names.holdings()
+                    .select(NamePattern.parse(name))
                     .map(entry -> entry.content().version());
         } catch (IOException e) {
             throw new ImageFailed(

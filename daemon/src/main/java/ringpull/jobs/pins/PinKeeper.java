@@ -1,7 +1,9 @@
 package ringpull.jobs.pins;
 
+import com.google.common.collect.MapMaker;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -37,6 +39,7 @@ public final class PinKeeper implements AutoCloseable {
     private static final Logger log = LoggerFactory.getLogger(PinKeeper.class);
     private static final Duration PERIOD = Duration.ofMinutes(1);
     private static final Duration STOP_WAIT = Duration.ofSeconds(5);
+    private static final int RESERVATIONS_MAX = 32;
 
     /** Pins that take this share of the store's limit are reported. */
     private static final double FULL = 0.9;
@@ -51,6 +54,9 @@ public final class PinKeeper implements AutoCloseable {
 
     /** The blobs that were removed while they were pinned. The other missing blobs of a prefetched name have yet to arrive. */
     private final Set<Digest> lost = ConcurrentHashMap.newKeySet();
+
+    /** The pins that were found complete since the last loss, so that {@code status} does not look up all their blobs. */
+    private volatile Set<Pins.Pin> complete = weakIdentitySet();
 
     private PinKeeper(FileBlobStore store, Images images, Background background) {
         this.store = store;
@@ -79,6 +85,10 @@ public final class PinKeeper implements AutoCloseable {
         public void removed(Digest digest) {
             if (!store.isEvictable(digest)) {
                 lost.add(digest);
+            }
+            // A pin may know a private blob only by its content's digest.
+            if (!store.isEvictable(digest) || digest.isPrivate()) {
+                complete = weakIdentitySet();
             }
         }
     }
@@ -116,8 +126,11 @@ public final class PinKeeper implements AutoCloseable {
     /** Returns why the content is still incomplete. */
     private Optional<String> restore(Pins.Pin pin) throws InterruptedException {
         List<NamedContent.Part> missing = missing(pin);
-        for (NamedContent.Part part : missing) {
-            if (!store.pins().reserve(pin)) {
+        // A reservation covers the whole pin, so a long list does not renew it for each blob.
+        int step = Math.ceilDiv(missing.size(), RESERVATIONS_MAX);
+        for (int i = 0; i < missing.size(); i++) {
+            NamedContent.Part part = missing.get(i);
+            if (i % step == 0 && !store.pins().reserve(pin)) {
                 return Optional.of(
                         "it does not fit: unpin it, or " + store.capacity().advice(0));
             }
@@ -140,7 +153,20 @@ public final class PinKeeper implements AutoCloseable {
     }
 
     private List<NamedContent.Part> missing(Pins.Pin pin) {
-        return pin.content().parts().stream().filter(store.names()::isMissing).toList();
+        Set<Pins.Pin> known = complete;
+        List<NamedContent.Part> missing = known.contains(pin)
+                ? List.of()
+                : pin.content().parts().stream()
+                        .filter(store.names()::isMissing)
+                        .toList();
+        if (missing.isEmpty()) {
+            known.add(pin);
+        }
+        return missing;
+    }
+
+    private static Set<Pins.Pin> weakIdentitySet() {
+        return Collections.newSetFromMap(new MapMaker().weakKeys().makeMap());
     }
 
     /** The number of pins, of any owner, that lack a blob. */
