@@ -173,14 +173,5 @@ class PinnedCommandsTest {
         assertNoPins();
     }
 
-    @Test
-    void addNamesTheLimitThatAFolderExceeds() throws IOException {
-        Path folder = Files.createDirectory(temp.resolve("many"));
-        Path first = Files.createFile(folder.resolve("0"));
-        for (int i = 1; i <= 8192; i++) {
-            Files.createLink(folder.resolve(Integer.toString(i)), first);
-        }
 
-        assertThat(ringpull("add", folder.toString()).err()).contains("the limit of 8192 files");
-    }
 }

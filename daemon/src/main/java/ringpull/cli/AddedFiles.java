@@ -62,8 +62,7 @@ final class AddedFiles {
             var _ = store(new byte[0]);
             found.emptyFolders().forEach(manifest::addFolder);
         }
-        Digest config = store(FolderManifest.CONFIG.getBytes(StandardCharsets.UTF_8));
-        Digest root = store(manifest.json(config));
+        Digest root = manifest.store(this::store);
         json.put("root", root.toString()).put("size_bytes", sumBytes);
         return new Result(
                 root, json, files.size() + (files.size() == 1 ? " file, " : " files, ") + Text.bytes(sumBytes));

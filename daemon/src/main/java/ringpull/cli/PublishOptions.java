@@ -21,6 +21,14 @@ final class PublishOptions {
     private static final int SAMPLE_BYTES = 64;
     private static final long SAMPLED_FILE_BYTES_MIN = 1 << 20;
 
+/** More would not fit into a request. */
+private static final int SAMPLES_MAX = 512;
+
+/** Small files are added without asking the daemon for each, up to this many bytes together. */
+private static final long UNASKED_BYTES_MAX = 4 << 20;
+
+private long unaskedBytes;
+
     @Option(
             names = "--name",
             paramLabel = "NAME",
@@ -64,7 +72,7 @@ final class PublishOptions {
         if (name.isPresent()) {
             PublishRequest.Builder request = request().setSizeBytes(found.storeBytes());
             for (FolderFiles.File file : found.files()) {
-                if (file.sizeBytes() >= SAMPLED_FILE_BYTES_MIN) {
+                if (file.sizeBytes() >= SAMPLED_FILE_BYTES_MIN && request.getSamplesCount() < SAMPLES_MAX) {
                     request.addSamples(sample(file));
                 }
             }
@@ -85,8 +93,7 @@ final class PublishOptions {
 
     /** Called before each file, because unchanged files need no more space than they have. */
     void makeRoom(ControlClient daemon, long sizeBytes) throws CommandFailed {
-        if (name.isPresent()) {
-            daemon.makeRoom(request().setSizeBytes(sizeBytes).build());
+        unaskedBytes -= sizeBytes; if (name.isPresent() && unaskedBytes < 0) { daemon.makeRoom(request().setSizeBytes(sizeBytes).build()); unaskedBytes = Math.min(UNASKED_BYTES_MAX, daemon.availableBytes(0) - sizeBytes);
         }
     }
 

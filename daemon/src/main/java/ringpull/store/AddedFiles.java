@@ -144,7 +144,7 @@ final class AddedFiles {
             throws IOException {
         boolean shared = share(file, source);
         Verification verification = Verification.unnamed();
-        ByteBuffer step = ByteBuffer.allocateDirect(STEP_BYTES);
+        ByteBuffer step = ByteBuffer.allocateDirect((int) Math.min(STEP_BYTES, file.sizeBytes()));
         try (Descriptor own = Descriptor.open(layout.partial(file.digest()))) {
             while (verification.hashedBytes() < file.sizeBytes()) {
                 int wanted = (int) Math.min(STEP_BYTES, file.sizeBytes() - verification.hashedBytes());

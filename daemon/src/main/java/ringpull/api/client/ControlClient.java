@@ -106,7 +106,7 @@ public final class ControlClient implements AutoCloseable {
     /** Linux's limit for the path of a socket, as in the daemon. */
     private static final int SOCKET_PATH_BYTES_MAX = 107;
 
-    /** The list of a model may have 100,000 files with long paths. */
+    /** The list of a model may have 250,000 files with long paths. */
     private static final int REPLY_BYTES_MAX = 256 << 20;
 
     /** Timeout for a call. The daemon may have to fetch an image's manifests first. */

@@ -23,7 +23,7 @@ import ringpull.v1.ResolveRequest;
  */
 final class Granted implements AutoCloseable {
     /** An artifact may name further ones, so the layers of earlier names are kept. */
-    private static final int LAYERS_MAX = 1 << 17;
+    private static final int LAYERS_MAX = 1 << 19;
 
     /** Limit of names that are resolved and not yet fetched. A mount has up to eleven. */
     static final int NAMES_MAX = 32;

@@ -1,5 +1,7 @@
 package ringpull.catalog.hub;
 
+import ringpull.core.manifest.ManifestJson;
+
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -31,8 +33,6 @@ import ringpull.origin.hub.RepositoryInfo;
 
 /** Finds the files that a model's name selects, with their digests, and records the commit's list. Used once, by one thread. */
 final class ModelLookup {
-    /** The number of files that the hub recommends as a repository's maximum. */
-    static final int FILES_MAX = 100_000;
 
     /** The hub's list states the SHA-256 only of large files. Each other file needs its own request. */
     private static final int REQUESTS_AT_ONCE = 8;
@@ -136,8 +136,8 @@ final class ModelLookup {
 
     private void select(CommitFiles.Entry entry) throws HubFailed {
         if (!entry.isFolder() && name.has(entry.path())) {
-            if (files.size() == FILES_MAX) {
-                throw ModelListing.tooLarge(name.toString(), FILES_MAX + " files");
+            if (files.size() == ManifestJson.FILES_MAX) {
+                throw ModelListing.tooLarge(name.toString(), ManifestJson.FILES_MAX + " files");
             }
             files.add(new File(entry.path(), entry.sizeBytes(), entry.digest()));
         }

@@ -40,7 +40,7 @@ final class ImageWalk {
     private final Journal journal;
     private final Map<Digest, ImagePart> parts = new LinkedHashMap<>();
     private final List<PartProgress> manifests = new ArrayList<>();
-    private @Nullable Image image;
+    private @Nullable Image image; private int partsMax = PARTS_MAX;
 
     ImageWalk(
             ImageName name,
@@ -76,14 +76,15 @@ final class ImageWalk {
         long sizeBytes = manifest.sizeBytes();
         FetchWait.checkSize(digest, promisedBytes.orElse(sizeBytes), OptionalLong.of(sizeBytes));
         switch (parse(digest, manifest.bytes(), platform)) {
-            case ManifestJson.Parsed.Index(List<ManifestJson.Child> children) -> {
+            case ManifestJson.Parsed.Index index -> {
                 read(digest, ImagePart.Role.INDEX, platform, manifest, before);
                 if (depth == INDEX_DEPTH_MAX) {
                     throw ImageFailed.of(digest.toString(), Reason.MALFORMED, "too many indexes inside indexes");
                 }
-                for (ManifestJson.Child child : choose(children)) {
+                if (index.isPaged() && name.source().known().isEmpty()) { partsMax = PARTS_MAX + ManifestJson.FILES_MAX; }
+for (ManifestJson.Child child : index.isPaged() ? index.manifests() : choose(index.manifests())) {
                     if (!parts.containsKey(child.digest())) {
-                        String made = child.platform() == null
+                        String made = index.isPaged() || child.platform() == null
                                 ? platform
                                 : child.platform().toString();
                         visit(child.digest(), OptionalLong.of(child.sizeBytes()), made, depth + 1);
@@ -145,8 +146,8 @@ final class ImageWalk {
                     Reason.MALFORMED,
                     "the image lists two sizes: " + known.sizeBytes() + " and " + part.sizeBytes() + " bytes");
         }
-        if (parts.size() > PARTS_MAX) {
-            throw ImageFailed.of(name.toString(), Reason.MALFORMED, "more than " + PARTS_MAX + " blobs");
+        if (parts.size() > partsMax) {
+            throw ImageFailed.of(name.toString(), Reason.MALFORMED, "more than " + partsMax + " blobs");
         }
     }
 

@@ -27,7 +27,7 @@ final class StoredImage {
     private final Source source;
     private final Map<Digest, NamedContent.Part> parts = new LinkedHashMap<>();
     private final Set<Digest> manifests = new HashSet<>();
-    private boolean hasLayers;
+    private boolean hasLayers; private int partsMax = PARTS_MAX;
 
     StoredImage(FileBlobStore store, Source source, Digest root) throws IOException {
         this.store = store;
@@ -46,7 +46,7 @@ final class StoredImage {
     }
 
     private void visit(Digest digest, int depth) throws IOException {
-        if (depth > INDEX_DEPTH_MAX || parts.size() + manifests.size() > PARTS_MAX || !manifests.add(digest)) {
+        if (depth > INDEX_DEPTH_MAX || parts.size() + manifests.size() > partsMax || !manifests.add(digest)) {
             return;
         }
         Optional<BlobSummary> blob = store.names()
@@ -65,9 +65,10 @@ final class StoredImage {
             return;
         }
         switch (parsed) {
-            case ManifestJson.Parsed.Index(var children) -> {
-                for (ManifestJson.Child child : children) {
-                    visit(child.digest(), depth + 1);
+            case ManifestJson.Parsed.Index index -> { if (index.isPaged() && source.known().isEmpty()) { partsMax = PARTS_MAX + ManifestJson.FILES_MAX; }
+                for (ManifestJson.Child child : index.manifests()) {
+                    visit(child.digest(), depth + 1); if (index.isPaged()) { // without one of its pages, the list is incomplete
+parts.putIfAbsent(child.digest(), new NamedContent.Part(child.digest(), child.sizeBytes(), "", source)); }
                 }
             }
             case ManifestJson.Parsed.Manifest(ImagePart config, var layers) -> {

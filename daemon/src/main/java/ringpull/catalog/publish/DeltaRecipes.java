@@ -1,5 +1,9 @@
 package ringpull.catalog.publish;
 
+import java.util.Set;
+
+import java.util.stream.Collectors;
+
 import java.io.IOException;
 import java.util.Map;
 import java.util.Optional;
@@ -32,7 +36,24 @@ final class DeltaRecipes implements Recipes {
     private final HashThreads threads;
     private final Map<Digest, Offer> offers = Caches.map(OFFERS_MAX);
 
-    private record Offer(PublishedVersion.Delta delta, Digest root) {}
+    private record Offer(PublishedVersion.Delta delta, Version version) {}
+
+/** Reads the list of a version once for all its deltas. */
+private final class Version {
+private final PublishedVersion record;
+private Optional<Set<ImagePart>> listed = Optional.empty();
+
+Version(PublishedVersion record) { this.record = record; }
+
+synchronized boolean lists(PublishedVersion.Delta delta) throws IOException {
+if (listed.isEmpty()) {
+Set<ImagePart> offered = record.getDeltasList().stream().map(Version::file).collect(Collectors.toSet());
+listed = ManifestContents.of(store, Digest.parse(record.getRoot())).map(listing -> listing.parts().stream()
+.map(part -> ImagePart.file(part.digest(), part.sizeBytes())).filter(offered::contains).collect(Collectors.toSet())); }
+return listed.orElse(Set.of()).contains(file(delta)); }
+
+private static ImagePart file(PublishedVersion.Delta delta) { return ImagePart.file(Digest.parse(delta.getFileDigest()), delta.getFileBytes()); }
+}
 
     DeltaRecipes(BlobStore store, Images images, Predicate<Digest> isWithheld, HashThreads threads) {
         this.store = store;
@@ -43,9 +64,9 @@ final class DeltaRecipes implements Recipes {
 
     /** Lets later downloads use the deltas of a version. */
     void offer(PublishedVersion version) {
-        Digest root = Digest.parse(version.getRoot());
+        Version offered = new Version(version.toBuilder().clearEarlierRoots().build());
         version.getDeltasList()
-                .forEach(delta -> offers.put(Digest.parse(delta.getFileDigest()), new Offer(delta, root)));
+                .forEach(delta -> offers.put(Digest.parse(delta.getFileDigest()), new Offer(delta, offered)));
     }
 
     /**
@@ -60,9 +81,7 @@ final class DeltaRecipes implements Recipes {
         }
         PublishedVersion.Delta delta = offer.delta;
         // Space is reserved for this size, so it must be the manifest's.
-        boolean isListed = ManifestContents.of(store, offer.root).stream()
-                .flatMap(listing -> listing.parts().stream())
-                .anyMatch(part -> part.digest().equals(request.digest()) && part.sizeBytes() == delta.getFileBytes());
+        boolean isListed = offer.version.lists(delta);
         // Downloads would wait for each other if a delta could be rebuilt from a delta.
         if (!isListed || offers.containsKey(Digest.parse(delta.getDeltaDigest()))) {
             return Optional.empty();

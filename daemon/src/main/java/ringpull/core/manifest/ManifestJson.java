@@ -28,7 +28,18 @@ public final class ManifestJson {
     /** Artifacts may have a layer for each file of a model or data set. */
     public static final int LAYERS_MAX = 8192;
 
-    static final int MANIFESTS_MAX = 1024;
+    /** Limit of files in an added folder, a hub's data set or an S3 folder. */
+public static final int FILES_MAX = 250_000;
+
+/**
+ * A list of added files that exceeds the limits of a manifest is an index of pages with this type. A page has {@code ringpull.files} in place of a
+ * config and layers. Releases before 0.4.0 reject it for that, and would otherwise take one page for the whole.
+ */
+public static final String PAGE_TYPE = "application/vnd.ringpull.files.page.v1+json";
+
+public static final int PAGES_MAX = 32;
+
+static final int MANIFESTS_MAX = 1024;
     private static final int MEDIA_TYPE_MAX = 255;
 
     private static final int NESTING_MAX = 1000;
@@ -59,11 +70,13 @@ public final class ManifestJson {
 
     /** The kinds of document. */
     public sealed interface Parsed {
-        record Index(List<Child> manifests) implements Parsed {}
+        record Index(List<Child> manifests) implements Parsed {
+/** Whether the children are the pages of one list, and not alternatives. */
+public boolean isPaged() { return manifests.stream().anyMatch(child -> child.mediaType.equals(PAGE_TYPE)); } }
 
         record Manifest(ImagePart config, List<ImagePart> layers) implements Parsed {}
 
-        /** An OCI artifact manifest, which has no config. */
+        /** An OCI artifact manifest or a page of files. Neither has a config. */
         record Artifact(List<ImagePart> blobs) implements Parsed {}
     }
 
@@ -80,7 +93,7 @@ public final class ManifestJson {
             @JsonProperty("manifests") @Nullable List<@Nullable Descriptor> manifests,
             @JsonProperty("config") @Nullable Descriptor config,
             @JsonProperty("layers") @Nullable List<@Nullable Descriptor> layers,
-            @JsonProperty("blobs") @Nullable List<@Nullable Descriptor> blobs,
+            @JsonProperty("blobs") @Nullable List<@Nullable Descriptor> blobs, @JsonProperty("ringpull.files") @Nullable List<@Nullable Descriptor> files,
             @JsonProperty("annotations") @Nullable SociDigest annotations) {}
 
     private record Descriptor(
@@ -153,7 +166,8 @@ public final class ManifestJson {
             }
             return new Parsed.Manifest(part(digest, document.config, ImagePart.Role.CONFIG, platform), layers);
         }
-        if (document.blobs != null || ManifestType.isArtifact(document.mediaType)) {
+        if (PAGE_TYPE.equals(document.mediaType) && document.layers == null && document.blobs == null) { return new Parsed.Artifact(layers(digest, orEmpty(document.files), platform)); }
+if (document.blobs != null || ManifestType.isArtifact(document.mediaType)) {
             return new Parsed.Artifact(layers(digest, orEmpty(document.blobs), platform));
         }
         throw new MalformedManifest(digest, "it has neither manifests nor a config nor blobs");
@@ -179,7 +193,9 @@ public final class ManifestJson {
             }
             children.add(new Child(part.digest(), part.sizeBytes(), part.mediaType(), platformOf(platform)));
         }
-        return new Parsed.Index(children);
+        Parsed.Index index = new Parsed.Index(children);
+if (index.isPaged() && children.size() > PAGES_MAX) { throw new MalformedManifest(digest, children.size() + " pages of files exceed the limit of " + PAGES_MAX); }
+return index;
     }
 
     /** The platform in an image's config blob; empty if it names none, as that of an artifact. */
@@ -234,6 +250,6 @@ public final class ManifestJson {
         }
         boolean foreign = descriptor.urls != null && !descriptor.urls.isEmpty();
         boolean hasTocDigest = descriptor.annotations != null && descriptor.annotations.any();
-        return new ImagePart(digest, size, mediaType, role, platform, foreign, hasTocDigest);
+        return new ImagePart(digest, size, mediaType.intern(), role, platform, foreign, hasTocDigest);
     }
 }

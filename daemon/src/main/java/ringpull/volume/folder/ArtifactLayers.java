@@ -95,9 +95,9 @@ public final class ArtifactLayers {
         try {
             var _ = Verification.of(digest, ByteBuffer.wrap(json));
             switch (ManifestJson.parse(digest, ByteBuffer.wrap(json), "")) {
-                case ManifestJson.Parsed.Index(List<ManifestJson.Child> manifests) -> {
-                    for (ManifestJson.Child child : manifests) {
-                        if (artifact.manifests().contains(child.digest().toString()) && visited.add(child.digest())) {
+                case ManifestJson.Parsed.Index index -> {
+                    for (ManifestJson.Child child : index.manifests()) {
+                        if ((index.isPaged() || artifact.manifests().contains(child.digest().toString())) && visited.add(child.digest())) {
                             collect(artifact, child.digest(), visited, isBase);
                         }
                     }

@@ -1,5 +1,13 @@
 package ringpull.volume.folder;
 
+import java.util.TreeMap;
+
+import java.nio.charset.StandardCharsets;
+
+import java.util.concurrent.atomic.AtomicLong;
+
+import ringpull.core.blob.Digest;
+
 import java.io.IOException;
 import java.nio.file.FileVisitOption;
 import java.nio.file.FileVisitResult;
@@ -41,11 +49,11 @@ public final class FolderFiles {
      * @param name relative to the folder
      * @param stamp changes when the file is written or replaced, even if its size and modification time are restored
      */
-    public record File(Path path, String name, long sizeBytes, boolean isExecutable, Map<String, Object> stamp) {
+    public record File(Path path, String name, long sizeBytes, boolean isExecutable, Digest stamp) {
         /** @param now its path, or that of an open descriptor */
         public void checkUnchanged(Path now) throws IOException {
             try {
-                if (!stamp.equals(Files.readAttributes(now, STAMP))) {
+                if (!stamp.equals(hash(Files.readAttributes(now, STAMP)))) {
                     throw new Changed(path, "changed");
                 }
             } catch (NoSuchFileException e) {
@@ -153,8 +161,8 @@ public final class FolderFiles {
     }
 
     private FileVisitResult checkCount(Path top) throws IOException {
-        if (files.size() + emptyFolders.size() > ManifestJson.LAYERS_MAX) {
-            throw new IOException(top + " exceeds the limit of " + ManifestJson.LAYERS_MAX
+        if (files.size() + emptyFolders.size() > ManifestJson.FILES_MAX) {
+            throw new IOException(top + " exceeds the limit of " + ManifestJson.FILES_MAX
                     + " files and empty folders: add its subfolders one by one");
         }
         return FileVisitResult.CONTINUE;
@@ -176,13 +184,16 @@ public final class FolderFiles {
         Map<String, Object> stamp = Files.readAttributes(file, STAMP);
         boolean isExecutable = stamp.get("mode") instanceof Integer mode && (mode & OWNER_EXECUTES) != 0;
         long sizeBytes = stamp.get("size") instanceof Long size ? size : attributes.size();
-        files.add(new File(file, checked(name, file), sizeBytes, isExecutable, stamp));
+        files.add(new File(file, checked(name, file), sizeBytes, isExecutable, hash(stamp)));
         if (inodes.add(attributes.fileKey())) {
             distinctBytes += attributes.size();
         }
     }
 
-    private static String checked(String name, Path file) throws IOException {
+    /** The attributes themselves would take ten times the memory. */
+private static Digest hash(Map<String, Object> attributes) { return Digest.of(new TreeMap<>(attributes).toString().getBytes(StandardCharsets.UTF_8)); }
+
+private static String checked(String name, Path file) throws IOException {
         try {
             // Bytes that are not UTF-8 do not survive the conversion to text.
             if (name.indexOf('\uFFFD') >= 0 && !file.endsWith(name)) {
@@ -217,6 +228,6 @@ public final class FolderFiles {
         files.forEach(
                 file -> manifest.add(file.name(), ImagePart.UNKNOWN_DIGEST, file.sizeBytes(), file.isExecutable()));
         emptyFolders.forEach(manifest::addFolder);
-        return distinctBytes + manifest.json(ImagePart.UNKNOWN_DIGEST).length + FolderManifest.CONFIG.length();
+        AtomicLong listBytes = new AtomicLong(); var _ = manifest.store(blob -> { listBytes.addAndGet(blob.length); return ImagePart.UNKNOWN_DIGEST; }); return distinctBytes + listBytes.get();
     }
 }

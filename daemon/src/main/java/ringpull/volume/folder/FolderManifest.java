@@ -1,31 +1,48 @@
 package ringpull.volume.folder;
 
+import java.util.List;
+
+import java.nio.charset.StandardCharsets;
+
+import java.util.ArrayList;
+
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import java.io.IOException;
+import java.io.IOException;import com.fasterxml.jackson.databind.util.RawValue;
 import ringpull.core.blob.Digest;
 import ringpull.core.manifest.ManifestJson;
 
-/** Builds an ORAS-style artifact manifest of named files. Its digest identifies all of them. */
+/** Builds an ORAS-style artifact manifest of named files, or an index of pages if they are too many for one. Its digest identifies all of them. */
 public final class FolderManifest {
     /** An artifact without a config has this one. */
-    public static final String CONFIG = "{}";
+    private static final String CONFIG = "{}";
 
     private static final String MANIFEST_TYPE = "application/vnd.oci.image.manifest.v1+json";
     private static final String ARTIFACT_TYPE = "application/vnd.unknown.artifact.v1";
     private static final String CONFIG_TYPE = "application/vnd.oci.empty.v1+json";
     private static final String FILE_TYPE = "application/octet-stream";
 
-    private final ArrayNode layers = JsonNodeFactory.instance.arrayNode();
+    private static final String INDEX_TYPE = "application/vnd.oci.image.index.v1+json";
+
+/** Leaves space for the other fields of a page. */
+private static final int PAGE_BYTES_MAX = ManifestJson.BYTES_MAX - 1_024;
+
+private static final ObjectMapper JSON = new ObjectMapper();
+
+/** Each is serialized already, which needs a fifth of the memory. */
+private final List<byte[]> layers = new ArrayList<>();
+
+/** Receives the blobs that the list consists of. */
+public interface Blobs { Digest store(byte[] content) throws IOException; }
 
     /** An empty folder is an empty archive under the folder's name. */
     public void addFolder(String name) {
         ObjectNode layer = descriptor(FILE_TYPE, Digest.of(new byte[0]), 0);
         layer.putObject("annotations").put(ArtifactLayer.TITLE, name).put(ArtifactLayer.UNPACK, "true");
-        layers.add(layer);
+        layers.add(bytes(layer));
     }
 
     public void add(String name, Digest digest, long sizeBytes, boolean isExecutable) {
@@ -34,7 +51,7 @@ public final class FolderManifest {
         if (isExecutable) {
             annotations.put(ArtifactLayer.EXECUTABLE, "true");
         }
-        layers.add(layer);
+        layers.add(bytes(layer));
     }
 
     private static ObjectNode descriptor(String mediaType, Digest digest, long sizeBytes) {
@@ -45,24 +62,42 @@ public final class FolderManifest {
                 .put("size", sizeBytes);
     }
 
-    /** The same bytes for the same files. */
-    public byte[] json(Digest config) throws IOException {
-        ObjectNode manifest = JsonNodeFactory.instance
-                .objectNode()
-                .put("schemaVersion", 2)
-                .put("mediaType", MANIFEST_TYPE)
-                .put("artifactType", ARTIFACT_TYPE);
-        manifest.set("config", descriptor(CONFIG_TYPE, config, CONFIG.length()));
-        manifest.set("layers", layers);
-        try {
-            byte[] json = new ObjectMapper().writeValueAsBytes(manifest);
-            if (json.length > ManifestJson.BYTES_MAX) {
-                throw new IOException("the list of files has " + json.length + " bytes, and the limit is "
-                        + ManifestJson.BYTES_MAX + " (4 MiB): add the subfolders one by one");
-            }
-            return json;
-        } catch (JsonProcessingException e) {
-            throw new IllegalStateException("a tree of plain values is always JSON", e);
-        }
-    }
+/** Stores the list, and returns its digest, which is the same for the same files. */
+public Digest store(Blobs blobs) throws IOException {
+if (layers.size() <= ManifestJson.LAYERS_MAX) {
+byte[] config = CONFIG.getBytes(StandardCharsets.UTF_8);
+ObjectNode manifest = document(MANIFEST_TYPE).put("artifactType", ARTIFACT_TYPE);
+manifest.set("config", descriptor(CONFIG_TYPE, Digest.of(config), config.length));
+byte[] json = bytes(manifest, "layers", layers);
+if (json.length <= ManifestJson.BYTES_MAX) { var _ = blobs.store(config); return blobs.store(json); } }
+ObjectNode index = document(INDEX_TYPE);
+ArrayNode children = index.putArray("manifests");
+for (List<byte[]> page : pages()) {
+byte[] json = bytes(document(ManifestJson.PAGE_TYPE), "ringpull.files", page);
+ObjectNode child = descriptor(ManifestJson.PAGE_TYPE, blobs.store(json), json.length);
+// Earlier releases print the platform when they refuse the list.
+child.putObject("platform").put("os", "ringpull").put("architecture", "0.4.0-or-later");
+children.add(child); }
+return blobs.store(bytes(index)); }
+
+private List<List<byte[]>> pages() throws IOException {
+List<List<byte[]>> pages = new ArrayList<>();
+int freeBytes = 0;
+for (byte[] layer : layers) {
+if (layer.length > freeBytes || pages.getLast().size() == ManifestJson.LAYERS_MAX) { pages.add(new ArrayList<>()); freeBytes = PAGE_BYTES_MAX; }
+pages.getLast().add(layer);
+freeBytes -= layer.length + 1; }
+if (pages.size() > ManifestJson.PAGES_MAX) {
+throw new IOException("the list of files exceeds the limit of " + ManifestJson.PAGES_MAX + " pages of 4 MiB: add the subfolders one by one"); }
+return pages; }
+
+private static ObjectNode document(String mediaType) { return JSON.createObjectNode().put("schemaVersion", 2).put("mediaType", mediaType); }
+
+private static byte[] bytes(ObjectNode document, String field, List<byte[]> elements) {
+ArrayNode array = document.putArray(field);
+elements.forEach(element -> array.addRawValue(new RawValue(new String(element, StandardCharsets.UTF_8))));
+return bytes(document); }
+
+private static byte[] bytes(ObjectNode node) {
+try { return JSON.writeValueAsBytes(node); } catch (JsonProcessingException e) { throw new IllegalStateException("a tree of plain values is always JSON", e); } }
 }

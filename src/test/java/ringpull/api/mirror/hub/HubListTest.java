@@ -107,9 +107,9 @@ class HubListTest extends HubFixture {
 
     @Test
     void pullNamesItsLimit() {
-        pages(_ -> "[" + "{\"type\":\"file\",\"path\":\"a\"},".repeat(100_001) + "{}]", _ -> -1);
+        pages(_ -> "[" + "{\"type\":\"file\",\"path\":\"a\"},".repeat(250_001) + "{}]", _ -> -1);
 
-        assertThatThrownBy(this::files).hasMessageContaining("limit of 100000 files");
+        assertThatThrownBy(this::files).hasMessageContaining("limit of 250000 files");
     }
 
     @Test
