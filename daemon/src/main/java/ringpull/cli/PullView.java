@@ -26,7 +26,10 @@ final class PullView {
     /** A bar and its longest figures fit into 80 columns. A wrapped line could not be erased. */
     private static final int BAR_CHARS = 10;
 
-    private static final int ROLE_CHARS = 8;
+    /** Lines that have scrolled off the screen could not be erased either. */
+private static final int BARS_MAX = 16;
+
+private static final int ROLE_CHARS = 8;
     private static final int BRIEF_CHARS = 12;
 
     /** The width of a path before a bar: that of a role and a short digest. */
@@ -105,7 +108,7 @@ final class PullView {
             case HERE, DONE, SKIPPED, FAILED, UNRECOGNIZED -> {
                 running.remove(UNKNOWN);
                 running.remove(blob.getDigest());
-                rates.remove(blob.getDigest());
+                rates.remove(blob.getDigest()); lineAt.remove(blob.getDigest());
                 redraw(() -> endLines(blob).forEach(this::line));
             }
         }
@@ -170,8 +173,8 @@ final class PullView {
         }
         lines.run();
         if (terminal) {
-            running.values().forEach(blob -> out.println(bar(blob)));
-            barsOnScreen = running.size();
+            running.values().stream().limit(BARS_MAX).forEach(blob -> out.println(bar(blob)));
+            barsOnScreen = Math.min(BARS_MAX, running.size());
             out.flush();
         }
     }

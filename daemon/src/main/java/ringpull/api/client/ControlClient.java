@@ -1,5 +1,7 @@
 package ringpull.api.client;
 
+import java.util.List;
+
 import com.google.protobuf.ByteString;
 import io.grpc.Attributes;
 import io.grpc.ClientTransportFilter;
@@ -324,10 +326,13 @@ public final class ControlClient implements AutoCloseable {
     }
 
     /** Releases a blob that a pull has pinned. */
-    public void unpin(Digest digest) {
+    public void unpin(Digest digest) { unpin(List.of(digest)); }
+
+/** @param digests at least one */
+public void unpin(List<Digest> digests) { List<String> texts = digests.stream().map(Digest::toString).toList();
         try {
             var _ = unary(stub -> stub.unpin(
-                    UnpinRequest.newBuilder().setDigest(digest.toString()).build()));
+                    UnpinRequest.newBuilder().setDigest(texts.getFirst()).addAllMoreDigests(texts.subList(1, texts.size())).build()));
         } catch (CommandFailed e) {
             // A daemon that has stopped has no pins.
         }

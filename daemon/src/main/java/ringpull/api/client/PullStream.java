@@ -45,7 +45,10 @@ public final class PullStream implements AutoCloseable {
         return next(ImagePullEvent.EventCase.UNSTORED).map(ImagePullEvent::getUnstored);
     }
 
-    /** Reads the events of a call that resolves a name. */
+    /** Reads events up to the next one about a blob. Returns false if the call has ended. */
+public boolean awaitBlob() throws CommandFailed { return next(ImagePullEvent.EventCase.BLOB).isPresent(); }
+
+/** Reads the events of a call that resolves a name. */
     Contents contents() throws CommandFailed {
         Contents contents = next(ImagePullEvent.EventCase.CONTENTS)
                 .map(ImagePullEvent::getContents)

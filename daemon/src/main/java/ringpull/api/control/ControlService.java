@@ -1,5 +1,7 @@
 package ringpull.api.control;
 
+import com.google.common.collect.Lists;
+
 import io.grpc.Metadata;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
@@ -69,7 +71,7 @@ final class ControlService extends ControlGrpc.ControlImplBase {
 
     static final int PULLS_WAITING_MAX = 248;
 
-    /** Single layers that are downloaded at one time for {@code pull --to}. */
+    /** Calls of {@code pull --to} that run at one time. Each has one large layer or several small ones. */
     private static final int LAYERS_MAX = 2 * PULLS_MAX;
 
     private static final String PULLS_REFUSED = PULLS_MAX + " pulls are already running, and " + PULLS_WAITING_MAX
@@ -266,17 +268,18 @@ final class ControlService extends ControlGrpc.ControlImplBase {
                 request.getMayBypassStore(),
                 (content, _) -> {
                     if (request.hasBlob()) {
-                        content.fetch(
-                                Source.ofWire(request.getBlob().getRepository()).orElse(Source.RING_ONLY),
-                                Catalog.parsed(
-                                        () -> Digest.parse(request.getBlob().getDigest())));
+                        Source repository = Source.ofWire(request.getBlob().getRepository()).orElse(Source.RING_ONLY);
+List<Digest> digests = Catalog.parsed(() -> digests(request.getBlob().getDigest(), request.getMoreDigestsList()).stream().map(Digest::parse).toList());
+if (digests.size() == 1) { content.fetch(repository, digests.getFirst()); } else { content.fetch(repository, digests); }
                     } else {
                         content.fetch(request.getId());
                     }
                 });
     }
 
-    /** The only single blob that a Pod fetches is a config, which it needs to list the files. */
+    private static List<String> digests(String first, List<String> more) { return Lists.asList(first, more.toArray(String[]::new)); }
+
+/** The only single blob that a Pod fetches is a config, which it needs to list the files. */
     private List<Turns> turnsOf(FetchRequest request) {
         String namespace = ConnectionPins.granted().namespace;
         if (namespace.isEmpty()) {
@@ -373,7 +376,7 @@ final class ControlService extends ControlGrpc.ControlImplBase {
             if (request.getClosing()) {
                 ConnectionPins.current().close();
             }
-            Digest.tryParse(request.getDigest()).ifPresent(digest -> {
+            digests(request.getDigest(), request.getMoreDigestsList()).stream().flatMap(text -> Digest.tryParse(text).stream()).forEach(digest -> {
                 ConnectionPins.current().unpin(digest);
                 ConnectionPins.granted()
                         .readable(digest)

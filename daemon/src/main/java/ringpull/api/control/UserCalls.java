@@ -57,7 +57,7 @@ final class UserCalls extends HandlerRegistry {
         Contents id name version note files repository manifests available_bytes
         Contents.ManifestsEntry key value
         Contents.File path digest size_bytes reason note
-        FetchRequest id blob may_bypass_store
+        FetchRequest id blob may_bypass_store more_digests
         FetchRequest.Blob repository digest
         ReadRequest digest
         ReadRangeRequest digest offset length
@@ -67,7 +67,7 @@ final class UserCalls extends HandlerRegistry {
         SharePointsRequest layer data
         SpaceRequest needed_bytes
         SpaceReply available_bytes
-        UnpinRequest digest closing
+        UnpinRequest digest closing more_digests
         RenewUrlRequest id url
         ImagePullEvent blob result queued unstored data expired private_file contents file
         ImagePullEvent.Blob digest size_bytes received_bytes role platform state source note reason

@@ -1,5 +1,7 @@
 package ringpull.catalog.image;
 
+import java.util.Objects;
+
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -30,10 +32,8 @@ import ringpull.fetch.Blobs;
 
 /** Lists the blobs of images and downloads them. Thread-safe. Calls block, so use virtual threads. */
 public final class Images {
-    /** Concurrent downloads for one image or model. One thread hashes each blob that has no ladder, so more cores allow more. */
-    private static final int PARTS_AT_ONCE = Math.max(4, Pools.workers() / 2);
 
-    private final Tags tags;
+    private final PullWindow window = new PullWindow(); private final Tags tags;
     private final Blobs blobs;
     private final Journal journal;
     private final FetchWait wait;
@@ -88,14 +88,8 @@ public final class Images {
      */
     public List<PartProgress> pull(Map<ImagePart, Source> parts, Consumer<PartProgress> progress)
             throws InterruptedException {
-        List<PartPull> pulls = new ArrayList<>();
-        parts.forEach((part, source) -> {
-            progress.accept(PartProgress.of(part, 0, PartProgress.State.WAITING, ""));
-            pulls.add(new PartPull(part, source, blobs, journal, wait, progress));
-        });
-        return Tasks.results(
-                Tasks.inParallel("pull", PARTS_AT_ONCE, pulls, pull -> pull::run),
-                e -> new IllegalStateException("internal error during a pull", e));
+        parts.keySet().forEach(part -> progress.accept(PartProgress.of(part, 0, PartProgress.State.WAITING, "")));
+return window.run(parts.keySet(), part -> new PartPull(part, Objects.requireNonNull(parts.get(part)), blobs, journal, wait, progress).run());
     }
 
     /**

@@ -110,10 +110,10 @@ public sealed interface Resolved extends AutoCloseable {
             return image().name().source().known().isEmpty() ? NamedContent.Kind.FILES : NamedContent.Kind.IMAGE;
         }
 
-        /** The same grant for one of its blobs. */
-        public Artifact only(ImagePart part) {
-            Image one = new Image(image().name(), image().root(), image().earlier(), List.of(part));
-            return new Artifact(new Images.Pulled(one, List.of()), tenant, List::of);
+        /** The same grant for some of its blobs. */
+        public Artifact only(List<ImagePart> parts) {
+            Image some = new Image(image().name(), image().root(), image().earlier(), parts);
+            return new Artifact(new Images.Pulled(some, List.of()), tenant, List::of);
         }
 
         /** Asks the registry for a tenant's {@link #only} blob, and returns its name in the store with its source. */

@@ -1,5 +1,17 @@
 package ringpull.volume.pull;
 
+import java.io.ByteArrayInputStream;
+
+import java.nio.file.LinkOption;
+
+import java.nio.file.Files;
+
+import java.nio.ByteBuffer;
+
+import ringpull.core.blob.Verification;
+
+import ringpull.core.blob.DigestMismatch;
+
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.URI;
@@ -31,18 +43,21 @@ import ringpull.v1.ResolveRequest;
 import ringpull.volume.folder.ArtifactSource;
 
 /**
- * Gets layers from the daemon for {@code pull --to}. A layer is pinned only until it has been written, and the next few are
- * downloaded meanwhile, as far as the store has space. Used by one thread.
+ * Gets layers from the daemon for {@code pull --to}. They are downloaded ahead in batches, as far as the store has space, and each
+ * batch is pinned only until it has been written. Used by one thread.
  */
 public final class DaemonLayers implements ArtifactSource, AutoCloseable {
-    private static final int AHEAD_MAX = 4;
+    private static final int BATCHES_MAX = 4;
+
+/** A file up to this size is read from the store directly, because a request would cost more than its bytes. */
+private static final int DIRECT_BYTES_MAX = 1 << 20;
 
     private final ControlClient daemon;
     private final URI mirror;
     private final Path store;
     private final Map<Source, LocalRepository> repositories = new HashMap<>();
     private final Map<Digest, Layer> expected = new LinkedHashMap<>();
-    private final Map<Digest, Started> ahead = new HashMap<>();
+    private final List<LayerBatch> ahead = new ArrayList<>();
 
     /** The requests that resolve the current name, and the artifacts that it builds on, to the same versions again. */
     private final List<ResolveRequest> resolved = new ArrayList<>();
@@ -53,7 +68,7 @@ public final class DaemonLayers implements ArtifactSource, AutoCloseable {
     private PullReport report = new PullReport();
     private Consumer<ImagePullEvent> listener = _ -> {};
 
-    private record Started(long sizeBytes, PullStream call) {}
+    
 
     public DaemonLayers(ControlClient daemon, URI mirror, Path store) {
         this.daemon = daemon;
@@ -154,26 +169,23 @@ public final class DaemonLayers implements ArtifactSource, AutoCloseable {
 
         Digest digest = layer.part().digest();
         expected.remove(digest);
-        Started early = ahead.remove(digest);
-        if (early != null) {
-            startAhead(layer.part());
-            try (PullStream call = early.call()) {
-                call.checkArrived();
-                return stored(layer, call.privateFile());
-            } catch (CommandFailed e) {
-                // Perhaps other commands have taken the space. The next request does not need any.
-            }
-        }
+        LayerBatch batch = ahead.stream().filter(early -> early.has(digest)).findFirst().orElse(null);
+if (batch != null) {
+// The writer has skipped what is left of earlier batches.
+while (!ahead.getFirst().equals(batch)) { ahead.removeFirst().close(); }
+startAhead(BATCHES_MAX, 0);
+if (batch.take(digest)) { return stored(layer, batch.privateFile(digest), () -> releaseIfUsedUp(batch)); }
+releaseIfUsedUp(batch); }
         PullStream call = daemon.fetch(
                 request(layer).setMayBypassStore(true).build(), event -> listener.accept(withRole(event, layer)));
-        startAhead(layer.part());
+        startAhead(BATCHES_MAX - 1, layer.part().sizeBytes());
         if (call.await().isPresent()) {
             return unstored(call);
         }
         try (call) {
             call.checkArrived();
         }
-        return stored(layer, call.privateFile());
+        return stored(layer, call.privateFile(), () -> daemon.unpin(digest));
     }
 
     /** The daemon takes every single blob for a layer, also a config. */
@@ -193,34 +205,33 @@ public final class DaemonLayers implements ArtifactSource, AutoCloseable {
                         .setDigest(layer.part().digest().toString()));
     }
 
-    private void startAhead(ImagePart current) {
-        long availableBytes = report.contents().getAvailableBytes();
-        long freeBytes = availableBytes
-                - (current.sizeBytes() > availableBytes ? 0 : current.sizeBytes())
-                - ahead.values().stream().mapToLong(Started::sizeBytes).sum();
-        Iterator<Layer> next = expected.values().iterator();
-        while (next.hasNext() && ahead.size() < AHEAD_MAX - 1) {
-            Layer layer = next.next();
-            freeBytes -= layer.part().sizeBytes();
-            if (freeBytes < 0) {
-                return;
-            }
-            next.remove();
-            PullStream call = daemon.fetch(request(layer).build(), event -> {
-                if (event.getBlob().getState() != ImagePullEvent.State.FAILED) { // a failure is retried
-                    listener.accept(event);
-                }
-            });
-            ahead.put(layer.part().digest(), new Started(layer.part().sizeBytes(), call));
-        }
-    }
+/** @param otherBytes the size of a layer that is being downloaded outside the batches */
+private void startAhead(int batchesMax, long otherBytes) {
+long availableBytes = report.contents().getAvailableBytes();
+while (ahead.size() < batchesMax) {
+List<Layer> next = nextBatch(availableBytes - (otherBytes > availableBytes ? 0 : otherBytes) - ahead.stream().mapToLong(LayerBatch::sizeBytes).sum());
+if (next.isEmpty()) { return; }
+next.forEach(layer -> expected.remove(layer.part().digest()));
+ahead.add(new LayerBatch(daemon, next, listener)); } }
+
+private List<Layer> nextBatch(long freeBytes) {
+List<Layer> batch = new ArrayList<>();
+long bytes = 0;
+for (Layer layer : expected.values()) {
+bytes += layer.part().sizeBytes();
+boolean fits = batch.isEmpty() || (batch.size() < LayerBatch.LAYERS_MAX && bytes <= LayerBatch.BYTES_MAX && layer.repository().equals(batch.getFirst().repository()));
+if (!fits || bytes > freeBytes) { break; }
+batch.add(layer); }
+return batch; }
+
+private void releaseIfUsedUp(LayerBatch batch) { if (batch.isUsedUp() && ahead.remove(batch)) { batch.close(); } }
 
     /** A blob that the store has pinned for this command. */
     Content stored(Layer layer) {
-        return stored(layer, Optional.empty());
+        return stored(layer, Optional.empty(), () -> daemon.unpin(layer.part().digest()));
     }
 
-    private Content stored(Layer layer, Optional<String> privateFile) {
+    private Content stored(Layer layer, Optional<String> privateFile, Runnable release) {
         Digest digest = layer.part().digest();
         return new Content() {
             private @Nullable PullStream sending;
@@ -232,7 +243,8 @@ public final class DaemonLayers implements ArtifactSource, AutoCloseable {
 
             @Override
             public InputStream open() throws IOException, InterruptedException {
-                if (!report.isList() && privateFile.isEmpty()) {
+                Optional<byte[]> small = stored().flatMap(file -> readSmall(file, layer.part())); if (small.isPresent()) { return new ByteArrayInputStream(small.get()); }
+if (!report.isList() && privateFile.isEmpty()) {
                     return mirror(layer.repository()).blob(digest);
                 }
                 // The mirror would ask the origin again whether this user may read the file.
@@ -243,14 +255,21 @@ public final class DaemonLayers implements ArtifactSource, AutoCloseable {
             @Override
             public void close() {
                 if (sending != null) {
-                    sending.close();
-                }
-                daemon.unpin(digest);
+                    sending.close(); } release.run();
             }
         };
     }
 
-    /** A blob that the daemon sends in this call. */
+    /** Empty if the file is large, unreadable for this user, or damaged. The daemon then sends it, and repairs it. */
+private static Optional<byte[]> readSmall(Path file, ImagePart blob) {
+if (blob.sizeBytes() > DIRECT_BYTES_MAX || !Files.isRegularFile(file, LinkOption.NOFOLLOW_LINKS)) { return Optional.empty(); }
+try (InputStream in = Files.newInputStream(file, LinkOption.NOFOLLOW_LINKS)) {
+byte[] bytes = in.readNBytes((int) blob.sizeBytes());
+var _ = Verification.of(blob.digest(), ByteBuffer.wrap(bytes));
+return Optional.of(bytes);
+} catch (IOException | DigestMismatch e) { return Optional.empty(); } }
+
+/** A blob that the daemon sends in this call. */
     static Content unstored(PullStream call) {
         return new Content() {
             @Override
@@ -271,10 +290,7 @@ public final class DaemonLayers implements ArtifactSource, AutoCloseable {
     }
 
     private void dropAhead() {
-        ahead.forEach((digest, started) -> {
-            started.call().close();
-            daemon.unpin(digest);
-        });
+        ahead.forEach(LayerBatch::close);
         ahead.clear();
         expected.clear();
     }
