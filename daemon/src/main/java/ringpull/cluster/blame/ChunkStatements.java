@@ -24,8 +24,6 @@ public final class ChunkStatements {
     /** Size of the cache of verified statements. The same statement arrives from many neighbours. */
     private static final int KNOWN_MAX = 16_384;
 
-    /** Maximum number of signers whose certificates are stored once and shared between their statements. */
-    private static final int SIGNERS_MAX = 16_384;
 
     private static final byte[] NONE = {};
 
@@ -34,11 +32,10 @@ public final class ChunkStatements {
     private final LongSupplier epoch;
     private final Optional<MemberKeys> keys;
     private final Epochs epochs;
-    private final Map<Key, Statement> known = Caches.map(KNOWN_MAX);
-    private final Map<MemberId, byte[]> signers = Caches.map(SIGNERS_MAX);
-
-    /** The content that a signature covers. */
-    private record Key(Digest blob, OriginReading reading) {}
+    
+/** By the hash of the bytes that are signed. */
+private final Map<Digest, Statement> known = Caches.map(KNOWN_MAX);
+    
 
     /** Looks up members' boot epochs in the ring. */
     @FunctionalInterface
@@ -49,7 +46,7 @@ public final class ChunkStatements {
 
     /** The result of verifying a statement. */
     public sealed interface Finding {
-        /** The named member made the statement. {@code statement} is an equivalent copy with shared certificates. */
+        /** The named member made the statement. {@code statement} may be an equal one that was verified before. */
         record Valid(Statement statement) implements Finding {}
 
         /**
@@ -95,7 +92,7 @@ public final class ChunkStatements {
             return new Statement(reading, NONE, NONE);
         }
         MemberKeys.Signed signed = keys.get().sign(reading.bytes(cluster, digest));
-        return new Statement(reading, shared(self, signed.certificates()), signed.signature());
+        return new Statement(reading, signed.certificates(), signed.signature());
     }
 
     /** Verifies a statement about this blob. */
@@ -109,7 +106,7 @@ public final class ChunkStatements {
         if (keys.isEmpty()) {
             return new Finding.Valid(new Statement(reading, NONE, NONE));
         }
-        Key name = new Key(digest, reading);
+        byte[] content = reading.bytes(cluster, digest); Digest name = Digest.of(content);
         Statement before = known.get(name);
         if (before != null
                 && Arrays.equals(before.signature(), statement.signature())
@@ -117,7 +114,7 @@ public final class ChunkStatements {
             return new Finding.Valid(before);
         }
         MemberKeys.Signed signed = new MemberKeys.Signed(statement.certificates(), statement.signature());
-        return switch (keys.get().signer(reading.bytes(cluster, digest), signed)) {
+        return switch (keys.get().signer(content, signed)) {
             case MemberKeys.Signer.Untrusted(String why) -> new Finding.Unusable(why);
             case MemberKeys.Signer.Forged(var alleged) ->
                 new Finding.Forged("the key of " + alleged.text() + " did not sign it");
@@ -128,24 +125,12 @@ public final class ChunkStatements {
         };
     }
 
-    private Finding remember(Key name, Statement statement) {
-        Statement kept = new Statement(
-                statement.reading(), shared(statement.signer(), statement.certificates()), statement.signature());
-        known.put(name, kept);
-        return new Finding.Valid(kept);
-    }
+private Finding remember(Digest name, Statement statement) { known.put(name, statement); return new Finding.Valid(statement); }
 
     /** Clears the cache of verified statements. Must be called when certificates or revocations change. */
     public void forget() {
         known.clear();
     }
 
-    private byte[] shared(MemberId signer, byte[] certificates) {
-        byte[] kept = signers.get(signer);
-        if (kept == null || !Arrays.equals(kept, certificates)) {
-            kept = certificates.clone();
-            signers.put(signer, kept);
-        }
-        return kept;
-    }
+
 }

@@ -275,7 +275,7 @@ public final class Evidence {
     private Optional<Fault> falseChunk(Statement statement, Map<Integer, Digest> right) {
         for (int chunk = statement.run().first(); chunk < statement.run().end(); chunk++) {
             Digest verified = right.get(chunk);
-            if (verified != null && !statement.reading().hash(chunk).equals(verified)) {
+            if (verified != null && !statement.hash(chunk).equals(verified)) {
                 return Optional.of(new Fault.FalseStatement(digest, chunk, statement, verified));
             }
         }
@@ -289,7 +289,7 @@ public final class Evidence {
                         .filter(statement -> !statement.signer().equals(by.id()))
                         .filter(statement -> statement.run().first() <= chunk
                                 && chunk < statement.run().end())
-                        .anyMatch(statement -> statement.reading().hash(chunk).equals(hash));
+                        .anyMatch(statement -> statement.hash(chunk).equals(hash));
     }
 
     private static Digest hash(BlobFile file, int chunk) throws IOException {

@@ -41,10 +41,7 @@ public record OriginReading(
         }
     }
 
-    /** Returns the hash of a chunk in the run. */
-    public Digest hash(int chunk) {
-        return hashes.get(chunk - run.first());
-    }
+
 
     /**
      * Returns the canonical encoding that is signed, which is independent of the wire format. Numbers are big-endian
