@@ -199,7 +199,7 @@ class EvidenceTest {
             }
             toLower.add(from.id());
             evidence.stated(statement);
-            Digest hash = statement.reading().hash(chunk);
+            Digest hash = statement.hash(chunk);
             boolean mended =
                     evidence.readAgain(chunk, from, bytes -> Digest.of(bytes).equals(hash));
             assertThat(mended).isEqualTo(fault == Wrong.BAD_PATH);
