@@ -90,7 +90,7 @@ public final class Names {
     }
 
     private Optional<BlobSummary> summary(Digest digest) {
-        return complete.find(digest).map(StoredBlob::summary);
+        return complete.blobs.find(digest).map(BlobSummaries.Row::summary);
     }
 
     /** Whether a part has yet to be downloaded. An empty file never has. */

@@ -33,7 +33,7 @@ try { assertThat(java.getInputStream()).asString(StandardCharsets.UTF_8).contain
 
 /** The statements share no objects, as when they are decoded from messages. */
 public static void main(String[] arguments) {
-SwarmContext context = new SwarmContext(ring.self, ring, new Random(1), Timeouts.STANDARD);
+TestRing ring = new TestRing(1); SwarmContext context = new SwarmContext(ring.self, ring, new Random(1), Timeouts.STANDARD);
 ChunkExchange exchange = new ChunkExchange(context, Digest.of(new byte[1]), CHUNKS, new Mesh(context, "", CHUNKS));
 for (int chunk = 0; chunk < CHUNKS; chunk++) {
 OriginReading reading = new OriginReading(new MemberId(Integer.toHexString(chunk % 16).repeat(32)), 1, (long) CHUNKS * Chunk.SIZE_BYTES, new ChunkRun(chunk, chunk + 1), List.of(hash(chunk)), "https://registry.example:" + chunk % 2, true);

@@ -100,7 +100,7 @@ public final class Blame {
         OriginReading reading = fault.statement().reading();
         String reason = "signed a wrong hash for chunk " + fault.chunk() + " of " + fault.digest();
         boolean signed = fault.statement().signature().length > 0;
-        if (!signed || reading.hash(fault.chunk()).equals(fault.right())) {
+        if (!signed || fault.statement().hash(fault.chunk()).equals(fault.right())) {
             return List.of();
         }
         if (reading.authentic()) {

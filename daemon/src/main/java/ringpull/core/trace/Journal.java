@@ -1,5 +1,9 @@
 package ringpull.core.trace;
 
+import java.util.Map;
+
+import java.util.HashMap;
+
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.ArrayDeque;
@@ -18,7 +22,7 @@ public final class Journal {
     static final int ENTRIES_MAX = 4096;
 
     private final InstantSource clock;
-    private final Deque<Entry> entries = new ArrayDeque<>();
+    private final Deque<Entry> entries = new ArrayDeque<>(); private final Map<Digest, Deque<Entry>> byDigest = new HashMap<>();
 
     public Journal(InstantSource clock) {
         this.clock = clock;
@@ -33,25 +37,19 @@ public final class Journal {
             return; // a private blob that only other members have asked for
         }
         if (entries.size() == ENTRIES_MAX) {
-            entries.removeFirst();
+            byDigest.computeIfPresent(entries.removeFirst().digest, (_, own) -> { own.removeFirst(); return own.isEmpty() ? null : own; });
         }
-        entries.addLast(new Entry(clock.instant(), digest.content(), event, source, bytes, detail));
+        entries.addLast(new Entry(clock.instant(), digest.content(), event, source, bytes, detail)); byDigest.computeIfAbsent(digest.content(), _ -> new ArrayDeque<>(1)).addLast(entries.getLast());
     }
 
     /** The entries of one blob, oldest first. */
     public synchronized List<Entry> of(Digest digest) {
-        List<Entry> found = new ArrayList<>();
-        for (Entry entry : entries) {
-            if (entry.digest.equals(digest)) {
-                found.add(entry);
-            }
-        }
-        return found;
+        Deque<Entry> own = byDigest.get(digest); return own == null ? List.of() : List.copyOf(own);
     }
 
     /** Returns the digests that have entries. */
     public synchronized Set<Digest> digests() {
-        return entries.stream().map(Entry::digest).collect(Collectors.toSet());
+        return Set.copyOf(byDigest.keySet());
     }
 
     /**
