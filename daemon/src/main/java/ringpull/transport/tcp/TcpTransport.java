@@ -1,5 +1,11 @@
 package ringpull.transport.tcp;
 
+import java.util.concurrent.Semaphore;
+
+import java.util.Map;
+
+import com.google.common.collect.MapMaker;
+
 import io.netty.bootstrap.Bootstrap;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.Channel;
@@ -71,6 +77,10 @@ public final class TcpTransport implements Transport {
     private final Bootstrap bootstrap;
     private final ConnectionPool pool;
     private final SilentHolders silent;
+
+/** Reads queue here in their order. In the pool, each free connection would wake all that wait. */
+private final Map<InetSocketAddress, Semaphore> turns = new MapMaker().weakValues().makeMap();
+
 
     /** Also stops while an event loop waits for the disk. */
     private final RunningTime runningTime;
@@ -191,7 +201,7 @@ public final class TcpTransport implements Transport {
     @Override
     public void read(InetSocketAddress holder, Digest blob, ByteRange range, ReadSink sink)
             throws TransferException, InterruptedException {
-        SilentHolders.Reads reads = silent.begin(holder);
+        Semaphore turn = turns.computeIfAbsent(holder, _ -> new Semaphore(limits.perHolder(), true)); turn.acquire(); SilentHolders.Reads reads = silent.begin(holder);
         try {
             ByteRange rest = range;
             for (int retries = 0; rest.length() > 0; retries++) {
@@ -217,7 +227,7 @@ public final class TcpTransport implements Transport {
                 rest = request.rest();
             }
         } finally {
-            silent.end(reads);
+            silent.end(reads); turn.release();
         }
     }
 
