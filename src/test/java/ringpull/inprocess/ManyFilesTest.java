@@ -1,5 +1,9 @@
 package ringpull.inprocess;
 
+import com.fasterxml.jackson.databind.JsonNode;
+
+import ringpull.cli.Ran;
+
 import org.junit.jupiter.api.Test;
 
 import ringpull.core.manifest.ManifestJson;
@@ -29,7 +33,31 @@ class ManyFilesTest extends LocalRingFixture {
 /** JSON needs two bytes for each quote. */
 private static final String LONG_FOLDER = ("\"".repeat(250) + "/").repeat(14);
 
-@Test void aPagedListIsPublishedWrittenAndRemovedAsAWhole() throws Exception {
+@Test void aPullTakesEveryPage() throws Exception {
+List<LocalNode> nodes = ring.grow(2);
+Path folder = Files.createDirectories(temp.resolve("from").resolve(LONG_FOLDER));
+Files.writeString(folder.resolve("file"), "content");
+for (int i = 0; i < 620; i++) { Files.createDirectory(folder.resolve("empty" + i)); }
+nodes.getFirst().ringpull("add", temp.resolve("from").toString(), "--name", "set");
+
+JsonNode pulled = nodes.getLast().ringpull("pull", "ring://set", "--json").json();
+
+assertThat(pulled.findValuesAsText("role")).containsExactly("index", "manifest", "manifest", "layer", "layer");
+assertThat(NamesTest.ls(nodes.getLast())).map(entry -> entry.path("blobs").asInt()).containsExactly(5); }
+
+@Test void batchesAreReleasedSoThatAFolderPassesThroughASmallStore() throws Exception {
+LocalNode holder = ring.grow(1).getFirst();
+LocalNode small = ring.grow(1, config -> config.quota("1 MiB")).getFirst();
+Path from = Files.createDirectory(temp.resolve("from"));
+for (int i = 100; i < 160; i++) { Files.writeString(from.resolve("f" + i), Integer.toString(i).repeat(20_000)); }
+holder.ringpull("add", from.toString(), "--name", "set");
+
+Ran pull = small.ringpull("pull", "ring://set", "--to", temp.resolve("to").toString());
+
+assertThat(pull.out()).doesNotContain("not cached");
+assertThat(FolderFixture.content(temp.resolve("to"))).isEqualTo(FolderFixture.content(from)); }
+
+@Test @LongRun void aPagedListIsPublishedWrittenAndRemovedAsAWhole() throws Exception {
 List<LocalNode> nodes = ring.grow(2);
 Path from = temp.resolve("from");
 Path folder = Files.createDirectories(from.resolve(LONG_FOLDER));
@@ -44,7 +72,7 @@ assertThat(FolderFixture.content(temp.resolve("to"))).isEqualTo(FolderFixture.co
 for (LocalNode node : nodes) {
 assertThat(NamesTest.ls(node)).map(entry -> entry.path("blobs").asInt()).containsExactly(603);
 node.ringpull("rm", root);
-assertThat(node.run("status", "--json").json().path("blobs_complete").asInt(-1)).isZero(); } }
+assertThat(node.run("status", "--json").json().at("/store/blobs_complete").asInt(-1)).isZero(); } }
 
 @Test @LongRun void aPinThatExceedsOneMessageMovesInADrain() throws Exception {
 try (ModelHub hub = new ModelHub()) {
