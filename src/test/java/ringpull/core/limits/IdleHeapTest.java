@@ -14,16 +14,24 @@ class IdleHeapTest {
         AtomicLong bytes = new AtomicLong(32 << 20);
         AtomicInteger collections = new AtomicInteger();
         try (IdleHeap heap = new IdleHeap(busy::get, bytes::get, collections::incrementAndGet)) {
-            heap.poll();
+            awaitIdleCheck(heap);
             busy.set(true);
             bytes.set(90 << 20);
-            heap.poll();
+            awaitIdleCheck(heap);
             assertThat(collections).hasValue(0);
 
             busy.set(false);
-            heap.poll();
-            heap.poll();
+            awaitIdleCheck(heap);
+            awaitIdleCheck(heap);
             assertThat(collections).hasValue(1);
         }
     }
+
+@Test void aLargeHeapIsCollectedDuringTheWorkAndAgainOnlyIfItGrows() {
+AtomicLong bytes = new AtomicLong(32 << 20); AtomicInteger collections = new AtomicInteger();
+try (IdleHeap heap = new IdleHeap(() -> true, bytes::get, collections::incrementAndGet)) {
+for (int mib : new int[] {200, 300, 310, 400}) { bytes.set((long) mib << 20); heap.poll(); }
+assertThat(collections).hasValue(2); } }
+
+private static void awaitIdleCheck(IdleHeap heap) { for (int i = 0; i < IdleHeap.POLLS_PER_IDLE_CHECK; i++) { heap.poll(); } }
 }

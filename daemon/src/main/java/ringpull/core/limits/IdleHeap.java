@@ -4,9 +4,14 @@ import java.time.Duration;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 
-/** Shrinks the heap when the daemon is idle. The JVM would otherwise keep the memory until the heap is full again. */
+/** Shrinks the heap when the daemon is idle, or when it has grown much. The JVM would otherwise keep the memory until the heap is full again. */
 public final class IdleHeap implements AutoCloseable {
-    private static final Duration PERIOD = Duration.ofSeconds(30);
+    private static final Duration PERIOD = Duration.ofSeconds(2);
+
+static final int POLLS_PER_IDLE_CHECK = 15;
+
+/** The serial collector grows the heap to its limit before it collects old objects, and a long list leaves many. */
+private static final long BUSY_BYTES_MIN = 256 << 20;
 
     /** Less is not worth the pause. */
     private static final long GROWTH_BYTES_MIN = 4 << 20;
@@ -15,7 +20,7 @@ public final class IdleHeap implements AutoCloseable {
     private final LongSupplier heapBytes;
     private final Runnable collect;
     private final Periodic timer = Periodic.platform("idle-heap");
-    private long keptBytes;
+    private long keptBytes; private long polls;
 
     IdleHeap(BooleanSupplier isBusy, LongSupplier heapBytes, Runnable collect) {
         this.isBusy = isBusy;
@@ -31,7 +36,7 @@ public final class IdleHeap implements AutoCloseable {
     }
 
     void poll() {
-        if (!isBusy.getAsBoolean() && heapBytes.getAsLong() - keptBytes >= GROWTH_BYTES_MIN) {
+        boolean isIdle = ++polls % POLLS_PER_IDLE_CHECK == 0 && !isBusy.getAsBoolean(); if (heapBytes.getAsLong() >= (isIdle ? keptBytes + GROWTH_BYTES_MIN : Math.max(BUSY_BYTES_MIN, keptBytes + keptBytes / 8))) {
             collect.run();
             keptBytes = heapBytes.getAsLong();
         }
