@@ -172,6 +172,4 @@ class PinnedCommandsTest {
                 .doesNotContain(".part");
         assertNoPins();
     }
-
-
 }

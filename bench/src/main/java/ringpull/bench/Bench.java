@@ -29,7 +29,7 @@ public final class Bench {
                 case "hf" -> new ModelLoads(run).measure();
                 case "delta" -> new Deltas(run).measure();
                 case "files" -> new SmallFiles(run).measure();
-case "volume" -> new VolumeBench(run).measure();
+                case "volume" -> new VolumeBench(run).measure();
                 case "cold-start" -> new ColdStart(run).measure();
                 case "crowd" -> new Crowd(run).measure();
                 case "swarm-sim" -> new SwarmSim(run).measure();

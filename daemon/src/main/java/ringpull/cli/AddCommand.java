@@ -41,8 +41,8 @@ import ringpull.volume.folder.ShardCheck;
             "The command fails if a file changes, appears or vanishes while it runs. It warns of truncated safetensors"
                 + " files, and of shards that an index lists and the folder lacks. Executable files stay executable.",
             "",
-            "The files must fit into the store together, and may be 250,000 at most. The store is a cache: without --pin,"
-                    + " they are evicted when space is needed. ringpull ls shows them under their path.",
+            "The files must fit into the store together, and may be 250,000 at most. The store is a cache: without"
+                    + " --pin, they are evicted when space is needed. ringpull ls shows them under their path.",
             "",
             "With --name, the files become the newest version of ring://NAME. A node that has the previous version"
                     + " downloads only a delta of each changed file, if that saves at least half. Every node may move"

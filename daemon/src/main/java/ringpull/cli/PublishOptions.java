@@ -21,13 +21,13 @@ final class PublishOptions {
     private static final int SAMPLE_BYTES = 64;
     private static final long SAMPLED_FILE_BYTES_MIN = 1 << 20;
 
-/** More would not fit into a request. */
-private static final int SAMPLES_MAX = 512;
+    /** More would not fit into a request. */
+    private static final int SAMPLES_MAX = 512;
 
-/** Small files are added without asking the daemon for each, up to this many bytes together. */
-private static final long UNASKED_BYTES_MAX = 4 << 20;
+    /** Small files are added without asking the daemon for each, up to this many bytes together. */
+    private static final long UNASKED_BYTES_MAX = 4 << 20;
 
-private long unaskedBytes;
+    private long unaskedBytes;
 
     @Option(
             names = "--name",
@@ -93,7 +93,10 @@ private long unaskedBytes;
 
     /** Called before each file, because unchanged files need no more space than they have. */
     void makeRoom(ControlClient daemon, long sizeBytes) throws CommandFailed {
-        unaskedBytes -= sizeBytes; if (name.isPresent() && unaskedBytes < 0) { daemon.makeRoom(request().setSizeBytes(sizeBytes).build()); unaskedBytes = Math.min(UNASKED_BYTES_MAX, daemon.availableBytes(0) - sizeBytes);
+        unaskedBytes -= sizeBytes;
+        if (name.isPresent() && unaskedBytes < 0) {
+            daemon.makeRoom(request().setSizeBytes(sizeBytes).build());
+            unaskedBytes = Math.min(UNASKED_BYTES_MAX, daemon.availableBytes(0) - sizeBytes);
         }
     }
 

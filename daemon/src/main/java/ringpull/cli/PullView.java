@@ -27,9 +27,9 @@ final class PullView {
     private static final int BAR_CHARS = 10;
 
     /** Lines that have scrolled off the screen could not be erased either. */
-private static final int BARS_MAX = 16;
+    private static final int BARS_MAX = 16;
 
-private static final int ROLE_CHARS = 8;
+    private static final int ROLE_CHARS = 8;
     private static final int BRIEF_CHARS = 12;
 
     /** The width of a path before a bar: that of a role and a short digest. */
@@ -108,7 +108,8 @@ private static final int ROLE_CHARS = 8;
             case HERE, DONE, SKIPPED, FAILED, UNRECOGNIZED -> {
                 running.remove(UNKNOWN);
                 running.remove(blob.getDigest());
-                rates.remove(blob.getDigest()); lineAt.remove(blob.getDigest());
+                rates.remove(blob.getDigest());
+                lineAt.remove(blob.getDigest());
                 redraw(() -> endLines(blob).forEach(this::line));
             }
         }

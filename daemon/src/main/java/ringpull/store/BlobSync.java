@@ -109,7 +109,8 @@ final class BlobSync implements AutoCloseable {
     }
 
     private boolean isSmall(Digest digest) {
-        return complete.find(digest)
+        return complete.blobs
+                .find(digest)
                 .filter(blob -> blob.sizeBytes() <= SMALL_BYTES_MAX)
                 .isPresent();
     }

@@ -65,15 +65,19 @@ public record NamedContent(String name, Kind kind, String version, List<Part> pa
 
     /** Adds a later record with the same {@link #id}, such as more files of a model, or another platform of an image. */
     public NamedContent and(NamedContent later) {
-        record Key(Digest digest, String path) {}
-        Map<Key, Part> all = new LinkedHashMap<>();
-        Stream.concat(parts.stream(), later.parts.stream())
-                .forEach(part -> all.putIfAbsent(new Key(part.digest.content(), part.path), part));
         return new NamedContent(
                 later.name.equals(version) ? name : later.name,
                 kind,
                 version,
-                List.copyOf(all.values()),
+                parts.equals(later.parts) ? parts : union(later.parts),
                 later.recordedAt);
+    }
+
+    private List<Part> union(List<Part> others) {
+        record Key(Digest digest, String path) {}
+        Map<Key, Part> all = new LinkedHashMap<>();
+        Stream.concat(parts.stream(), others.stream())
+                .forEach(part -> all.putIfAbsent(new Key(part.digest.content(), part.path), part));
+        return List.copyOf(all.values());
     }
 }

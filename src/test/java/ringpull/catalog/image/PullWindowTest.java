@@ -1,40 +1,48 @@
 package ringpull.catalog.image;
 
-import java.util.concurrent.CountDownLatch;
-
-import java.util.stream.IntStream;
-
-import ringpull.core.manifest.ImagePart;
+import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.List;
-
-import org.junit.jupiter.api.Test;
-
-import ringpull.core.blob.Digest;
-
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicInteger;
-
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+import ringpull.core.blob.Digest;
 import ringpull.core.limits.Pools;
-import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import ringpull.core.manifest.ImagePart;
 
 class PullWindowTest {
-private final PullWindow window = new PullWindow();
+    private final PullWindow window = new PullWindow();
 
-/** Each download ends only when this many have begun. Returns the most that ran at once. */
-private int peak(int awaited, long sizeBytes) throws InterruptedException {
-List<ImagePart> parts = IntStream.range(0, 3 * awaited).mapToObj(i -> ImagePart.file(Digest.of(new byte[i]), sizeBytes)).toList();
-CountDownLatch begun = new CountDownLatch(awaited);
-AtomicInteger running = new AtomicInteger();
-AtomicInteger peak = new AtomicInteger();
-List<PartProgress> ends = window.run(parts, part -> {
-peak.accumulateAndGet(running.incrementAndGet(), Math::max);
-begun.countDown(); begun.await(); running.decrementAndGet();
-return PartProgress.of(part, sizeBytes, PartProgress.State.DONE, ""); });
-assertThat(ends).map(PartProgress::part).isEqualTo(parts);
-return peak.get(); }
+    /** Each download ends only when this many have begun. Returns the most that ran at once. */
+    private int peak(int awaited, long sizeBytes) throws InterruptedException {
+        List<ImagePart> parts = IntStream.range(0, 3 * awaited)
+                .mapToObj(i -> ImagePart.file(Digest.of(new byte[i]), sizeBytes))
+                .toList();
+        CountDownLatch begun = new CountDownLatch(awaited);
+        AtomicInteger running = new AtomicInteger();
+        AtomicInteger peak = new AtomicInteger();
+        List<PartProgress> ends = window.run(parts, part -> {
+            peak.accumulateAndGet(running.incrementAndGet(), Math::max);
+            begun.countDown();
+            begun.await();
+            running.decrementAndGet();
+            return PartProgress.of(part, sizeBytes, PartProgress.State.DONE, "");
+        });
+        assertThat(ends).map(PartProgress::part).isEqualTo(parts);
+        return peak.get();
+    }
 
-@Test void sixtyFourSmallFilesRunAtOnceInEveryPull() throws Exception { for (int pull = 0; pull < 10; pull++) { assertThat(peak(64, 16 << 10)).isGreaterThanOrEqualTo(64); } }
+    @Test
+    void sixtyFourSmallFilesRunAtOnceInEveryPull() throws Exception {
+        for (int pull = 0; pull < 10; pull++) {
+            assertThat(peak(64, 16 << 10)).isGreaterThanOrEqualTo(64);
+        }
+    }
 
-@Test void onlyAFewLargeFilesRunAtOnce() throws Exception { int few = Math.max(4, Pools.workers() / 2); assertThat(peak(few, 1L << 40)).isEqualTo(few); }
+    @Test
+    void onlyAFewLargeFilesRunAtOnce() throws Exception {
+        int few = Math.max(4, Pools.workers() / 2);
+        assertThat(peak(few, 1L << 40)).isEqualTo(few);
+    }
 }

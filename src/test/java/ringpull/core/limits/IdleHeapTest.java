@@ -27,11 +27,22 @@ class IdleHeapTest {
         }
     }
 
-@Test void aLargeHeapIsCollectedDuringTheWorkAndAgainOnlyIfItGrows() {
-AtomicLong bytes = new AtomicLong(32 << 20); AtomicInteger collections = new AtomicInteger();
-try (IdleHeap heap = new IdleHeap(() -> true, bytes::get, collections::incrementAndGet)) {
-for (int mib : new int[] {200, 300, 310, 400}) { bytes.set((long) mib << 20); heap.poll(); }
-assertThat(collections).hasValue(2); } }
+    @Test
+    void aLargeHeapIsCollectedDuringTheWorkAndAgainOnlyIfItGrows() {
+        AtomicLong bytes = new AtomicLong(32 << 20);
+        AtomicInteger collections = new AtomicInteger();
+        try (IdleHeap heap = new IdleHeap(() -> true, bytes::get, collections::incrementAndGet)) {
+            for (int mib : new int[] {200, 300, 310, 400}) {
+                bytes.set((long) mib << 20);
+                heap.poll();
+            }
+            assertThat(collections).hasValue(2);
+        }
+    }
 
-private static void awaitIdleCheck(IdleHeap heap) { for (int i = 0; i < IdleHeap.POLLS_PER_IDLE_CHECK; i++) { heap.poll(); } }
+    private static void awaitIdleCheck(IdleHeap heap) {
+        for (int i = 0; i < IdleHeap.POLLS_PER_IDLE_CHECK; i++) {
+            heap.poll();
+        }
+    }
 }

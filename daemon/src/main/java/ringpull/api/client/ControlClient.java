@@ -1,7 +1,5 @@
 package ringpull.api.client;
 
-import java.util.List;
-
 import com.google.protobuf.ByteString;
 import io.grpc.Attributes;
 import io.grpc.ClientTransportFilter;
@@ -31,6 +29,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Iterator;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
@@ -326,13 +325,18 @@ public final class ControlClient implements AutoCloseable {
     }
 
     /** Releases a blob that a pull has pinned. */
-    public void unpin(Digest digest) { unpin(List.of(digest)); }
+    public void unpin(Digest digest) {
+        unpin(List.of(digest));
+    }
 
-/** @param digests at least one */
-public void unpin(List<Digest> digests) { List<String> texts = digests.stream().map(Digest::toString).toList();
+    /** @param digests at least one */
+    public void unpin(List<Digest> digests) {
+        List<String> texts = digests.stream().map(Digest::toString).toList();
         try {
-            var _ = unary(stub -> stub.unpin(
-                    UnpinRequest.newBuilder().setDigest(texts.getFirst()).addAllMoreDigests(texts.subList(1, texts.size())).build()));
+            var _ = unary(stub -> stub.unpin(UnpinRequest.newBuilder()
+                    .setDigest(texts.getFirst())
+                    .addAllMoreDigests(texts.subList(1, texts.size()))
+                    .build()));
         } catch (CommandFailed e) {
             // A daemon that has stopped has no pins.
         }

@@ -46,9 +46,11 @@ public final class PullStream implements AutoCloseable {
     }
 
     /** Reads events up to the next one about a blob. Returns false if the call has ended. */
-public boolean awaitBlob() throws CommandFailed { return next(ImagePullEvent.EventCase.BLOB).isPresent(); }
+    public boolean awaitBlob() throws CommandFailed {
+        return next(ImagePullEvent.EventCase.BLOB).isPresent();
+    }
 
-/** Reads the events of a call that resolves a name. */
+    /** Reads the events of a call that resolves a name. */
     Contents contents() throws CommandFailed {
         Contents contents = next(ImagePullEvent.EventCase.CONTENTS)
                 .map(ImagePullEvent::getContents)

@@ -1,20 +1,18 @@
 package ringpull.api.control;
 
-import java.util.LinkedHashMap;
-
-import java.util.function.Consumer;
-
 import io.grpc.Status;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Consumer;
 import ringpull.catalog.image.Image;
 import ringpull.catalog.image.ImageFailed;
 import ringpull.catalog.image.Images;
@@ -222,27 +220,41 @@ final class ContentCall {
     }
 
     /** Downloads several blobs of one resolved name into the store, and ends the call. Each is readable when its event is sent. */
-void fetch(Source repository, List<Digest> digests) throws ImageFailed, StoreFull, InterruptedException {
-isCopy = true;
-Optional<Resolved.Artifact> ofPod = granted.blob(repository, digests.getFirst()).ofPod();
-Map<ImagePart, Source> parts = new LinkedHashMap<>();
-for (Digest digest : digests) {
-Granted.Blob blob = granted.blob(repository, digest);
-if (!blob.ofPod().equals(ofPod)) { throw Granted.forbidden(digest.toString()); }
-parts.put(blob.part(), blob.source()); }
-Optional<Resolved.Artifact> some = ofPod.map(artifact -> artifact.only(List.copyOf(parts.keySet())));
-Collection<ImagePart> stored = some.map(Resolved::blobs).orElse(parts).keySet();
-pin(stored);
-stored.forEach(call::privateFile);
-Consumer<PartProgress> progress = step -> {
-boolean hasArrived = step.state() == PartProgress.State.HERE || step.state() == PartProgress.State.DONE;
-if (hasArrived && (some.isPresent() || user.isEmpty())) { granted.allowRead(step.part()); }
-if (hasArrived || step.state() == PartProgress.State.FAILED || step.part().sizeBytes() > Chunk.SIZE_BYTES) { call.accept(step); } };
-List<PartProgress> ended = some.isPresent() ? some.get().pull(sources.images(), progress) : sources.images().pull(parts, progress);
-countDelivered(ended);
-call.finish("", "", failures(ended), ""); }
+    void fetch(Source repository, List<Digest> digests) throws ImageFailed, StoreFull, InterruptedException {
+        isCopy = true;
+        Optional<Resolved.Artifact> ofPod =
+                granted.blob(repository, digests.getFirst()).ofPod();
+        Map<ImagePart, Source> parts = new LinkedHashMap<>();
+        for (Digest digest : digests) {
+            Granted.Blob blob = granted.blob(repository, digest);
+            if (!blob.ofPod().equals(ofPod)) {
+                throw Granted.forbidden(digest.toString());
+            }
+            parts.put(blob.part(), blob.source());
+        }
+        Optional<Resolved.Artifact> some = ofPod.map(artifact -> artifact.only(List.copyOf(parts.keySet())));
+        Collection<ImagePart> stored = some.map(Resolved::blobs).orElse(parts).keySet();
+        pin(stored);
+        stored.forEach(call::privateFile);
+        Consumer<PartProgress> progress = step -> {
+            boolean hasArrived = step.state() == PartProgress.State.HERE || step.state() == PartProgress.State.DONE;
+            if (hasArrived && (some.isPresent() || user.isEmpty())) {
+                granted.allowRead(step.part());
+            }
+            if (hasArrived
+                    || step.state() == PartProgress.State.FAILED
+                    || step.part().sizeBytes() > Chunk.SIZE_BYTES) {
+                call.accept(step);
+            }
+        };
+        List<PartProgress> ended = some.isPresent()
+                ? some.get().pull(sources.images(), progress)
+                : sources.images().pull(parts, progress);
+        countDelivered(ended);
+        call.finish("", "", failures(ended), "");
+    }
 
-/** Downloads one blob of a tenant's artifact. It becomes readable only when the registry has granted it. */
+    /** Downloads one blob of a tenant's artifact. It becomes readable only when the registry has granted it. */
     private void fetchGranted(Resolved.Artifact one) throws ImageFailed, StoreFull, InterruptedException {
         try {
             pin(one.blobs().keySet());

@@ -1,7 +1,6 @@
 package ringpull.api.control;
 
 import com.google.common.collect.Lists;
-
 import io.grpc.Metadata;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
@@ -268,18 +267,28 @@ final class ControlService extends ControlGrpc.ControlImplBase {
                 request.getMayBypassStore(),
                 (content, _) -> {
                     if (request.hasBlob()) {
-                        Source repository = Source.ofWire(request.getBlob().getRepository()).orElse(Source.RING_ONLY);
-List<Digest> digests = Catalog.parsed(() -> digests(request.getBlob().getDigest(), request.getMoreDigestsList()).stream().map(Digest::parse).toList());
-if (digests.size() == 1) { content.fetch(repository, digests.getFirst()); } else { content.fetch(repository, digests); }
+                        Source repository =
+                                Source.ofWire(request.getBlob().getRepository()).orElse(Source.RING_ONLY);
+                        List<Digest> digests = Catalog.parsed(
+                                () -> digests(request.getBlob().getDigest(), request.getMoreDigestsList()).stream()
+                                        .map(Digest::parse)
+                                        .toList());
+                        if (digests.size() == 1) {
+                            content.fetch(repository, digests.getFirst());
+                        } else {
+                            content.fetch(repository, digests);
+                        }
                     } else {
                         content.fetch(request.getId());
                     }
                 });
     }
 
-    private static List<String> digests(String first, List<String> more) { return Lists.asList(first, more.toArray(String[]::new)); }
+    private static List<String> digests(String first, List<String> more) {
+        return Lists.asList(first, more.toArray(String[]::new));
+    }
 
-/** The only single blob that a Pod fetches is a config, which it needs to list the files. */
+    /** The only single blob that a Pod fetches is a config, which it needs to list the files. */
     private List<Turns> turnsOf(FetchRequest request) {
         String namespace = ConnectionPins.granted().namespace;
         if (namespace.isEmpty()) {
@@ -376,12 +385,14 @@ if (digests.size() == 1) { content.fetch(repository, digests.getFirst()); } else
             if (request.getClosing()) {
                 ConnectionPins.current().close();
             }
-            digests(request.getDigest(), request.getMoreDigestsList()).stream().flatMap(text -> Digest.tryParse(text).stream()).forEach(digest -> {
-                ConnectionPins.current().unpin(digest);
-                ConnectionPins.granted()
-                        .readable(digest)
-                        .ifPresent(stored -> ConnectionPins.current().unpin(stored.digest()));
-            });
+            digests(request.getDigest(), request.getMoreDigestsList()).stream()
+                    .flatMap(text -> Digest.tryParse(text).stream())
+                    .forEach(digest -> {
+                        ConnectionPins.current().unpin(digest);
+                        ConnectionPins.granted()
+                                .readable(digest)
+                                .ifPresent(stored -> ConnectionPins.current().unpin(stored.digest()));
+                    });
             return UnpinReply.getDefaultInstance();
         });
     }

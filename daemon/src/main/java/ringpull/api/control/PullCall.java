@@ -15,14 +15,15 @@ import ringpull.v1.ImagePullEvent;
 /** Sends the progress of one pull to its caller. Thread-safe: events are sent one at a time. */
 final class PullCall implements UrlFiles.Progress {
     /** A pull of more blobs than this waits for a caller that does not read its events. */
-private static final int UNREAD_EVENTS_MAX = 4_096;
+    private static final int UNREAD_EVENTS_MAX = 4_096;
 
-private final ServerCallStreamObserver<ImagePullEvent> call;
+    private final ServerCallStreamObserver<ImagePullEvent> call;
 
     /** Whether the caller gets a file as events if the store has no space for it. */
     private final boolean mayBypassStore;
 
-    private boolean completed; private int unreadEvents;
+    private boolean completed;
+    private int unreadEvents;
 
     /** Must be created before the service method returns. */
     PullCall(ServerCallStreamObserver<ImagePullEvent> call, boolean mayBypassStore) {
@@ -172,7 +173,8 @@ private final ServerCallStreamObserver<ImagePullEvent> call;
         }
         // A slow caller misses progress events but no final ones, which bounds the queue.
         if (progress.state() != PartProgress.State.RUNNING || call.isReady()) {
-            awaitReader(); ImagePart part = progress.part();
+            awaitReader();
+            ImagePart part = progress.part();
             send(ImagePullEvent.Blob.newBuilder()
                     .setDigest(text(part.digest()))
                     .setSizeBytes(part.sizeBytes())
@@ -193,12 +195,17 @@ private final ServerCallStreamObserver<ImagePullEvent> call;
     }
 
     private synchronized void awaitReader() {
-unreadEvents = call.isReady() ? 0 : unreadEvents + 1;
-try { while (unreadEvents > UNREAD_EVENTS_MAX && !call.isReady() && !call.isCancelled()) { wait(); } }
-catch (InterruptedException e) { Thread.currentThread().interrupt(); // the caller has disconnected
-} }
+        unreadEvents = call.isReady() ? 0 : unreadEvents + 1;
+        try {
+            while (unreadEvents > UNREAD_EVENTS_MAX && !call.isReady() && !call.isCancelled()) {
+                wait();
+            }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt(); // the caller has disconnected
+        }
+    }
 
-private void send(ImagePullEvent.Blob.Builder blob) {
+    private void send(ImagePullEvent.Blob.Builder blob) {
         send(ImagePullEvent.newBuilder().setBlob(blob).build());
     }
 

@@ -1,7 +1,5 @@
 package ringpull.catalog.hub;
 
-import ringpull.core.manifest.ManifestJson;
-
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -22,6 +20,7 @@ import ringpull.core.blob.Reason;
 import ringpull.core.blob.Source;
 import ringpull.core.limits.Tasks;
 import ringpull.core.manifest.ImagePart;
+import ringpull.core.manifest.ManifestJson;
 import ringpull.origin.hub.CommitFiles;
 import ringpull.origin.hub.HubAnswer;
 import ringpull.origin.hub.HubPath;

@@ -40,7 +40,8 @@ final class ImageWalk {
     private final Journal journal;
     private final Map<Digest, ImagePart> parts = new LinkedHashMap<>();
     private final List<PartProgress> manifests = new ArrayList<>();
-    private @Nullable Image image; private int partsMax = PARTS_MAX;
+    private @Nullable Image image;
+    private int partsMax = PARTS_MAX;
 
     ImageWalk(
             ImageName name,
@@ -81,8 +82,10 @@ final class ImageWalk {
                 if (depth == INDEX_DEPTH_MAX) {
                     throw ImageFailed.of(digest.toString(), Reason.MALFORMED, "too many indexes inside indexes");
                 }
-                if (index.isPaged() && name.source().known().isEmpty()) { partsMax = PARTS_MAX + ManifestJson.FILES_MAX; }
-for (ManifestJson.Child child : index.isPaged() ? index.manifests() : choose(index.manifests())) {
+                if (index.isPaged() && name.source().known().isEmpty()) {
+                    partsMax = PARTS_MAX + ManifestJson.FILES_MAX;
+                }
+                for (ManifestJson.Child child : index.isPaged() ? index.manifests() : choose(index.manifests())) {
                     if (!parts.containsKey(child.digest())) {
                         String made = index.isPaged() || child.platform() == null
                                 ? platform

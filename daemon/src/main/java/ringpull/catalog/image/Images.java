@@ -1,7 +1,5 @@
 package ringpull.catalog.image;
 
-import java.util.Objects;
-
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -9,6 +7,7 @@ import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicLong;
@@ -20,8 +19,6 @@ import ringpull.core.blob.Grant;
 import ringpull.core.blob.ImageName;
 import ringpull.core.blob.Reason;
 import ringpull.core.blob.Source;
-import ringpull.core.limits.Pools;
-import ringpull.core.limits.Tasks;
 import ringpull.core.limits.Timeouts;
 import ringpull.core.manifest.ImagePart;
 import ringpull.core.manifest.MalformedManifest;
@@ -33,7 +30,8 @@ import ringpull.fetch.Blobs;
 /** Lists the blobs of images and downloads them. Thread-safe. Calls block, so use virtual threads. */
 public final class Images {
 
-    private final PullWindow window = new PullWindow(); private final Tags tags;
+    private final PullWindow window = new PullWindow();
+    private final Tags tags;
     private final Blobs blobs;
     private final Journal journal;
     private final FetchWait wait;
@@ -89,7 +87,10 @@ public final class Images {
     public List<PartProgress> pull(Map<ImagePart, Source> parts, Consumer<PartProgress> progress)
             throws InterruptedException {
         parts.keySet().forEach(part -> progress.accept(PartProgress.of(part, 0, PartProgress.State.WAITING, "")));
-return window.run(parts.keySet(), part -> new PartPull(part, Objects.requireNonNull(parts.get(part)), blobs, journal, wait, progress).run());
+        return window.run(
+                parts.keySet(),
+                part -> new PartPull(part, Objects.requireNonNull(parts.get(part)), blobs, journal, wait, progress)
+                        .run());
     }
 
     /**

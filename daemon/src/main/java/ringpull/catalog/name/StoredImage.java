@@ -27,7 +27,8 @@ final class StoredImage {
     private final Source source;
     private final Map<Digest, NamedContent.Part> parts = new LinkedHashMap<>();
     private final Set<Digest> manifests = new HashSet<>();
-    private boolean hasLayers; private int partsMax = PARTS_MAX;
+    private boolean hasLayers;
+    private int partsMax = PARTS_MAX;
 
     StoredImage(FileBlobStore store, Source source, Digest root) throws IOException {
         this.store = store;
@@ -65,10 +66,16 @@ final class StoredImage {
             return;
         }
         switch (parsed) {
-            case ManifestJson.Parsed.Index index -> { if (index.isPaged() && source.known().isEmpty()) { partsMax = PARTS_MAX + ManifestJson.FILES_MAX; }
+            case ManifestJson.Parsed.Index index -> {
+                if (index.isPaged() && source.known().isEmpty()) {
+                    partsMax = PARTS_MAX + ManifestJson.FILES_MAX;
+                }
                 for (ManifestJson.Child child : index.manifests()) {
-                    visit(child.digest(), depth + 1); if (index.isPaged()) { // without one of its pages, the list is incomplete
-parts.putIfAbsent(child.digest(), new NamedContent.Part(child.digest(), child.sizeBytes(), "", source)); }
+                    visit(child.digest(), depth + 1);
+                    if (index.isPaged()) { // without one of its pages, the list is incomplete
+                        parts.putIfAbsent(
+                                child.digest(), new NamedContent.Part(child.digest(), child.sizeBytes(), "", source));
+                    }
                 }
             }
             case ManifestJson.Parsed.Manifest(ImagePart config, var layers) -> {

@@ -1,13 +1,11 @@
 package ringpull.catalog.publish;
 
-import java.util.Set;
-
-import java.util.stream.Collectors;
-
 import java.io.IOException;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.Predicate;
+import java.util.stream.Collectors;
 import ringpull.catalog.image.Images;
 import ringpull.catalog.image.PartProgress;
 import ringpull.core.blob.BlobFile;
@@ -38,22 +36,32 @@ final class DeltaRecipes implements Recipes {
 
     private record Offer(PublishedVersion.Delta delta, Version version) {}
 
-/** Reads the list of a version once for all its deltas. */
-private final class Version {
-private final PublishedVersion record;
-private Optional<Set<ImagePart>> listed = Optional.empty();
+    /** Reads the list of a version once for all its deltas. */
+    private final class Version {
+        private final PublishedVersion record;
+        private Optional<Set<ImagePart>> listed = Optional.empty();
 
-Version(PublishedVersion record) { this.record = record; }
+        Version(PublishedVersion record) {
+            this.record = record;
+        }
 
-synchronized boolean lists(PublishedVersion.Delta delta) throws IOException {
-if (listed.isEmpty()) {
-Set<ImagePart> offered = record.getDeltasList().stream().map(Version::file).collect(Collectors.toSet());
-listed = ManifestContents.of(store, Digest.parse(record.getRoot())).map(listing -> listing.parts().stream()
-.map(part -> ImagePart.file(part.digest(), part.sizeBytes())).filter(offered::contains).collect(Collectors.toSet())); }
-return listed.orElse(Set.of()).contains(file(delta)); }
+        synchronized boolean lists(PublishedVersion.Delta delta) throws IOException {
+            if (listed.isEmpty()) {
+                Set<ImagePart> offered =
+                        record.getDeltasList().stream().map(Version::file).collect(Collectors.toSet());
+                listed = ManifestContents.of(store, Digest.parse(record.getRoot()))
+                        .map(listing -> listing.parts().stream()
+                                .map(part -> ImagePart.file(part.digest(), part.sizeBytes()))
+                                .filter(offered::contains)
+                                .collect(Collectors.toSet()));
+            }
+            return listed.orElse(Set.of()).contains(file(delta));
+        }
 
-private static ImagePart file(PublishedVersion.Delta delta) { return ImagePart.file(Digest.parse(delta.getFileDigest()), delta.getFileBytes()); }
-}
+        private static ImagePart file(PublishedVersion.Delta delta) {
+            return ImagePart.file(Digest.parse(delta.getFileDigest()), delta.getFileBytes());
+        }
+    }
 
     DeltaRecipes(BlobStore store, Images images, Predicate<Digest> isWithheld, HashThreads threads) {
         this.store = store;

@@ -24,7 +24,6 @@ public final class ChunkStatements {
     /** Size of the cache of verified statements. The same statement arrives from many neighbours. */
     private static final int KNOWN_MAX = 16_384;
 
-
     private static final byte[] NONE = {};
 
     private final String cluster;
@@ -32,10 +31,9 @@ public final class ChunkStatements {
     private final LongSupplier epoch;
     private final Optional<MemberKeys> keys;
     private final Epochs epochs;
-    
-/** By the hash of the bytes that are signed. */
-private final Map<Digest, Statement> known = Caches.map(KNOWN_MAX);
-    
+
+    /** By the hash of the bytes that are signed. */
+    private final Map<Digest, Statement> known = Caches.map(KNOWN_MAX);
 
     /** Looks up members' boot epochs in the ring. */
     @FunctionalInterface
@@ -106,7 +104,8 @@ private final Map<Digest, Statement> known = Caches.map(KNOWN_MAX);
         if (keys.isEmpty()) {
             return new Finding.Valid(new Statement(reading, NONE, NONE));
         }
-        byte[] content = reading.bytes(cluster, digest); Digest name = Digest.of(content);
+        byte[] content = reading.bytes(cluster, digest);
+        Digest name = Digest.of(content);
         Statement before = known.get(name);
         if (before != null
                 && Arrays.equals(before.signature(), statement.signature())
@@ -125,12 +124,13 @@ private final Map<Digest, Statement> known = Caches.map(KNOWN_MAX);
         };
     }
 
-private Finding remember(Digest name, Statement statement) { known.put(name, statement); return new Finding.Valid(statement); }
+    private Finding remember(Digest name, Statement statement) {
+        known.put(name, statement);
+        return new Finding.Valid(statement);
+    }
 
     /** Clears the cache of verified statements. Must be called when certificates or revocations change. */
     public void forget() {
         known.clear();
     }
-
-
 }

@@ -41,8 +41,6 @@ public record OriginReading(
         }
     }
 
-
-
     /**
      * Returns the canonical encoding that is signed, which is independent of the wire format. Numbers are big-endian
      * and strings are length-prefixed.

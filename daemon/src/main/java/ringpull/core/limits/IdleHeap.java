@@ -8,10 +8,10 @@ import java.util.function.LongSupplier;
 public final class IdleHeap implements AutoCloseable {
     private static final Duration PERIOD = Duration.ofSeconds(2);
 
-static final int POLLS_PER_IDLE_CHECK = 15;
+    static final int POLLS_PER_IDLE_CHECK = 15;
 
-/** The serial collector grows the heap to its limit before it collects old objects, and a long list leaves many. */
-private static final long BUSY_BYTES_MIN = 256 << 20;
+    /** The serial collector grows the heap to its limit before it collects old objects, and a long list leaves many. */
+    private static final long BUSY_BYTES_MIN = 256 << 20;
 
     /** Less is not worth the pause. */
     private static final long GROWTH_BYTES_MIN = 4 << 20;
@@ -20,7 +20,8 @@ private static final long BUSY_BYTES_MIN = 256 << 20;
     private final LongSupplier heapBytes;
     private final Runnable collect;
     private final Periodic timer = Periodic.platform("idle-heap");
-    private long keptBytes; private long polls;
+    private long keptBytes;
+    private long polls;
 
     IdleHeap(BooleanSupplier isBusy, LongSupplier heapBytes, Runnable collect) {
         this.isBusy = isBusy;
@@ -36,7 +37,9 @@ private static final long BUSY_BYTES_MIN = 256 << 20;
     }
 
     void poll() {
-        boolean isIdle = ++polls % POLLS_PER_IDLE_CHECK == 0 && !isBusy.getAsBoolean(); if (heapBytes.getAsLong() >= (isIdle ? keptBytes + GROWTH_BYTES_MIN : Math.max(BUSY_BYTES_MIN, keptBytes + keptBytes / 8))) {
+        boolean isIdle = ++polls % POLLS_PER_IDLE_CHECK == 0 && !isBusy.getAsBoolean();
+        if (heapBytes.getAsLong()
+                >= (isIdle ? keptBytes + GROWTH_BYTES_MIN : Math.max(BUSY_BYTES_MIN, keptBytes + keptBytes / 8))) {
             collect.run();
             keptBytes = heapBytes.getAsLong();
         }

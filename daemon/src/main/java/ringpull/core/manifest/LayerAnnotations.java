@@ -12,7 +12,8 @@ import ringpull.core.blob.Digest;
 public final class LayerAnnotations {
     private record Document(
             @JsonProperty("layers") @Nullable List<@Nullable Layer> layers,
-            @JsonProperty("blobs") @Nullable List<@Nullable Layer> blobs, @JsonProperty("ringpull.files") @Nullable List<@Nullable Layer> files) {}
+            @JsonProperty("blobs") @Nullable List<@Nullable Layer> blobs,
+            @JsonProperty("ringpull.files") @Nullable List<@Nullable Layer> files) {}
 
     private record Layer(
             @JsonProperty("annotations") @Nullable Map<String, @Nullable String> annotations) {}
@@ -31,7 +32,8 @@ public final class LayerAnnotations {
         } catch (IOException e) {
             throw new MalformedManifest(digest, "its layers' annotations are not strings");
         }
-        List<@Nullable Layer> layers = document.layers != null ? document.layers : document.blobs != null ? document.blobs : document.files;
+        List<@Nullable Layer> layers =
+                document.layers != null ? document.layers : document.blobs != null ? document.blobs : document.files;
         return layers == null
                 ? List.of()
                 : layers.stream().map(LayerAnnotations::texts).toList();

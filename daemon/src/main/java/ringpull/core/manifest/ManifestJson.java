@@ -29,17 +29,17 @@ public final class ManifestJson {
     public static final int LAYERS_MAX = 8192;
 
     /** Limit of files in an added folder, a hub's data set or an S3 folder. */
-public static final int FILES_MAX = 250_000;
+    public static final int FILES_MAX = 250_000;
 
-/**
- * A list of added files that exceeds the limits of a manifest is an index of pages with this type. A page has {@code ringpull.files} in place of a
- * config and layers. Releases before 0.4.0 reject it for that, and would otherwise take one page for the whole.
- */
-public static final String PAGE_TYPE = "application/vnd.ringpull.files.page.v1+json";
+    /**
+     * A list of added files that exceeds the limits of a manifest is an index of pages with this type. A page has {@code ringpull.files} in place of a
+     * config and layers. Releases before 0.4.0 reject it for that, and would otherwise take one page for the whole.
+     */
+    public static final String PAGE_TYPE = "application/vnd.ringpull.files.page.v1+json";
 
-public static final int PAGES_MAX = 32;
+    public static final int PAGES_MAX = 32;
 
-static final int MANIFESTS_MAX = 1024;
+    static final int MANIFESTS_MAX = 1024;
     private static final int MEDIA_TYPE_MAX = 255;
 
     private static final int NESTING_MAX = 1000;
@@ -71,8 +71,11 @@ static final int MANIFESTS_MAX = 1024;
     /** The kinds of document. */
     public sealed interface Parsed {
         record Index(List<Child> manifests) implements Parsed {
-/** Whether the children are the pages of one list, and not alternatives. */
-public boolean isPaged() { return manifests.stream().anyMatch(child -> child.mediaType.equals(PAGE_TYPE)); } }
+            /** Whether the children are the pages of one list, and not alternatives. */
+            public boolean isPaged() {
+                return manifests.stream().anyMatch(child -> child.mediaType.equals(PAGE_TYPE));
+            }
+        }
 
         record Manifest(ImagePart config, List<ImagePart> layers) implements Parsed {}
 
@@ -93,7 +96,8 @@ public boolean isPaged() { return manifests.stream().anyMatch(child -> child.med
             @JsonProperty("manifests") @Nullable List<@Nullable Descriptor> manifests,
             @JsonProperty("config") @Nullable Descriptor config,
             @JsonProperty("layers") @Nullable List<@Nullable Descriptor> layers,
-            @JsonProperty("blobs") @Nullable List<@Nullable Descriptor> blobs, @JsonProperty("ringpull.files") @Nullable List<@Nullable Descriptor> files,
+            @JsonProperty("blobs") @Nullable List<@Nullable Descriptor> blobs,
+            @JsonProperty("ringpull.files") @Nullable List<@Nullable Descriptor> files,
             @JsonProperty("annotations") @Nullable SociDigest annotations) {}
 
     private record Descriptor(
@@ -166,8 +170,10 @@ public boolean isPaged() { return manifests.stream().anyMatch(child -> child.med
             }
             return new Parsed.Manifest(part(digest, document.config, ImagePart.Role.CONFIG, platform), layers);
         }
-        if (PAGE_TYPE.equals(document.mediaType) && document.layers == null && document.blobs == null) { return new Parsed.Artifact(layers(digest, orEmpty(document.files), platform)); }
-if (document.blobs != null || ManifestType.isArtifact(document.mediaType)) {
+        if (PAGE_TYPE.equals(document.mediaType) && document.layers == null && document.blobs == null) {
+            return new Parsed.Artifact(layers(digest, orEmpty(document.files), platform));
+        }
+        if (document.blobs != null || ManifestType.isArtifact(document.mediaType)) {
             return new Parsed.Artifact(layers(digest, orEmpty(document.blobs), platform));
         }
         throw new MalformedManifest(digest, "it has neither manifests nor a config nor blobs");
@@ -194,8 +200,10 @@ if (document.blobs != null || ManifestType.isArtifact(document.mediaType)) {
             children.add(new Child(part.digest(), part.sizeBytes(), part.mediaType(), platformOf(platform)));
         }
         Parsed.Index index = new Parsed.Index(children);
-if (index.isPaged() && children.size() > PAGES_MAX) { throw new MalformedManifest(digest, children.size() + " pages of files exceed the limit of " + PAGES_MAX); }
-return index;
+        if (index.isPaged() && children.size() > PAGES_MAX) {
+            throw new MalformedManifest(digest, children.size() + " pages of files exceed the limit of " + PAGES_MAX);
+        }
+        return index;
     }
 
     /** The platform in an image's config blob; empty if it names none, as that of an artifact. */

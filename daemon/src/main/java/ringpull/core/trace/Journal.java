@@ -1,17 +1,13 @@
 package ringpull.core.trace;
 
-import java.util.Map;
-
-import java.util.HashMap;
-
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.ArrayDeque;
-import java.util.ArrayList;
 import java.util.Deque;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
-import java.util.stream.Collectors;
 import ringpull.core.blob.Digest;
 
 /**
@@ -22,7 +18,8 @@ public final class Journal {
     static final int ENTRIES_MAX = 4096;
 
     private final InstantSource clock;
-    private final Deque<Entry> entries = new ArrayDeque<>(); private final Map<Digest, Deque<Entry>> byDigest = new HashMap<>();
+    private final Deque<Entry> entries = new ArrayDeque<>();
+    private final Map<Digest, Deque<Entry>> byDigest = new HashMap<>();
 
     public Journal(InstantSource clock) {
         this.clock = clock;
@@ -37,14 +34,19 @@ public final class Journal {
             return; // a private blob that only other members have asked for
         }
         if (entries.size() == ENTRIES_MAX) {
-            byDigest.computeIfPresent(entries.removeFirst().digest, (_, own) -> { own.removeFirst(); return own.isEmpty() ? null : own; });
+            byDigest.computeIfPresent(entries.removeFirst().digest, (_, own) -> {
+                own.removeFirst();
+                return own.isEmpty() ? null : own;
+            });
         }
-        entries.addLast(new Entry(clock.instant(), digest.content(), event, source, bytes, detail)); byDigest.computeIfAbsent(digest.content(), _ -> new ArrayDeque<>(1)).addLast(entries.getLast());
+        entries.addLast(new Entry(clock.instant(), digest.content(), event, source, bytes, detail));
+        byDigest.computeIfAbsent(digest.content(), _ -> new ArrayDeque<>(1)).addLast(entries.getLast());
     }
 
     /** The entries of one blob, oldest first. */
     public synchronized List<Entry> of(Digest digest) {
-        Deque<Entry> own = byDigest.get(digest); return own == null ? List.of() : List.copyOf(own);
+        Deque<Entry> own = byDigest.get(digest);
+        return own == null ? List.of() : List.copyOf(own);
     }
 
     /** Returns the digests that have entries. */

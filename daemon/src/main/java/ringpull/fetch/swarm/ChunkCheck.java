@@ -83,9 +83,7 @@ final class ChunkCheck {
 
     /** A signed statement about bytes from an authenticated origin outweighs a holder's ladder. */
     private Expected expected(int chunk, ChunkClaim.Hashes hashes, @Nullable Statement statement) {
-        Digest hash = statement == null || hashes.plain() == null
-                ? null
-                : statement.hash(chunk);
+        Digest hash = statement == null || hashes.plain() == null ? null : statement.hash(chunk);
         ChunkClaim.ByLadder byLadder = hashes.byLadder();
         boolean isAttested = statement != null && statement.reading().authentic() && statement.signature().length > 0;
         if (byLadder != null && byLadder.isRejected() && isAttested && hash != null && hash.equals(hashes.plain())) {

@@ -1,7 +1,5 @@
 package ringpull.origin.s3;
 
-import ringpull.core.manifest.ManifestJson;
-
 import java.io.FileNotFoundException;
 import java.io.IOException;
 import java.util.HashSet;
@@ -15,6 +13,7 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.Reference;
+import ringpull.core.manifest.ManifestJson;
 import ringpull.origin.url.StatedDigest;
 import software.amazon.awssdk.core.exception.SdkException;
 import software.amazon.awssdk.services.s3.S3Client;
@@ -116,8 +115,8 @@ public final class S3Objects {
                             object.key().startsWith(path) && !object.key().endsWith("/"))
                     .forEach(object -> files.put(object.key(), listed(object)));
             if (files.size() > ManifestJson.FILES_MAX) {
-                throw new IOException(
-                        name(path) + " has more than " + ManifestJson.FILES_MAX + " files: pull its subfolders separately");
+                throw new IOException(name(path) + " has more than " + ManifestJson.FILES_MAX
+                        + " files: pull its subfolders separately");
             }
             String token = Objects.requireNonNullElse(page.nextContinuationToken(), "");
             if (token.isEmpty() && !Objects.requireNonNullElse(page.isTruncated(), false)) {

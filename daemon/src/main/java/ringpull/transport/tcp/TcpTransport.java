@@ -1,11 +1,6 @@
 package ringpull.transport.tcp;
 
-import java.util.concurrent.Semaphore;
-
-import java.util.Map;
-
 import com.google.common.collect.MapMaker;
-
 import io.netty.bootstrap.Bootstrap;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.Channel;
@@ -31,9 +26,11 @@ import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.LongSupplier;
@@ -78,9 +75,9 @@ public final class TcpTransport implements Transport {
     private final ConnectionPool pool;
     private final SilentHolders silent;
 
-/** Reads queue here in their order. In the pool, each free connection would wake all that wait. */
-private final Map<InetSocketAddress, Semaphore> turns = new MapMaker().weakValues().makeMap();
-
+    /** Reads queue here in their order. In the pool, each free connection would wake all that wait. */
+    private final Map<InetSocketAddress, Semaphore> turns =
+            new MapMaker().weakValues().makeMap();
 
     /** Also stops while an event loop waits for the disk. */
     private final RunningTime runningTime;
@@ -201,7 +198,9 @@ private final Map<InetSocketAddress, Semaphore> turns = new MapMaker().weakValue
     @Override
     public void read(InetSocketAddress holder, Digest blob, ByteRange range, ReadSink sink)
             throws TransferException, InterruptedException {
-        Semaphore turn = turns.computeIfAbsent(holder, _ -> new Semaphore(limits.perHolder(), true)); turn.acquire(); SilentHolders.Reads reads = silent.begin(holder);
+        Semaphore turn = turns.computeIfAbsent(holder, _ -> new Semaphore(limits.perHolder(), true));
+        turn.acquire();
+        SilentHolders.Reads reads = silent.begin(holder);
         try {
             ByteRange rest = range;
             for (int retries = 0; rest.length() > 0; retries++) {
@@ -227,7 +226,8 @@ private final Map<InetSocketAddress, Semaphore> turns = new MapMaker().weakValue
                 rest = request.rest();
             }
         } finally {
-            silent.end(reads); turn.release();
+            silent.end(reads);
+            turn.release();
         }
     }
 

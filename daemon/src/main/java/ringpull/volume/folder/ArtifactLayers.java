@@ -97,7 +97,10 @@ public final class ArtifactLayers {
             switch (ManifestJson.parse(digest, ByteBuffer.wrap(json), "")) {
                 case ManifestJson.Parsed.Index index -> {
                     for (ManifestJson.Child child : index.manifests()) {
-                        if ((index.isPaged() || artifact.manifests().contains(child.digest().toString())) && visited.add(child.digest())) {
+                        if ((index.isPaged()
+                                        || artifact.manifests()
+                                                .contains(child.digest().toString()))
+                                && visited.add(child.digest())) {
                             collect(artifact, child.digest(), visited, isBase);
                         }
                     }

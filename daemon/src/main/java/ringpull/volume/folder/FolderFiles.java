@@ -1,14 +1,7 @@
 package ringpull.volume.folder;
 
-import java.util.TreeMap;
-
-import java.nio.charset.StandardCharsets;
-
-import java.util.concurrent.atomic.AtomicLong;
-
-import ringpull.core.blob.Digest;
-
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.FileVisitOption;
 import java.nio.file.FileVisitResult;
 import java.nio.file.Files;
@@ -24,8 +17,11 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 import ringpull.core.blob.Chunk;
+import ringpull.core.blob.Digest;
 import ringpull.core.files.PartFiles;
 import ringpull.core.manifest.ImagePart;
 import ringpull.core.manifest.ManifestJson;
@@ -191,9 +187,11 @@ public final class FolderFiles {
     }
 
     /** The attributes themselves would take ten times the memory. */
-private static Digest hash(Map<String, Object> attributes) { return Digest.of(new TreeMap<>(attributes).toString().getBytes(StandardCharsets.UTF_8)); }
+    private static Digest hash(Map<String, Object> attributes) {
+        return Digest.of(new TreeMap<>(attributes).toString().getBytes(StandardCharsets.UTF_8));
+    }
 
-private static String checked(String name, Path file) throws IOException {
+    private static String checked(String name, Path file) throws IOException {
         try {
             // Bytes that are not UTF-8 do not survive the conversion to text.
             if (name.indexOf('\uFFFD') >= 0 && !file.endsWith(name)) {
@@ -228,6 +226,11 @@ private static String checked(String name, Path file) throws IOException {
         files.forEach(
                 file -> manifest.add(file.name(), ImagePart.UNKNOWN_DIGEST, file.sizeBytes(), file.isExecutable()));
         emptyFolders.forEach(manifest::addFolder);
-        AtomicLong listBytes = new AtomicLong(); var _ = manifest.store(blob -> { listBytes.addAndGet(blob.length); return ImagePart.UNKNOWN_DIGEST; }); return distinctBytes + listBytes.get();
+        AtomicLong listBytes = new AtomicLong();
+        var _ = manifest.store(blob -> {
+            listBytes.addAndGet(blob.length);
+            return ImagePart.UNKNOWN_DIGEST;
+        });
+        return distinctBytes + listBytes.get();
     }
 }

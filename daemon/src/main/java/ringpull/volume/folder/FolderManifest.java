@@ -1,17 +1,15 @@
 package ringpull.volume.folder;
 
-import java.util.List;
-
-import java.nio.charset.StandardCharsets;
-
-import java.util.ArrayList;
-
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import java.io.IOException;import com.fasterxml.jackson.databind.util.RawValue;
+import com.fasterxml.jackson.databind.util.RawValue;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.List;
 import ringpull.core.blob.Digest;
 import ringpull.core.manifest.ManifestJson;
 
@@ -27,16 +25,18 @@ public final class FolderManifest {
 
     private static final String INDEX_TYPE = "application/vnd.oci.image.index.v1+json";
 
-/** Leaves space for the other fields of a page. */
-private static final int PAGE_BYTES_MAX = ManifestJson.BYTES_MAX - 1_024;
+    /** Leaves space for the other fields of a page. */
+    private static final int PAGE_BYTES_MAX = ManifestJson.BYTES_MAX - 1_024;
 
-private static final ObjectMapper JSON = new ObjectMapper();
+    private static final ObjectMapper JSON = new ObjectMapper();
 
-/** Each is serialized already, which needs a fifth of the memory. */
-private final List<byte[]> layers = new ArrayList<>();
+    /** Each is serialized already, which needs a fifth of the memory. */
+    private final List<byte[]> layers = new ArrayList<>();
 
-/** Receives the blobs that the list consists of. */
-public interface Blobs { Digest store(byte[] content) throws IOException; }
+    /** Receives the blobs that the list consists of. */
+    public interface Blobs {
+        Digest store(byte[] content) throws IOException;
+    }
 
     /** An empty folder is an empty archive under the folder's name. */
     public void addFolder(String name) {
@@ -62,42 +62,63 @@ public interface Blobs { Digest store(byte[] content) throws IOException; }
                 .put("size", sizeBytes);
     }
 
-/** Stores the list, and returns its digest, which is the same for the same files. */
-public Digest store(Blobs blobs) throws IOException {
-if (layers.size() <= ManifestJson.LAYERS_MAX) {
-byte[] config = CONFIG.getBytes(StandardCharsets.UTF_8);
-ObjectNode manifest = document(MANIFEST_TYPE).put("artifactType", ARTIFACT_TYPE);
-manifest.set("config", descriptor(CONFIG_TYPE, Digest.of(config), config.length));
-byte[] json = bytes(manifest, "layers", layers);
-if (json.length <= ManifestJson.BYTES_MAX) { var _ = blobs.store(config); return blobs.store(json); } }
-ObjectNode index = document(INDEX_TYPE);
-ArrayNode children = index.putArray("manifests");
-for (List<byte[]> page : pages()) {
-byte[] json = bytes(document(ManifestJson.PAGE_TYPE), "ringpull.files", page);
-ObjectNode child = descriptor(ManifestJson.PAGE_TYPE, blobs.store(json), json.length);
-// Earlier releases print the platform when they refuse the list.
-child.putObject("platform").put("os", "ringpull").put("architecture", "0.4.0-or-later");
-children.add(child); }
-return blobs.store(bytes(index)); }
+    /** Stores the list, and returns its digest, which is the same for the same files. */
+    public Digest store(Blobs blobs) throws IOException {
+        if (layers.size() <= ManifestJson.LAYERS_MAX) {
+            byte[] config = CONFIG.getBytes(StandardCharsets.UTF_8);
+            ObjectNode manifest = document(MANIFEST_TYPE).put("artifactType", ARTIFACT_TYPE);
+            manifest.set("config", descriptor(CONFIG_TYPE, Digest.of(config), config.length));
+            byte[] json = bytes(manifest, "layers", layers);
+            if (json.length <= ManifestJson.BYTES_MAX) {
+                var _ = blobs.store(config);
+                return blobs.store(json);
+            }
+        }
+        ObjectNode index = document(INDEX_TYPE);
+        ArrayNode children = index.putArray("manifests");
+        for (List<byte[]> page : pages()) {
+            byte[] json = bytes(document(ManifestJson.PAGE_TYPE), "ringpull.files", page);
+            ObjectNode child = descriptor(ManifestJson.PAGE_TYPE, blobs.store(json), json.length);
+            // Earlier releases print the platform when they refuse the list.
+            child.putObject("platform").put("os", "ringpull").put("architecture", "0.4.0-or-later");
+            children.add(child);
+        }
+        return blobs.store(bytes(index));
+    }
 
-private List<List<byte[]>> pages() throws IOException {
-List<List<byte[]>> pages = new ArrayList<>();
-int freeBytes = 0;
-for (byte[] layer : layers) {
-if (layer.length > freeBytes || pages.getLast().size() == ManifestJson.LAYERS_MAX) { pages.add(new ArrayList<>()); freeBytes = PAGE_BYTES_MAX; }
-pages.getLast().add(layer);
-freeBytes -= layer.length + 1; }
-if (pages.size() > ManifestJson.PAGES_MAX) {
-throw new IOException("the list of files exceeds the limit of " + ManifestJson.PAGES_MAX + " pages of 4 MiB: add the subfolders one by one"); }
-return pages; }
+    private List<List<byte[]>> pages() throws IOException {
+        List<List<byte[]>> pages = new ArrayList<>();
+        int freeBytes = 0;
+        for (byte[] layer : layers) {
+            if (layer.length > freeBytes || pages.getLast().size() == ManifestJson.LAYERS_MAX) {
+                pages.add(new ArrayList<>());
+                freeBytes = PAGE_BYTES_MAX;
+            }
+            pages.getLast().add(layer);
+            freeBytes -= layer.length + 1;
+        }
+        if (pages.size() > ManifestJson.PAGES_MAX) {
+            throw new IOException("the list of files exceeds the limit of " + ManifestJson.PAGES_MAX
+                    + " pages of 4 MiB: add the subfolders one by one");
+        }
+        return pages;
+    }
 
-private static ObjectNode document(String mediaType) { return JSON.createObjectNode().put("schemaVersion", 2).put("mediaType", mediaType); }
+    private static ObjectNode document(String mediaType) {
+        return JSON.createObjectNode().put("schemaVersion", 2).put("mediaType", mediaType);
+    }
 
-private static byte[] bytes(ObjectNode document, String field, List<byte[]> elements) {
-ArrayNode array = document.putArray(field);
-elements.forEach(element -> array.addRawValue(new RawValue(new String(element, StandardCharsets.UTF_8))));
-return bytes(document); }
+    private static byte[] bytes(ObjectNode document, String field, List<byte[]> elements) {
+        ArrayNode array = document.putArray(field);
+        elements.forEach(element -> array.addRawValue(new RawValue(new String(element, StandardCharsets.UTF_8))));
+        return bytes(document);
+    }
 
-private static byte[] bytes(ObjectNode node) {
-try { return JSON.writeValueAsBytes(node); } catch (JsonProcessingException e) { throw new IllegalStateException("a tree of plain values is always JSON", e); } }
+    private static byte[] bytes(ObjectNode node) {
+        try {
+            return JSON.writeValueAsBytes(node);
+        } catch (JsonProcessingException e) {
+            throw new IllegalStateException("a tree of plain values is always JSON", e);
+        }
+    }
 }

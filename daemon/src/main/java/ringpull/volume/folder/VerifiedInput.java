@@ -47,10 +47,12 @@ final class VerifiedInput extends InputStream {
 
     /** Reads the rest, verifies the whole, and returns its digest. */
     Digest finish() throws IOException, DigestMismatch {
-        if (!ended) { byte[] step = new byte[STEP_BYTES];
-        while (read(step, 0, STEP_BYTES) >= 0) {
-            // Reading updates the hash.
-        } }
+        if (!ended) {
+            byte[] step = new byte[STEP_BYTES];
+            while (read(step, 0, STEP_BYTES) >= 0) {
+                // Reading updates the hash.
+            }
+        }
         return verification.finish().digest();
     }
 

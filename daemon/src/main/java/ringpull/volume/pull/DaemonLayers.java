@@ -1,25 +1,16 @@
 package ringpull.volume.pull;
 
 import java.io.ByteArrayInputStream;
-
-import java.nio.file.LinkOption;
-
-import java.nio.file.Files;
-
-import java.nio.ByteBuffer;
-
-import ringpull.core.blob.Verification;
-
-import ringpull.core.blob.DigestMismatch;
-
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.URI;
+import java.nio.ByteBuffer;
+import java.nio.file.Files;
+import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
-import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -31,9 +22,11 @@ import ringpull.api.client.CommandFailed;
 import ringpull.api.client.ControlClient;
 import ringpull.api.client.PullStream;
 import ringpull.core.blob.Digest;
+import ringpull.core.blob.DigestMismatch;
 import ringpull.core.blob.Reason;
 import ringpull.core.blob.Reference;
 import ringpull.core.blob.Source;
+import ringpull.core.blob.Verification;
 import ringpull.core.manifest.ImagePart;
 import ringpull.host.containerd.LocalRepository;
 import ringpull.v1.Contents;
@@ -49,8 +42,8 @@ import ringpull.volume.folder.ArtifactSource;
 public final class DaemonLayers implements ArtifactSource, AutoCloseable {
     private static final int BATCHES_MAX = 4;
 
-/** A file up to this size is read from the store directly, because a request would cost more than its bytes. */
-private static final int DIRECT_BYTES_MAX = 1 << 20;
+    /** A file up to this size is read from the store directly, because a request would cost more than its bytes. */
+    private static final int DIRECT_BYTES_MAX = 1 << 20;
 
     private final ControlClient daemon;
     private final URI mirror;
@@ -67,8 +60,6 @@ private static final int DIRECT_BYTES_MAX = 1 << 20;
 
     private PullReport report = new PullReport();
     private Consumer<ImagePullEvent> listener = _ -> {};
-
-    
 
     public DaemonLayers(ControlClient daemon, URI mirror, Path store) {
         this.daemon = daemon;
@@ -169,13 +160,19 @@ private static final int DIRECT_BYTES_MAX = 1 << 20;
 
         Digest digest = layer.part().digest();
         expected.remove(digest);
-        LayerBatch batch = ahead.stream().filter(early -> early.has(digest)).findFirst().orElse(null);
-if (batch != null) {
-// The writer has skipped what is left of earlier batches.
-while (!ahead.getFirst().equals(batch)) { ahead.removeFirst().close(); }
-startAhead(BATCHES_MAX, 0);
-if (batch.take(digest)) { return stored(layer, batch.privateFile(digest), () -> releaseIfUsedUp(batch)); }
-releaseIfUsedUp(batch); }
+        LayerBatch batch =
+                ahead.stream().filter(early -> early.has(digest)).findFirst().orElse(null);
+        if (batch != null) {
+            // The writer has skipped what is left of earlier batches.
+            while (!ahead.getFirst().equals(batch)) {
+                ahead.removeFirst().close();
+            }
+            startAhead(BATCHES_MAX, 0);
+            if (batch.take(digest)) {
+                return stored(layer, batch.privateFile(digest), () -> releaseIfUsedUp(batch));
+            }
+            releaseIfUsedUp(batch);
+        }
         PullStream call = daemon.fetch(
                 request(layer).setMayBypassStore(true).build(), event -> listener.accept(withRole(event, layer)));
         startAhead(BATCHES_MAX - 1, layer.part().sizeBytes());
@@ -205,26 +202,43 @@ releaseIfUsedUp(batch); }
                         .setDigest(layer.part().digest().toString()));
     }
 
-/** @param otherBytes the size of a layer that is being downloaded outside the batches */
-private void startAhead(int batchesMax, long otherBytes) {
-long availableBytes = report.contents().getAvailableBytes();
-while (ahead.size() < batchesMax) {
-List<Layer> next = nextBatch(availableBytes - (otherBytes > availableBytes ? 0 : otherBytes) - ahead.stream().mapToLong(LayerBatch::sizeBytes).sum());
-if (next.isEmpty()) { return; }
-next.forEach(layer -> expected.remove(layer.part().digest()));
-ahead.add(new LayerBatch(daemon, next, listener)); } }
+    /** @param otherBytes the size of a layer that is being downloaded outside the batches */
+    private void startAhead(int batchesMax, long otherBytes) {
+        long availableBytes = report.contents().getAvailableBytes();
+        while (ahead.size() < batchesMax) {
+            List<Layer> next = nextBatch(availableBytes
+                    - (otherBytes > availableBytes ? 0 : otherBytes)
+                    - ahead.stream().mapToLong(LayerBatch::sizeBytes).sum());
+            if (next.isEmpty()) {
+                return;
+            }
+            next.forEach(layer -> expected.remove(layer.part().digest()));
+            ahead.add(new LayerBatch(daemon, next, listener));
+        }
+    }
 
-private List<Layer> nextBatch(long freeBytes) {
-List<Layer> batch = new ArrayList<>();
-long bytes = 0;
-for (Layer layer : expected.values()) {
-bytes += layer.part().sizeBytes();
-boolean fits = batch.isEmpty() || (batch.size() < LayerBatch.LAYERS_MAX && bytes <= LayerBatch.BYTES_MAX && layer.repository().equals(batch.getFirst().repository()));
-if (!fits || bytes > freeBytes) { break; }
-batch.add(layer); }
-return batch; }
+    private List<Layer> nextBatch(long freeBytes) {
+        List<Layer> batch = new ArrayList<>();
+        long bytes = 0;
+        for (Layer layer : expected.values()) {
+            bytes += layer.part().sizeBytes();
+            boolean fits = batch.isEmpty()
+                    || (batch.size() < LayerBatch.LAYERS_MAX
+                            && bytes <= LayerBatch.BYTES_MAX
+                            && layer.repository().equals(batch.getFirst().repository()));
+            if (!fits || bytes > freeBytes) {
+                break;
+            }
+            batch.add(layer);
+        }
+        return batch;
+    }
 
-private void releaseIfUsedUp(LayerBatch batch) { if (batch.isUsedUp() && ahead.remove(batch)) { batch.close(); } }
+    private void releaseIfUsedUp(LayerBatch batch) {
+        if (batch.isUsedUp() && ahead.remove(batch)) {
+            batch.close();
+        }
+    }
 
     /** A blob that the store has pinned for this command. */
     Content stored(Layer layer) {
@@ -243,8 +257,11 @@ private void releaseIfUsedUp(LayerBatch batch) { if (batch.isUsedUp() && ahead.r
 
             @Override
             public InputStream open() throws IOException, InterruptedException {
-                Optional<byte[]> small = stored().flatMap(file -> readSmall(file, layer.part())); if (small.isPresent()) { return new ByteArrayInputStream(small.get()); }
-if (!report.isList() && privateFile.isEmpty()) {
+                Optional<byte[]> small = stored().flatMap(file -> readSmall(file, layer.part()));
+                if (small.isPresent()) {
+                    return new ByteArrayInputStream(small.get());
+                }
+                if (!report.isList() && privateFile.isEmpty()) {
                     return mirror(layer.repository()).blob(digest);
                 }
                 // The mirror would ask the origin again whether this user may read the file.
@@ -255,21 +272,28 @@ if (!report.isList() && privateFile.isEmpty()) {
             @Override
             public void close() {
                 if (sending != null) {
-                    sending.close(); } release.run();
+                    sending.close();
+                }
+                release.run();
             }
         };
     }
 
     /** Empty if the file is large, unreadable for this user, or damaged. The daemon then sends it, and repairs it. */
-private static Optional<byte[]> readSmall(Path file, ImagePart blob) {
-if (blob.sizeBytes() > DIRECT_BYTES_MAX || !Files.isRegularFile(file, LinkOption.NOFOLLOW_LINKS)) { return Optional.empty(); }
-try (InputStream in = Files.newInputStream(file, LinkOption.NOFOLLOW_LINKS)) {
-byte[] bytes = in.readNBytes((int) blob.sizeBytes());
-var _ = Verification.of(blob.digest(), ByteBuffer.wrap(bytes));
-return Optional.of(bytes);
-} catch (IOException | DigestMismatch e) { return Optional.empty(); } }
+    private static Optional<byte[]> readSmall(Path file, ImagePart blob) {
+        if (blob.sizeBytes() > DIRECT_BYTES_MAX || !Files.isRegularFile(file, LinkOption.NOFOLLOW_LINKS)) {
+            return Optional.empty();
+        }
+        try (InputStream in = Files.newInputStream(file, LinkOption.NOFOLLOW_LINKS)) {
+            byte[] bytes = in.readNBytes((int) blob.sizeBytes());
+            var _ = Verification.of(blob.digest(), ByteBuffer.wrap(bytes));
+            return Optional.of(bytes);
+        } catch (IOException | DigestMismatch e) {
+            return Optional.empty();
+        }
+    }
 
-/** A blob that the daemon sends in this call. */
+    /** A blob that the daemon sends in this call. */
     static Content unstored(PullStream call) {
         return new Content() {
             @Override
