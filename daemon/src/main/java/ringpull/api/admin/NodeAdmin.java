@@ -108,7 +108,7 @@ public final class NodeAdmin {
         LongSummaryStatistics unnamed =
                 holdings.unnamed().mapToLong(BlobSummary::sizeBytes).summaryStatistics();
         ListReply.Builder reply = ListReply.newBuilder()
-                .setUnnamedBlobs(Math.toIntExact(unnamed.getCount()))
+                .setUnnamedBlobs(unnamed.getCount())
                 .setUnnamedBytes(unnamed.getSum());
         long asked = Math.max(
                 BLOBS_ASKED_MIN,
