@@ -49,7 +49,7 @@ packages() {
     [cc]=build-essential [go]=golang-go [podman]=podman [dockerd]=docker.io [systemctl]=systemd
     [aarch64-linux-gnu-gcc]='gcc-aarch64-linux-gnu libc6-dev-arm64-cross' [qemu-aarch64]=qemu-user
     [riscv64-linux-gnu-gcc]='gcc-riscv64-linux-gnu libc6-dev-riscv64-cross'
-    [depmod]=kmod [rdma]=iproute2 [udevadm]=udev [pvs]=lvm2
+    [depmod]=kmod [rsync]=rsync [rdma]=iproute2 [udevadm]=udev [pvs]=lvm2
     [qemu-system-x86_64]=qemu-system-x86 [zstd]=zstd [xz]=xz-utils
     [mmdebstrap]=mmdebstrap [systemd-nspawn]=systemd-container [rpm]=rpm [promtool]=prometheus
     [slurmctld]=slurmctld [slurmd]=slurmd [srun]=slurm-client [munged]=munge [unsquashfs]=squashfs-tools [squashfuse]=squashfuse

@@ -9,11 +9,13 @@ import java.util.List;
 import java.util.Random;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
+import ringpull.EndToEnd;
 import ringpull.cluster.ring.MemberId;
 import ringpull.core.blob.Chunk;
 import ringpull.core.blob.Digest;
 import ringpull.core.limits.Timeouts;
 
+@EndToEnd
 class HugeBlobTest {
     private static final int CHUNKS = 400_000;
 

@@ -107,9 +107,8 @@ public final class NodeAdmin {
         Holdings holdings = names.holdings();
         LongSummaryStatistics unnamed =
                 holdings.unnamed().mapToLong(BlobSummary::sizeBytes).summaryStatistics();
-        ListReply.Builder reply = ListReply.newBuilder()
-                .setUnnamedBlobs(unnamed.getCount())
-                .setUnnamedBytes(unnamed.getSum());
+        ListReply.Builder reply =
+                ListReply.newBuilder().setUnnamedBlobs(unnamed.getCount()).setUnnamedBytes(unnamed.getSum());
         long asked = Math.max(
                 BLOBS_ASKED_MIN,
                 HOLDERS_MAX

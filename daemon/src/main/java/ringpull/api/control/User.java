@@ -61,7 +61,11 @@ final class User {
         }
 
         private boolean isFull() {
-            return granted.stream().mapToLong(Granted::memoryBytes).sum() >= factor * GRANTED_BYTES_MAX;
+            // One long list must not lock out all other users.
+            return granted.stream()
+                            .mapToLong(names -> Math.min(GRANTED_BYTES_MAX, names.memoryBytes()))
+                            .sum()
+                    >= factor * GRANTED_BYTES_MAX;
         }
     }
 

@@ -28,7 +28,7 @@ public final class ManifestJson {
     /** Artifacts may have a layer for each file of a model or data set. */
     public static final int LAYERS_MAX = 8192;
 
-    /** Limit of files in an added folder, a hub's data set or an S3 folder. */
+    /** Limit of files in an added folder or a hub's data set. */
     public static final int FILES_MAX = 250_000;
 
     /**

@@ -96,7 +96,8 @@ public final class SharedPoints {
     }
 
     private Optional<StoredBlob> download(Digest name, long bytesMax) throws IOException, InterruptedException {
-        if (fetcher.trustedHolders(name).stream().anyMatch(holder -> holder.sizeBytes() > bytesMax)) {
+        if (!fetcher.isHeld(name)
+                || fetcher.trustedHolders(name).stream().anyMatch(holder -> holder.sizeBytes() > bytesMax)) {
             return Optional.empty();
         }
         switch (fetcher.deliver(new BlobRequest(name, ContentKind.BLOB, Optional.empty()))) {

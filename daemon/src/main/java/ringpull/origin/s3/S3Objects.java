@@ -13,7 +13,6 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.Reference;
-import ringpull.core.manifest.ManifestJson;
 import ringpull.origin.url.StatedDigest;
 import software.amazon.awssdk.core.exception.SdkException;
 import software.amazon.awssdk.services.s3.S3Client;
@@ -30,6 +29,7 @@ import software.amazon.awssdk.services.s3.model.S3Object;
 /** The objects that an {@code s3://} URL names: one object or, with a trailing slash, a whole folder. */
 public final class S3Objects {
 
+    private static final int OBJECTS_MAX = 250_000;
     private static final int PAGES_MAX = 10_000;
 
     /** Not all stores list which objects have a SHA-256. From this size on, a request to find out costs little in comparison. */
@@ -114,9 +114,9 @@ public final class S3Objects {
                     .filter(object ->
                             object.key().startsWith(path) && !object.key().endsWith("/"))
                     .forEach(object -> files.put(object.key(), listed(object)));
-            if (files.size() > ManifestJson.FILES_MAX) {
-                throw new IOException(name(path) + " has more than " + ManifestJson.FILES_MAX
-                        + " files: pull its subfolders separately");
+            if (files.size() > OBJECTS_MAX) {
+                throw new IOException(
+                        name(path) + " has more than " + OBJECTS_MAX + " files: pull its subfolders separately");
             }
             String token = Objects.requireNonNullElse(page.nextContinuationToken(), "");
             if (token.isEmpty() && !Objects.requireNonNullElse(page.isTruncated(), false)) {
