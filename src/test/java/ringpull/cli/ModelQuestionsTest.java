@@ -160,7 +160,7 @@ class ModelQuestionsTest extends DaemonFixture {
         assertThat(ran.exitCode()).isEqualTo(1);
         assertThat(ran.err())
                 .contains(TestDaemon.QUOTA_BYTES + 3000 + " bytes", TestDaemon.QUOTA_BYTES + " bytes", "[store] quota");
-        assertThat(daemon.store.list()).isEmpty();
+        assertThat(daemon.store.blobs().toList()).isEmpty();
         assertThat(daemon.origin.opens()).isZero();
         assertThat(ringpull("pull", "hf://team/Model/a.bin").exitCode()).isZero();
     }

@@ -152,7 +152,7 @@ class PinnedCommandsTest {
 
         assertThat(ran.exitCode()).isEqualTo(1);
         assertThat(ran.err()).contains("1.2 MiB", QUOTA_BYTES + " bytes");
-        assertThat(daemon.store.list()).isEmpty();
+        assertThat(daemon.store.blobs().toList()).isEmpty();
     }
 
     @Test

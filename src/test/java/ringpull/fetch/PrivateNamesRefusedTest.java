@@ -91,7 +91,7 @@ class PrivateNamesRefusedTest extends FetchFixture {
         assertThat(fetch.state()).isEqualTo(Fetch.State.FAILED);
         assertThat(fetch.releasedEnd(0)).isZero();
         assertThat(fetch.arrivedEnd(0)).isZero();
-        assertThat(store.list()).isEmpty();
+        assertThat(store.blobs()).isEmpty();
         assertThat(store.partials()).isEmpty();
     }
 
@@ -126,6 +126,6 @@ class PrivateNamesRefusedTest extends FetchFixture {
         Fetch fetch = finished(fetcher.deliver(new BlobRequest(old, ContentKind.BLOB, Optional.of(REPOSITORY))));
 
         assertThat(fetch.releasedEnd(0)).isZero();
-        assertThat(store.list()).isEmpty();
+        assertThat(store.blobs()).isEmpty();
     }
 }

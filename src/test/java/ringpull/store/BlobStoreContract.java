@@ -41,7 +41,7 @@ public abstract class BlobStoreContract extends PartialBlobContract {
         assertThat(stored.mediaType()).isEqualTo("application/x");
         assertThat(stored.sources()).containsExactly("registry.test/repository");
         assertThat(contents(store, blob.digest())).isEqualTo(blob.bytes());
-        assertThat(store.list()).extracting(StoredBlob::digest).containsExactly(blob.digest());
+        assertThat(store.blobs()).extracting(BlobSummary::digest).containsExactly(blob.digest());
         assertThat(store.partials()).isEmpty();
         assertThat(store.usage().usedBytes()).isEqualTo(size);
         assertThat(store.usage().reservedBytes()).isZero();
@@ -87,14 +87,14 @@ public abstract class BlobStoreContract extends PartialBlobContract {
         contents(store, a.digest());
 
         PartialBlob open = store.receive(half.digest(), half.size());
-        assertThat(store.list()).extracting(StoredBlob::digest).containsExactlyInAnyOrder(a.digest(), b.digest());
+        assertThat(store.blobs()).extracting(BlobSummary::digest).containsExactlyInAnyOrder(a.digest(), b.digest());
         half.deliver(open, 0);
         laterBy(Duration.ofMinutes(1));
 
         // The open partial stays, and the reader of what goes is not disturbed.
         TestBlob last = TestBlob.of(24, 2 * CHUNK - 1);
         PartialBlob two = store.receive(last.digest(), last.size());
-        assertThat(store.list()).extracting(StoredBlob::digest).containsExactly(a.digest());
+        assertThat(store.blobs()).extracting(BlobSummary::digest).containsExactly(a.digest());
         try (reader) {
             assertThat(contents(reader)).isEqualTo(b.bytes());
         }
@@ -194,7 +194,7 @@ public abstract class BlobStoreContract extends PartialBlobContract {
             @Override
             public void removed(Digest digest) {
                 hear("-" + digest);
-                store.list(); // a listener may ask the store
+                store.blobs().toList(); // a listener may ask the store
             }
 
             private void hear(String what) {

@@ -216,7 +216,7 @@ abstract class PartialBlobContract {
 
         assertThat(store.open(blob.digest())).isEmpty();
         assertThat(store.find(blob.digest())).isEmpty();
-        assertThat(store.list()).isEmpty();
+        assertThat(store.blobs()).isEmpty();
         assertThat(store.partials()).containsExactly(new BlobStore.PartialInfo(blob.digest(), CHUNK, CHUNK));
     }
 

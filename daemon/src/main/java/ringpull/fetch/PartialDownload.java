@@ -109,19 +109,14 @@ final class PartialDownload implements Arrival, AutoCloseable {
      */
     boolean openIfWhole() throws StoreFull, IOException {
         if (partial == null) {
-            for (BlobStore.PartialInfo left : store.partials()) {
-                if (left.digest().equals(digest()) && left.presentBytes() == left.sizeBytes()) {
-                    open(left.sizeBytes());
-                }
-            }
+            BlobStore.PartialInfo left = store.partial(digest()).orElse(null); if (left != null && left.presentBytes() == left.sizeBytes()) { open(left.sizeBytes()); }
         }
         return isWhole();
     }
 
     /** Whether an earlier download has left at least half of the blob. */
     boolean isHalfPresent() {
-        return store.partials().stream()
-                .anyMatch(left -> left.digest().equals(digest()) && left.presentBytes() > left.sizeBytes() / 2);
+        return store.partial(digest()).stream().anyMatch(left -> left.presentBytes() > left.sizeBytes() / 2);
     }
 
     /** Records that an attempt failed midway, so that the next sources are not blamed for the bytes that it left. */

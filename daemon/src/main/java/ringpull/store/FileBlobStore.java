@@ -248,10 +248,7 @@ public abstract class FileBlobStore implements BlobStore {
         return complete.find(digest);
     }
 
-    @Override
-    public final List<StoredBlob> list() {
-        return blobs().flatMap(blob -> find(blob.digest()).stream()).toList();
-    }
+
 
     @Override
     public final Optional<BlobSummary> summary(Digest digest) {
@@ -278,12 +275,11 @@ public final boolean hasLastingPin(Digest digest) { return pins.hasLastingPin(di
     }
 
     @Override
-    public final List<PartialInfo> partials() {
-        return added.resumable()
-                .map(file -> new PartialInfo(
-                        file.digest(), file.sizeBytes(), file.chunks().presentBytes()))
-                .toList();
-    }
+    public final List<PartialInfo> partials() { return added.resumable().map(FileBlobStore::info).toList(); }
+
+@Override public final Optional<PartialInfo> partial(Digest digest) { return partials.find(digest).filter(file -> !file.digest().isProvisional()).map(FileBlobStore::info); }
+
+private static PartialInfo info(PartialFile file) { return new PartialInfo(file.digest(), file.sizeBytes(), file.chunks().presentBytes()); }
 
     @Override
     public final Optional<BlobFile> open(Digest digest) throws IOException {

@@ -75,7 +75,9 @@ final class PartialFiles {
         return new PartialFile(digest, known.sizeBytes(), layout.partial(digest), progress, disk);
     }
 
-    Collection<PartialFile> list() {
+    Optional<PartialFile> find(Digest digest) { return Optional.ofNullable(files.get(digest)); }
+
+Collection<PartialFile> list() {
         return List.copyOf(files.values());
     }
 

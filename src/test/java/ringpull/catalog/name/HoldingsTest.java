@@ -75,11 +75,11 @@ class HoldingsTest {
                             why -> assertThat(why).contains("is mounted at /mnt"),
                             why -> assertThat(why).contains("a running download or command"));
         }
-        assertThat(store.list()).hasSize(2);
+        assertThat(store.blobs()).hasSize(2);
 
         store.pins().release(store.pins().all().getFirst());
         assertThat(remove("hf://a/b").getFreedBytes()).isEqualTo(300);
-        assertThat(store.list()).isEmpty();
+        assertThat(store.blobs()).isEmpty();
         assertThat(store.names().headers()).isEmpty();
     }
 

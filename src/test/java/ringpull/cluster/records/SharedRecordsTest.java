@@ -1,5 +1,7 @@
 package ringpull.cluster.records;
 
+import ringpull.store.BlobSummary;
+
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -73,7 +75,7 @@ class SharedRecordsTest {
         assertThat(inventory).isEmpty();
         store("first");
         assertThat(inventory).containsExactly(MARKER);
-        assertThat(store.list()).map(StoredBlob::digest).containsExactly(digest("first"));
+        assertThat(store.blobs()).map(BlobSummary::digest).containsExactly(digest("first"));
 
         records.put(KEY, store("second"), "", 6);
         store.remove(digest("first"));

@@ -78,7 +78,7 @@ class LibraryTest {
                 }
                 Files.delete(file);
                 try (Library _ = Library.start(config, store, journal, Background.ALWAYS, PERIOD)) {
-                    Await.until("the blob to go", CEILING, () -> store.list().isEmpty());
+                    Await.until("the blob to go", CEILING, () -> store.blobs().toList().isEmpty());
                 }
             }
         }
@@ -98,7 +98,7 @@ class LibraryTest {
                 Await.until("a problem", CEILING, () -> !library.problems().isEmpty());
                 assertThat(library.problems().getFirst().text())
                         .contains("weights would need a second copy", "ringpull add");
-                assertThat(store.list()).isEmpty();
+                assertThat(store.blobs()).isEmpty();
             }
         }
     }

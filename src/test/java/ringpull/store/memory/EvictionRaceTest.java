@@ -1,5 +1,7 @@
 package ringpull.store.memory;
 
+import ringpull.store.BlobSummary;
+
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
@@ -61,8 +63,8 @@ class EvictionRaceTest {
 
             arriving.store(store);
 
-            assertThat(store.list())
-                    .extracting(StoredBlob::digest)
+            assertThat(store.blobs())
+                    .extracting(BlobSummary::digest)
                     .containsExactlyInAnyOrder(used.digest(), arriving.digest());
         }
     }

@@ -54,7 +54,7 @@ class BusyDiskTest extends MountedStore {
             pin(TestBlob.of(3, 9), mount, store);
             store.makeRoom();
 
-            assertThat(store.list()).hasSize(3);
+            assertThat(store.blobs()).hasSize(3);
             assertThat(store.capacity().key()).isEqualTo("min_free");
             assertThat(store.capacity().availableBytes()).isBetween(1L, MIB / 2L);
             assertThatThrownBy(() -> mount.checkSpace(MIB))
@@ -72,7 +72,7 @@ class BusyDiskTest extends MountedStore {
 
             try (PinOwner first = store.pinOwner()) {
                 store.reserveOutside(first, 25L * MIB); // more than the quota
-                assertThat(store.list()).isEmpty();
+                assertThat(store.blobs()).isEmpty();
                 assertThatThrownBy(() -> store.reserveOutside(second, 25L * MIB))
                         .hasMessageContaining("[store] min_free")
                         .hasMessageNotContaining("quota");
@@ -97,7 +97,7 @@ class BusyDiskTest extends MountedStore {
 
             now = now.plus(Duration.ofMinutes(2));
             store.makeRoom();
-            assertThat(store.list()).isEmpty();
+            assertThat(store.blobs()).isEmpty();
         }
     }
 }

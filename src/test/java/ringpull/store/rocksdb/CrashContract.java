@@ -1,5 +1,7 @@
 package ringpull.store.rocksdb;
 
+import ringpull.store.BlobSummary;
+
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.BufferedReader;
@@ -151,7 +153,7 @@ abstract class CrashContract {
                         .as("complete blob %d", number)
                         .isPresent();
             }
-            for (StoredBlob stored : store.list()) {
+            for (BlobSummary stored : store.blobs().toList()) {
                 try (BlobFile file = store.open(stored.digest()).orElseThrow()) {
                     assertThat(read(file, new ByteRange(0, stored.sizeBytes())))
                             .isEqualTo(BLOBS.get(number(stored.digest())).bytes());
@@ -228,7 +230,7 @@ abstract class CrashContract {
 
     private void assertNothingElseIsOnDisk(RocksBlobStore store) throws IOException {
         assertThat(state().resolve("blobs/sha256").toFile().list())
-                .hasSize(store.list().size());
+                .hasSize(store.blobs().toList().size());
         assertThat(state().resolve("partial").toFile().list())
                 .hasSize(store.partials().size());
     }

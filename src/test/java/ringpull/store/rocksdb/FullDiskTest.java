@@ -1,5 +1,7 @@
 package ringpull.store.rocksdb;
 
+import ringpull.store.BlobSummary;
+
 import com.google.common.io.MoreFiles;
 
 import static org.assertj.core.api.Assertions.assertThat;
@@ -49,8 +51,8 @@ class FullDiskTest extends MountedStore {
             for (int seed = 10; seed < 14; seed++) {
                 TestBlob.of(seed, third).store(store);
             }
-            assertThat(store.list())
-                    .extracting(StoredBlob::digest)
+            assertThat(store.blobs())
+                    .extracting(BlobSummary::digest)
                     .containsExactlyInAnyOrder(
                             TestBlob.of(12, third).digest(),
                             TestBlob.of(13, third).digest());
@@ -70,7 +72,7 @@ class FullDiskTest extends MountedStore {
             TestBlob fresh = TestBlob.of(17, third);
             fresh.store(store);
 
-            assertThat(store.list()).extracting(StoredBlob::digest).containsExactly(fresh.digest());
+            assertThat(store.blobs()).extracting(BlobSummary::digest).containsExactly(fresh.digest());
             try (reader) {
                 assertThat(reader.read()).isEqualTo(read.bytes());
             }
@@ -85,14 +87,14 @@ class FullDiskTest extends MountedStore {
                 TestBlob.of(seed, 8 * CHUNK).store(store);
             }
             store.makeRoom();
-            assertThat(store.list()).as("nobody needs more").hasSize(3);
+            assertThat(store.blobs()).as("nobody needs more").hasSize(3);
 
             assertThat(Disk.create(mountPoint.resolve("filler"), free() - 8 * CHUNK))
                     .isEqualTo(Disk.Allocation.ALLOCATED);
             store.makeRoom();
 
-            assertThat(store.list())
-                    .extracting(StoredBlob::digest)
+            assertThat(store.blobs())
+                    .extracting(BlobSummary::digest)
                     .containsExactlyInAnyOrder(
                             TestBlob.of(19, 8 * CHUNK).digest(),
                             TestBlob.of(20, 8 * CHUNK).digest());
@@ -161,8 +163,8 @@ class FullDiskTest extends MountedStore {
             TestBlob.of(22, 5).store(store);
         }
         try (RocksBlobStore store = open()) {
-            assertThat(store.list())
-                    .extracting(StoredBlob::digest)
+            assertThat(store.blobs())
+                    .extracting(BlobSummary::digest)
                     .contains(
                             TestBlob.of(21, 2 * CHUNK).digest(),
                             TestBlob.of(22, 5).digest())
@@ -194,12 +196,12 @@ class FullDiskTest extends MountedStore {
                     .as("while the index is read-only").isPresent();
             fresh.store(store);
 
-            assertThat(store.list()).extracting(StoredBlob::digest).containsExactly(fresh.digest());
+            assertThat(store.blobs()).extracting(BlobSummary::digest).containsExactly(fresh.digest());
             noise.close();
             assertThat(store.partials()).isEmpty();
         }
         try (RocksBlobStore store = open()) {
-            assertThat(store.list()).extracting(StoredBlob::digest).containsExactly(fresh.digest());
+            assertThat(store.blobs()).extracting(BlobSummary::digest).containsExactly(fresh.digest());
             assertThat(store.partials()).isEmpty();
         }
     }

@@ -93,7 +93,7 @@ class HeldFileTest {
                 @Override
                 public void removed(Digest digest) {}
             });
-            assertThat(store.list()).isEmpty();
+            assertThat(store.blobs()).isEmpty();
 
             store.openContainerdFolder(Descriptor.openFolder(containerd));
 
@@ -133,11 +133,11 @@ class HeldFileTest {
             store.forgetContainerdFiles();
             store.openContainerdFolder(Descriptor.openFolder(containerd));
 
-            assertThat(store.list()).isEmpty();
+            assertThat(store.blobs()).isEmpty();
             assertThat(store.directory()).isEmptyDirectory();
             take(store, blob);
             store.forgetContainerdFiles();
-            assertThat(store.list()).isEmpty();
+            assertThat(store.blobs()).isEmpty();
             assertThat(file(blob)).hasBinaryContent(blob.bytes());
         }
     }
@@ -189,7 +189,7 @@ class HeldFileTest {
             }
             assertServed(store, blob);
             assertThat(store.usage().usedBytes()).isZero();
-            assertThat(store.list()).hasSize(1);
+            assertThat(store.blobs()).hasSize(1);
         }
         try (RocksBlobStore store = open()) {
             assertServed(store, blob);
@@ -252,7 +252,7 @@ class HeldFileTest {
             Files.write(file(blob), TestBlob.of(5, blob.size()).bytes());
             assertThatThrownBy(() -> store.adoptContainerdFile(blob.digest(), SOURCE, _ -> Optional.empty()))
                     .isInstanceOf(DigestMismatch.class);
-            assertThat(store.list()).isEmpty();
+            assertThat(store.blobs()).isEmpty();
             assertThat(store.directory()).isEmptyDirectory();
         }
     }

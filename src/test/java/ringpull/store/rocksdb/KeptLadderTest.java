@@ -119,7 +119,7 @@ class KeptLadderTest {
             return Files.exists(state.resolve("index.damaged"));
         });
         try (RocksBlobStore store = open()) {
-            assertThat(store.list()).hasSize(1 + more.get());
+            assertThat(store.blobs()).hasSize(1 + more.get());
             store.keepLadder(blob.verification());
             assertThat(store.ladder(blob.digest())).isPresent();
         }
@@ -234,7 +234,7 @@ class KeptLadderTest {
         // Were it read, it would be dropped as unreadable.
         tamper(db -> db.put(Records.key(Records.LADDER, none, 7), new byte[] {1}));
         try (RocksBlobStore store = open()) {
-            assertThat(store.list()).hasSize(2);
+            assertThat(store.blobs()).hasSize(2);
             assertThat(store.ladder(other.digest())).isPresent();
         }
         tamper(db -> assertThat(db.get(Records.key(Records.LADDER, none, 7))).isEqualTo(new byte[] {1}));

@@ -1,5 +1,7 @@
 package ringpull.store.rocksdb;
 
+import ringpull.store.BlobSummary;
+
 import static org.assertj.core.api.Assertions.assertThat;
 import static ringpull.store.TestBlob.CHUNK;
 
@@ -61,7 +63,7 @@ class LostIndexTest {
     }
 
     private static List<Digest> held(BlobStore store) {
-        return store.list().stream().map(StoredBlob::digest).toList();
+        return store.blobs().map(BlobSummary::digest).toList();
     }
 
     private void assertAllComeBack(RocksBlobStore store) throws IOException, InterruptedException {

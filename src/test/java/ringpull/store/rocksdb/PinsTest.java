@@ -1,5 +1,7 @@
 package ringpull.store.rocksdb;
 
+import ringpull.store.BlobSummary;
+
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -75,7 +77,7 @@ class PinsTest {
     }
 
     private static void assertHolds(BlobStore store, TestBlob... blobs) {
-        assertThat(store.list().stream().map(StoredBlob::digest))
+        assertThat(store.blobs().map(BlobSummary::digest))
                 .containsExactlyInAnyOrderElementsOf(
                         Stream.of(blobs).map(TestBlob::digest).toList());
     }

@@ -1,5 +1,7 @@
 package ringpull.store.rocksdb;
 
+import ringpull.store.BlobSummary;
+
 import static org.assertj.core.api.Assertions.assertThat;
 import static ringpull.store.TestBlob.CHUNK;
 
@@ -69,8 +71,8 @@ class PrivateBlobsTest {
     /** The store has this private blob and nothing else, as one file with exactly its bytes. */
     private void assertHasOnly(BlobStore store, TestBlob blob) throws Exception {
         Await.until("the blob is verified", () -> store.find(name(blob)).isPresent());
-        assertThat(store.list()).extracting(StoredBlob::digest).containsExactly(name(blob));
-        assertThat(store.list().getFirst().digest().content()).isEqualTo(blob.digest());
+        assertThat(store.blobs()).extracting(BlobSummary::digest).containsExactly(name(blob));
+        assertThat(store.blobs().toList().getFirst().digest().content()).isEqualTo(blob.digest());
         assertThat(store.partials()).isEmpty();
         assertThat(store.usage().usedBytes()).isEqualTo(blob.size());
         assertThat(store.ladder(name(blob))).contains(blob.verification().ladder());
@@ -176,8 +178,8 @@ class PrivateBlobsTest {
         storeAndClose(tailed(layer), "application/octet-stream", "registry.test/public");
 
         try (RocksBlobStore store = open()) {
-            assertThat(store.list())
-                    .extracting(StoredBlob::digest)
+            assertThat(store.blobs())
+                    .extracting(BlobSummary::digest)
                     .containsExactlyInAnyOrder(Digest.of(sameSize), Digest.of(tailed(layer)));
         }
     }

@@ -1,5 +1,7 @@
 package ringpull.store.rocksdb;
 
+import ringpull.store.BlobSummary;
+
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
@@ -69,7 +71,7 @@ class ProvisionalFilesTest {
 
             store.adopt(name, blob.verification(), owner);
 
-            assertThat(store.list()).extracting(StoredBlob::digest).containsExactly(blob.digest());
+            assertThat(store.blobs()).extracting(BlobSummary::digest).containsExactly(blob.digest());
             assertThat(owner.pinned()).containsOnlyKeys(blob.digest());
             assertThat(store.usage().usedBytes() + store.usage().reservedBytes())
                     .isEqualTo(blob.size());

@@ -1,5 +1,7 @@
 package ringpull.store.rocksdb;
 
+import ringpull.store.BlobSummary;
+
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 import static ringpull.store.TestBlob.CHUNK;
@@ -62,7 +64,7 @@ class RestartTest {
     }
 
     private static List<Digest> held(BlobStore store) {
-        return store.list().stream().map(StoredBlob::digest).toList();
+        return store.blobs().map(BlobSummary::digest).toList();
     }
 
     @Test
@@ -140,7 +142,7 @@ class RestartTest {
         try (RocksBlobStore store = RocksBlobStore.open(state, TestConfig.quota(5L * CHUNK), InstantSource.system());
                 PartialBlob next = store.receive(other.digest(), CHUNK)) {
             assertThat(next.sizeBytes()).isEqualTo(CHUNK);
-            Await.until("the others go", () -> store.list().size() == 4);
+            Await.until("the others go", () -> store.blobs().toList().size() == 4);
             assertThat(held(store))
                     .containsExactlyInAnyOrderElementsOf(
                             blobs.subList(6, 10).stream().map(TestBlob::digest).toList());

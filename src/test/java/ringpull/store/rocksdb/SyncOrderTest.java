@@ -1,5 +1,7 @@
 package ringpull.store.rocksdb;
 
+import ringpull.store.BlobSummary;
+
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIOException;
 import static ringpull.store.TestBlob.CHUNK;
@@ -145,7 +147,7 @@ class SyncOrderTest {
 
         cutPower(blob);
 
-        assertThat(store.list()).isEmpty();
+        assertThat(store.blobs()).isEmpty();
     }
 
     @Test
@@ -156,7 +158,7 @@ class SyncOrderTest {
 
         cutPower(blob);
 
-        assertThat(store.list()).isEmpty();
+        assertThat(store.blobs()).isEmpty();
     }
 
     @Test
@@ -170,7 +172,7 @@ class SyncOrderTest {
         blob.store(store);
         cutPower(blob);
 
-        assertThat(store.list()).isEmpty();
+        assertThat(store.blobs()).isEmpty();
     }
 
     @Test
@@ -199,7 +201,7 @@ class SyncOrderTest {
             TestBlob.of(10 + i, 3 * CHUNK).store(store);
         }
 
-        assertThat(store.list()).hasSize(1);
+        assertThat(store.blobs()).hasSize(1);
         assertThat(index.syncs).isEqualTo(before);
     }
 
@@ -214,7 +216,7 @@ class SyncOrderTest {
 
         assertThat(index.syncs).isOne();
         cutPower();
-        assertThat(store.list()).hasSize(100);
+        assertThat(store.blobs()).hasSize(100);
     }
 
     @Test
@@ -245,7 +247,7 @@ class SyncOrderTest {
         assertThat(store.find(blob.digest())).isEmpty();
         assertThatIOException().isThrownBy(() -> store.sync(List.of(blob.digest())));
         cutPower();
-        assertThat(store.list()).extracting(StoredBlob::digest).containsExactly(other.digest());
+        assertThat(store.blobs()).extracting(BlobSummary::digest).containsExactly(other.digest());
     }
 
     @Test
@@ -299,7 +301,7 @@ class SyncOrderTest {
 
         open();
 
-        assertThat(store.list()).containsExactlyInAnyOrderElementsOf(intact);
+        assertThat(store.blobs().flatMap(one -> store.find(one.digest()).stream())).containsExactlyInAnyOrderElementsOf(intact);
         assertThat(store.fileOf(blob.digest())).doesNotExist();
     }
 }

@@ -233,7 +233,7 @@ public final class Intake {
         Set<MemberId> staying = Handover.staying(ring);
         return store.blobs()
                 .filter(blob -> !wanted.contains(blob.digest()) && store.isEvictable(blob.digest()))
-                .filter(blob -> ring.holders(blob.digest()).stream()
+                .filter(blob -> ring.confirmed(blob.digest()).stream()
                         .anyMatch(holder -> staying.contains(holder.member().id())))
                 .collect(Comparators.least(EVICTED_MAX, Comparator.comparing(BlobSummary::lastUse)));
     }
