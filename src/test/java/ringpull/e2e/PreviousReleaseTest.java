@@ -1,19 +1,10 @@
 package ringpull.e2e;
 
-import ringpull.store.BlobStore;
-
-import ringpull.core.manifest.ManifestJson;
-
-import ringpull.store.rocksdb.FilledStore;
-
-import java.time.Instant;
-
-import com.fasterxml.jackson.databind.JsonNode;
-
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import static ringpull.e2e.Cluster.MIB;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import java.io.IOException;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -21,6 +12,7 @@ import java.net.http.HttpResponse;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
+import java.time.Instant;
 import java.util.Arrays;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
@@ -34,11 +26,14 @@ import ringpull.cli.Ran;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.PrivateNames;
 import ringpull.core.blob.TailedBlobs;
+import ringpull.core.manifest.ManifestJson;
 import ringpull.core.pki.RingSecret;
 import ringpull.demo.NodeConfig;
 import ringpull.demo.NodeProcess;
 import ringpull.origin.hub.ModelHub;
+import ringpull.store.BlobStore;
 import ringpull.store.TestBlob;
+import ringpull.store.rocksdb.FilledStore;
 
 /** Updates, rollbacks and mixed rings, with the last release and with the first, which has other formats. */
 @NeedsPrograms({"docker-registry", "git", "curl"})
@@ -166,26 +161,33 @@ class PreviousReleaseTest extends ClusterFixture {
         awaitDownloaded(first.size() + second.size());
     }
 
-    @Test void aLargeStoreAndAPinnedListOfSeveralPagesSurviveARollback() throws IOException, InterruptedException {
-NodeConfig config = config("n1", "127.0.0.1");
-int cached = BlobStore.CACHED_RECORDS + 1;
-FilledStore.fill(config.directory().resolve("state"), cached, 1, Instant.now());
-Path data = Files.createDirectory(temp.resolve("data"));
-for (int i = 0; i <= ManifestJson.LAYERS_MAX; i++) { Files.writeString(data.resolve("f" + i), "file " + i % 100); }
-NodeProcess node = cluster.start(config);
-Ran.against(node.socket(), "add", "--pin", data.toString());
-JsonNode before = Ran.against(node.socket(), "ls", "--json").json();
-assertThat(before.findValuesAsText("unnamed_blobs")).containsExactly("" + cached);
-node.stop();
+    @Test
+    void aLargeStoreAndAPinnedListOfSeveralPagesSurviveARollback() throws IOException, InterruptedException {
+        NodeConfig config = config("n1", "127.0.0.1");
+        int cached = BlobStore.CACHED_RECORDS + 1;
+        FilledStore.fill(config.directory().resolve("state"), cached, 1, Instant.now());
+        Path data = Files.createDirectory(temp.resolve("data"));
+        for (int i = 0; i <= ManifestJson.LAYERS_MAX; i++) {
+            Files.writeString(data.resolve("f" + i), "file " + i % 100);
+        }
+        NodeProcess node = cluster.start(config);
+        Ran.against(node.socket(), "add", "--pin", data.toString());
+        JsonNode before = Ran.against(node.socket(), "ls", "--json").json();
+        assertThat(before.findValuesAsText("unnamed_blobs")).containsExactly("" + cached);
+        node.stop();
 
-node = lastRelease.start(cluster, config);
-assertThat(Ran.against(node.socket(), "ls", data.toString()).out()).contains(" pinned\n");
-node.stop();
+        node = lastRelease.start(cluster, config);
+        assertThat(Ran.against(node.socket(), "ls", data.toString()).out()).contains(" pinned\n");
+        node.stop();
 
-JsonNode after = Ran.against(cluster.start(config).socket(), "ls", "--json").json();
-for (String key : List.of("unnamed_blobs", "present_bytes", "complete", "pinned_by")) { assertThat(after.findValues(key)).as(key).isNotEmpty().isEqualTo(before.findValues(key)); } }
+        JsonNode after =
+                Ran.against(cluster.start(config).socket(), "ls", "--json").json();
+        for (String key : List.of("unnamed_blobs", "present_bytes", "complete", "pinned_by")) {
+            assertThat(after.findValues(key)).as(key).isNotEmpty().isEqualTo(before.findValues(key));
+        }
+    }
 
-/** No registry has these blobs, so they can only come from the other node. */
+    /** No registry has these blobs, so they can only come from the other node. */
     @Test
     void blobsPassBothWaysInARingWithTheLastRelease() throws IOException, InterruptedException {
         NodeProcess old = lastRelease.start(cluster, config("o1", "127.0.0.1"));

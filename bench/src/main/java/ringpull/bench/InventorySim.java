@@ -19,9 +19,9 @@ import ringpull.cluster.ring.RingLimits;
 import ringpull.cluster.ring.Rumor;
 import ringpull.core.blob.Digest;
 import ringpull.core.limits.Timeouts;
-import ringpull.sim.Traffic;
 import ringpull.sim.RingSimulation;
 import ringpull.sim.SimNode;
+import ringpull.sim.Traffic;
 
 /**
  * Simulates a ring in which every blob has one holder, and measures how many of them a node finds when it has just become ready. One

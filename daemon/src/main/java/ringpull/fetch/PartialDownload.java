@@ -109,7 +109,10 @@ final class PartialDownload implements Arrival, AutoCloseable {
      */
     boolean openIfWhole() throws StoreFull, IOException {
         if (partial == null) {
-            BlobStore.PartialInfo left = store.partial(digest()).orElse(null); if (left != null && left.presentBytes() == left.sizeBytes()) { open(left.sizeBytes()); }
+            BlobStore.PartialInfo left = store.partial(digest()).orElse(null);
+            if (left != null && left.presentBytes() == left.sizeBytes()) {
+                open(left.sizeBytes());
+            }
         }
         return isWhole();
     }

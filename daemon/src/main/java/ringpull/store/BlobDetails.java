@@ -59,7 +59,10 @@ final class BlobDetails {
                 details.ifPresent(found -> cached.put(digest, found));
             }
         } catch (IOException e) {
-            log.warn("cannot read the record of {}, so it is not served; a restart repairs the index: {}", digest, e.toString());
+            log.warn(
+                    "cannot read the record of {}, so it is not served; a restart repairs the index: {}",
+                    digest,
+                    e.toString());
         }
         return details;
     }

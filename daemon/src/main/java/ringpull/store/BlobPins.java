@@ -75,12 +75,20 @@ final class BlobPins {
     }
 
     /** Whether a pin outlasts the running commands. */
-boolean hasLastingPin(Digest digest) { Pin pin = pins.get(digest); return pin != null && pin.owners.stream().anyMatch(owner -> owner != PinOwner.Kind.COMMAND); }
+    boolean hasLastingPin(Digest digest) {
+        Pin pin = pins.get(digest);
+        return pin != null && pin.owners.stream().anyMatch(owner -> owner != PinOwner.Kind.COMMAND);
+    }
 
-/** False if the blob is not stored. */
-boolean lacksOrigin(Digest digest) { return complete.blobs.find(digest).filter(blob -> !blob.has(BlobSummaries.HAS_ORIGIN)).isPresent(); }
+    /** False if the blob is not stored. */
+    boolean lacksOrigin(Digest digest) {
+        return complete.blobs
+                .find(digest)
+                .filter(blob -> !blob.has(BlobSummaries.HAS_ORIGIN))
+                .isPresent();
+    }
 
-boolean isPinnedBy(Digest digest, PinOwner.Kind owner) {
+    boolean isPinnedBy(Digest digest, PinOwner.Kind owner) {
         Pin pin = pins.get(digest);
         return pin != null && pin.owners.contains(owner);
     }
@@ -88,9 +96,10 @@ boolean isPinnedBy(Digest digest, PinOwner.Kind owner) {
     /** Whether a stored blob must not depend on a file that another program may delete. */
     boolean needsOwnFile(Digest digest) {
         Pin pin = pins.get(digest);
-        
+
         return pin != null
-                && complete.has(digest) && (lacksOrigin(digest)
+                && complete.has(digest)
+                && (lacksOrigin(digest)
                         || pin.owners.stream()
                                 .anyMatch(owner -> owner != PinOwner.Kind.COMMAND && owner != PinOwner.Kind.PREFETCH));
     }

@@ -84,7 +84,8 @@ final class BlobRows {
             firstFree = next(row);
             return row;
         }
-        if (2 * end >= buckets.length) { buckets = new int[2 * buckets.length];
+        if (2 * end >= buckets.length) {
+            buckets = new int[2 * buckets.length];
             Arrays.fill(buckets, NONE);
             for (int row = 0; row < end; row++) {
                 link(row);

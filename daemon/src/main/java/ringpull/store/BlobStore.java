@@ -32,7 +32,6 @@ public interface BlobStore extends AutoCloseable {
     /** A number that changes with every write to a complete blob's file; 0 if the file is missing. */
     long stamp(Digest digest) throws IOException;
 
-
     /** Like {@link #find}, but never reads the index. */
     Optional<BlobSummary> summary(Digest digest);
 
@@ -45,8 +44,8 @@ public interface BlobStore extends AutoCloseable {
     /** Every blob that is partly here, in no order. */
     List<PartialInfo> partials();
 
-/** One of the {@link #partials}. */
-Optional<PartialInfo> partial(Digest digest);
+    /** One of the {@link #partials}. */
+    Optional<PartialInfo> partial(Digest digest);
 
     /**
      * The ladder of a complete blob; empty if there is none, as for blobs that an earlier release stored. It was verified once,

@@ -160,7 +160,11 @@ public final class BlobSummaries {
 
     /** Like {@link #stream}, the least recently used first. Skips blobs that are used meanwhile. Sorts numbers, to save memory. */
     Stream<Row> oldestFirst(IntPredicate selects) {
-        int[] selected = IntStream.range(0, end()).filter(row -> isSelected(row, selects)).toArray(); long[] times = Arrays.stream(selected).mapToLong(this::lastUse).toArray(); long[] sorted = times.clone();
+        int[] selected = IntStream.range(0, end())
+                .filter(row -> isSelected(row, selects))
+                .toArray();
+        long[] times = Arrays.stream(selected).mapToLong(this::lastUse).toArray();
+        long[] sorted = times.clone();
         Arrays.sort(sorted);
         int[] order = new int[times.length];
         int[] ties = new int[times.length];
@@ -188,9 +192,13 @@ public final class BlobSummaries {
         return low;
     }
 
-    private synchronized boolean isSelected(int row, IntPredicate selects) { return matches(flags(row), selects); }
+    private synchronized boolean isSelected(int row, IntPredicate selects) {
+        return matches(flags(row), selects);
+    }
 
-private synchronized long lastUse(int row) { return rows.get(row, LAST_USE); }
+    private synchronized long lastUse(int row) {
+        return rows.get(row, LAST_USE);
+    }
 
     private synchronized Optional<Row> read(int row, IntPredicate selects) {
         return matches(flags(row), selects)

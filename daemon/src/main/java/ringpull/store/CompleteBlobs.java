@@ -196,7 +196,9 @@ final class CompleteBlobs {
     }
 
     /** Drops the blob if it is away, so that its old record cannot describe a new file. */
-    synchronized void forgetAway(Digest digest) throws IOException { if (away.containsKey(digest)) { drop(digest);
+    synchronized void forgetAway(Digest digest) throws IOException {
+        if (away.containsKey(digest)) {
+            drop(digest);
             removals.beforeReuse(digest);
         }
     }
@@ -275,7 +277,10 @@ final class CompleteBlobs {
     /** Links a verified file of containerd or a library, replacing the store's own copy. Its owner has synced it. */
     synchronized void link(StoredBlob blob, Ladder ladder, Path file) throws IOException {
         Digest digest = blob.digest();
-        StoredBlob before = find(digest).orElse(null); if (before == null && has(digest)) { throw new IOException("the record of " + digest + " cannot be read"); }
+        StoredBlob before = find(digest).orElse(null);
+        if (before == null && has(digest)) {
+            throw new IOException("the record of " + digest + " cannot be read");
+        }
         removals.beforeReuse(digest);
         layout.publishLink(digest, file);
         away.remove(digest);

@@ -1,24 +1,20 @@
 package ringpull.store;
 
 import com.google.common.collect.Iterables;
-
-import java.util.HashMap;
-
-import ringpull.core.blob.Digest;
-
-import java.util.Map;
-
 import com.google.common.collect.Iterators;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.ArrayDeque;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.Iterator;
 import java.util.List;
+import java.util.Map;
 import java.util.Queue;
 import java.util.function.Function;
 import java.util.function.IntPredicate;
+import ringpull.core.blob.Digest;
 
 /**
  * The next victims among one kind of unpinned blobs. Computing the {@link EvictionOrder} reads all of them, so a large store computes it
@@ -43,7 +39,11 @@ final class EvictionQueue {
     private Instant expiresAt = Instant.MIN;
     private long reorderings;
 
-    private record Victim(Quota.Candidate candidate, EvictionOrder.Group group) { boolean isIrreplaceable() { return group == EvictionOrder.Group.IRREPLACEABLE; } }
+    private record Victim(Quota.Candidate candidate, EvictionOrder.Group group) {
+        boolean isIrreplaceable() {
+            return group == EvictionOrder.Group.IRREPLACEABLE;
+        }
+    }
 
     /** @param anyOf selects the blobs that have one of these {@link BlobSummaries} flags */
     EvictionQueue(int anyOf, BlobSummaries blobs, BlobPins pins, Evictions evictions, InstantSource clock) {
@@ -115,17 +115,25 @@ final class EvictionQueue {
                         partials.stream().sorted(byUse).iterator()),
                 byUse);
         Function<Quota.Candidate, EvictionOrder.Copies> ring = evictions.copies();
-Map<Digest, EvictionOrder.Copies> reliedOn = new HashMap<>();
-List<Quota.Candidate> victims = evictions.choose(needed.plus(new Amount(queued, 0)), oldestFirst, total.bytes(), blob -> {
-EvictionOrder.Copies copies = ring.apply(blob);
-if (!copies.isKeeper()) { reliedOn.put(blob.digest(), copies); }
-return copies; });
-for (Quota.Candidate blob : Iterables.limit(victims, (int) queued)) {
-Victim victim = new Victim(blob, EvictionOrder.group(blob.loss(), reliedOn.getOrDefault(blob.digest(), EvictionOrder.Copies.NONE)));
-if (!queue.isEmpty() && victim.isIrreplaceable() != queue.element().isIrreplaceable()) { break; // other blobs will have become cold by then
-}
-queue.add(victim); }
-expiresAt = clock.instant().plus(LIFETIME_PER_BLOB.multipliedBy(storeBlobs));
-return victims;
+        Map<Digest, EvictionOrder.Copies> reliedOn = new HashMap<>();
+        List<Quota.Candidate> victims =
+                evictions.choose(needed.plus(new Amount(queued, 0)), oldestFirst, total.bytes(), blob -> {
+                    EvictionOrder.Copies copies = ring.apply(blob);
+                    if (!copies.isKeeper()) {
+                        reliedOn.put(blob.digest(), copies);
+                    }
+                    return copies;
+                });
+        for (Quota.Candidate blob : Iterables.limit(victims, (int) queued)) {
+            Victim victim = new Victim(
+                    blob,
+                    EvictionOrder.group(blob.loss(), reliedOn.getOrDefault(blob.digest(), EvictionOrder.Copies.NONE)));
+            if (!queue.isEmpty() && victim.isIrreplaceable() != queue.element().isIrreplaceable()) {
+                break; // other blobs will have become cold by then
+            }
+            queue.add(victim);
+        }
+        expiresAt = clock.instant().plus(LIFETIME_PER_BLOB.multipliedBy(storeBlobs));
+        return victims;
     }
 }

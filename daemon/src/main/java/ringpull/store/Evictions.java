@@ -1,9 +1,5 @@
 package ringpull.store;
 
-import ringpull.core.limits.Caches;
-
-import java.util.Set;
-
 import java.io.IOException;
 import java.time.InstantSource;
 import java.util.ArrayList;
@@ -14,12 +10,14 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Function;
 import java.util.function.LongFunction;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import ringpull.core.blob.Digest;
+import ringpull.core.limits.Caches;
 import ringpull.core.limits.FoldedLog;
 
 /** Evicts blobs in the {@link EvictionOrder}, and counts them. Thread-safe. */
@@ -31,12 +29,12 @@ public final class Evictions {
 
     private static final int SUPERSEDED_AHEAD_MAX = 65_536;
 
-private final InstantSource clock;
+    private final InstantSource clock;
     private final BlobSummaries blobs;
     private final BlobPins pins;
 
-/** Superseded blobs that were not stored then, such as a delta that is about to be downloaded. */
-private final Set<Digest> supersededAhead = Caches.set(SUPERSEDED_AHEAD_MAX);
+    /** Superseded blobs that were not stored then, such as a delta that is about to be downloaded. */
+    private final Set<Digest> supersededAhead = Caches.set(SUPERSEDED_AHEAD_MAX);
 
     /** All unpinned blobs. */
     final EvictionQueue unpinned;
@@ -91,7 +89,12 @@ private final Set<Digest> supersededAhead = Caches.set(SUPERSEDED_AHEAD_MAX);
     }
 
     private void setSuperseded(Collection<Digest> digests, boolean isOn) {
-        for (Digest digest : digests) { if (!isOn) { supersededAhead.remove(digest); } else if (!blobs.has(digest)) { supersededAhead.add(digest); }
+        for (Digest digest : digests) {
+            if (!isOn) {
+                supersededAhead.remove(digest);
+            } else if (!blobs.has(digest)) {
+                supersededAhead.add(digest);
+            }
             if (blobs.set(digest, BlobSummaries.SUPERSEDED, isOn)) {
                 pins.reorderings.incrementAndGet();
             }
@@ -99,16 +102,27 @@ private final Set<Digest> supersededAhead = Caches.set(SUPERSEDED_AHEAD_MAX);
     }
 
     final class Arrivals implements BlobStore.Listener {
-@Override public void added(StoredBlob blob) { if (supersededAhead.remove(blob.digest())) { blobs.set(blob.digest(), BlobSummaries.SUPERSEDED, true); } }
+        @Override
+        public void added(StoredBlob blob) {
+            if (supersededAhead.remove(blob.digest())) {
+                blobs.set(blob.digest(), BlobSummaries.SUPERSEDED, true);
+            }
+        }
 
-@Override public void removed(Digest digest) {} }
+        @Override
+        public void removed(Digest digest) {}
+    }
 
-/** Looks up the other members' copies, for one choice of victims. */
+    /** Looks up the other members' copies, for one choice of victims. */
     Function<Quota.Candidate, EvictionOrder.Copies> copies() {
         return copies.get().compose(Quota.Candidate::digest);
     }
 
-    List<Quota.Candidate> choose(Amount needed, Iterator<Quota.Candidate> oldestFirst, long totalBytes, Function<Quota.Candidate, EvictionOrder.Copies> lookup) {
+    List<Quota.Candidate> choose(
+            Amount needed,
+            Iterator<Quota.Candidate> oldestFirst,
+            long totalBytes,
+            Function<Quota.Candidate, EvictionOrder.Copies> lookup) {
         return EvictionOrder.choose(needed, oldestFirst, totalBytes, clock.instant(), Quota.Candidate::loss, lookup);
     }
 

@@ -1,7 +1,5 @@
 package ringpull.store;
 
-import ringpull.catalog.name.Arrivals;
-
 import com.google.common.base.Preconditions;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -19,6 +17,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import ringpull.catalog.name.Arrivals;
 import ringpull.core.blob.BlobFile;
 import ringpull.core.blob.Chunk;
 import ringpull.core.blob.Digest;
@@ -86,7 +85,8 @@ public abstract class FileBlobStore implements BlobStore {
         complete = new CompleteBlobs(layout, index, removals, clock, contents.blobs());
         sync = new BlobSync(layout, complete, removals);
         pins = new BlobPins(complete, clock);
-        evictions = new Evictions(contents.blobs(), pins, clock); complete.listen(evictions.new Arrivals());
+        evictions = new Evictions(contents.blobs(), pins, clock);
+        complete.listen(evictions.new Arrivals());
         Quota quota = new Quota(directory, limits, evictions, pins.outsideBytes);
         partials = new PartialFiles(layout, index, removals, quota, complete, pins, disk, clock, contents.partials());
         tags = new IndexedTags(contents.tags(), index, disk, complete::has);
@@ -248,8 +248,6 @@ public abstract class FileBlobStore implements BlobStore {
         return complete.find(digest);
     }
 
-
-
     @Override
     public final Optional<BlobSummary> summary(Digest digest) {
         return complete.blobs.find(digest).map(BlobSummaries.Row::summary);
@@ -271,15 +269,25 @@ public abstract class FileBlobStore implements BlobStore {
     }
 
     /** Whether the blob has a pin that outlasts the running commands. */
-public final boolean hasLastingPin(Digest digest) { return pins.hasLastingPin(digest);
+    public final boolean hasLastingPin(Digest digest) {
+        return pins.hasLastingPin(digest);
     }
 
     @Override
-    public final List<PartialInfo> partials() { return added.resumable().map(FileBlobStore::info).toList(); }
+    public final List<PartialInfo> partials() {
+        return added.resumable().map(FileBlobStore::info).toList();
+    }
 
-@Override public final Optional<PartialInfo> partial(Digest digest) { return partials.find(digest).filter(file -> !file.digest().isProvisional()).map(FileBlobStore::info); }
+    @Override
+    public final Optional<PartialInfo> partial(Digest digest) {
+        return partials.find(digest)
+                .filter(file -> !file.digest().isProvisional())
+                .map(FileBlobStore::info);
+    }
 
-private static PartialInfo info(PartialFile file) { return new PartialInfo(file.digest(), file.sizeBytes(), file.chunks().presentBytes()); }
+    private static PartialInfo info(PartialFile file) {
+        return new PartialInfo(file.digest(), file.sizeBytes(), file.chunks().presentBytes());
+    }
 
     @Override
     public final Optional<BlobFile> open(Digest digest) throws IOException {

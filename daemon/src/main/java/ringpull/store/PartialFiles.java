@@ -12,6 +12,7 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
+import ringpull.core.blob.Chunk;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.Ladder;
 import ringpull.core.blob.Source;
@@ -75,9 +76,11 @@ final class PartialFiles {
         return new PartialFile(digest, known.sizeBytes(), layout.partial(digest), progress, disk);
     }
 
-    Optional<PartialFile> find(Digest digest) { return Optional.ofNullable(files.get(digest)); }
+    Optional<PartialFile> find(Digest digest) {
+        return Optional.ofNullable(files.get(digest));
+    }
 
-Collection<PartialFile> list() {
+    Collection<PartialFile> list() {
         return List.copyOf(files.values());
     }
 
@@ -190,7 +193,7 @@ Collection<PartialFile> list() {
         }
         boolean begun = false;
         try {
-            Disk.Allocation allocation = disk.call(() -> {
+            DiskThreads.Task<Disk.Allocation> allocate = () -> {
                 evict(forFile.first());
                 evictions.evictFor(
                         sizeBytes,
@@ -199,7 +202,14 @@ Collection<PartialFile> list() {
                 noteEviction(victims.first());
                 removals.beforeReuse(digest);
                 return Disk.create(layout.partial(digest), sizeBytes);
-            });
+            };
+            // Every other new download waits for this one, and a switch of threads takes longer than creating a small
+            // file.
+            boolean isQuick = sizeBytes <= Chunk.SIZE_BYTES
+                    && victims.first().isEmpty()
+                    && forFile.first().isEmpty()
+                    && !removals.isPending(digest);
+            Disk.Allocation allocation = isQuick ? allocate.run() : disk.call(allocate);
             if (allocation == Disk.Allocation.FULL) {
                 throw quota.refused(digest.toString(), sizeBytes);
             }

@@ -196,7 +196,8 @@ final class Quota {
         return evictions.choose(
                 new Amount(0, excessBytes),
                 candidates.iterator(),
-                Candidate.total(candidates).bytes(), evictions.copies());
+                Candidate.total(candidates).bytes(),
+                evictions.copies());
     }
 
     /** The file system refused although the figures allowed it. */

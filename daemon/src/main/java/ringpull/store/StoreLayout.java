@@ -1,19 +1,7 @@
 package ringpull.store;
 
-import java.util.stream.Gatherers;
-
-import java.io.UncheckedIOException;
-
-import java.util.Iterator;
-
-import java.util.stream.Stream;
-
-import java.util.List;
-
-import java.util.Objects;
-
 import java.io.IOException;
-import java.nio.file.DirectoryStream;
+import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
@@ -24,10 +12,15 @@ import java.nio.file.attribute.PosixFilePermissions;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.Iterator;
+import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
+import java.util.stream.Gatherers;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import ringpull.core.blob.Digest;
@@ -55,9 +48,10 @@ final class StoreLayout {
     /** Reported as the size of a file that is a symbolic link. */
     static final long LINK_BYTES = -1;
 
-    private static final int FILES_PER_BATCH = 128; private static final int BATCHES_AHEAD = 8;
+    private static final int FILES_PER_BATCH = 128;
+    private static final int BATCHES_AHEAD = 8;
 
-private final Path blobs;
+    private final Path blobs;
     private final Path partials;
     private final Path containerdFolder;
     private final Path library;
@@ -208,19 +202,47 @@ private final Path blobs;
     }
 
     private record Entry(Path path, Optional<Digest> digest, BasicFileAttributes attributes) {
-static Entry read(Path path, Function<String, Optional<Digest>> name) {
-try { return new Entry(path, name.apply(path.getFileName().toString()), Files.readAttributes(path, BasicFileAttributes.class, LinkOption.NOFOLLOW_LINKS)); }
-catch (IOException e) { throw new UncheckedIOException(e); } } }
+        static Entry read(Path path, Function<String, Optional<Digest>> name) {
+            try {
+                return new Entry(
+                        path,
+                        name.apply(path.getFileName().toString()),
+                        Files.readAttributes(path, BasicFileAttributes.class, LinkOption.NOFOLLOW_LINKS));
+            } catch (IOException e) {
+                throw new UncheckedIOException(e);
+            }
+        }
+    }
 
-/** Other threads read the attributes ahead, because that takes most of a large store's start. The visitor runs on this one. */
-private static void visit(Path directory, Function<String, Optional<Digest>> name, Visitor visitor) throws IOException {
-try (Stream<Path> paths = Files.list(directory)) {
-Iterator<List<Entry>> batches = paths.gather(Gatherers.windowFixed(FILES_PER_BATCH)).gather(Gatherers.mapConcurrent(BATCHES_AHEAD, batch -> batch.stream().map(path -> Entry.read(path, name)).toList())).iterator();
-while (batches.hasNext()) { for (Entry entry : batches.next()) { visit(entry, visitor); } }
-} catch (UncheckedIOException e) { throw Objects.requireNonNull(e.getCause()); } }
+    /** Other threads read the attributes ahead, because that takes most of a large store's start. The visitor runs on this one. */
+    private static void visit(Path directory, Function<String, Optional<Digest>> name, Visitor visitor)
+            throws IOException {
+        try (Stream<Path> paths = Files.list(directory)) {
+            Iterator<List<Entry>> batches = paths.gather(Gatherers.windowFixed(FILES_PER_BATCH))
+                    .gather(Gatherers.mapConcurrent(
+                            BATCHES_AHEAD,
+                            batch -> batch.stream()
+                                    .map(path -> Entry.read(path, name))
+                                    .toList()))
+                    .iterator();
+            while (batches.hasNext()) {
+                for (Entry entry : batches.next()) {
+                    visit(entry, visitor);
+                }
+            }
+        } catch (UncheckedIOException e) {
+            throw Objects.requireNonNull(e.getCause());
+        }
+    }
 
-private static void visit(Entry entry, Visitor visitor) throws IOException {
-if (entry.digest.isPresent() && (entry.attributes.isRegularFile() || entry.attributes.isSymbolicLink())) { visitor.visit(entry.digest.get(), entry.attributes); }
-else if (entry.attributes.isDirectory()) { log.warn("ignoring {}: it is not a blob", entry.path); }
-else { log.warn("removing {}: it is not a blob", entry.path); Files.deleteIfExists(entry.path); } }
+    private static void visit(Entry entry, Visitor visitor) throws IOException {
+        if (entry.digest.isPresent() && (entry.attributes.isRegularFile() || entry.attributes.isSymbolicLink())) {
+            visitor.visit(entry.digest.get(), entry.attributes);
+        } else if (entry.attributes.isDirectory()) {
+            log.warn("ignoring {}: it is not a blob", entry.path);
+        } else {
+            log.warn("removing {}: it is not a blob", entry.path);
+            Files.deleteIfExists(entry.path);
+        }
+    }
 }

@@ -226,8 +226,7 @@ public final class UserShare {
     }
 
     private boolean discard(Digest digest) throws StoreFull {
-        if (pins.lacksOrigin(digest)
-                && !store.evictions().isHeldElsewhere(digest)) {
+        if (pins.lacksOrigin(digest) && !store.evictions().isHeldElsewhere(digest)) {
             return false;
         }
         try {

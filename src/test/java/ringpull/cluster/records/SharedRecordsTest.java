@@ -1,7 +1,5 @@
 package ringpull.cluster.records;
 
-import ringpull.store.BlobSummary;
-
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -20,6 +18,7 @@ import ringpull.core.blob.Digest;
 import ringpull.core.blob.ImageName;
 import ringpull.core.blob.NameMark;
 import ringpull.store.BlobStore;
+import ringpull.store.BlobSummary;
 import ringpull.store.StoredBlob;
 import ringpull.store.TagRecords.TagRecord;
 import ringpull.store.WholeBlobs;

@@ -151,11 +151,18 @@ class HolderSearchTest {
         assertThat(requests).isZero();
     }
 
-@Test void aBlobThatHasMovedIsFoundAgain() {
-start(NODES, node -> node.unannounced.put(blob(node, 0), 5L));
-SimNode asker = nodes.getFirst(); Digest moving = digest(7);
-for (SimNode holder : List.of(nodes.get(50), nodes.get(60), nodes.get(50))) {
-holder.unannounced.put(moving, 5L); asker.find(moving); simulation.run(15);
-assertThat(asker.ring().holders(moving)).containsExactly(new Holders.Holder(holder.member(), 5));
-holder.unannounced.remove(moving); asker.ring().disown(holder.member().id(), moving); } }
+    @Test
+    void aBlobThatHasMovedIsFoundAgain() {
+        start(NODES, node -> node.unannounced.put(blob(node, 0), 5L));
+        SimNode asker = nodes.getFirst();
+        Digest moving = digest(7);
+        for (SimNode holder : List.of(nodes.get(50), nodes.get(60), nodes.get(50))) {
+            holder.unannounced.put(moving, 5L);
+            asker.find(moving);
+            simulation.run(15);
+            assertThat(asker.ring().holders(moving)).containsExactly(new Holders.Holder(holder.member(), 5));
+            holder.unannounced.remove(moving);
+            asker.ring().disown(holder.member().id(), moving);
+        }
+    }
 }

@@ -78,7 +78,10 @@ class LibraryTest {
                 }
                 Files.delete(file);
                 try (Library _ = Library.start(config, store, journal, Background.ALWAYS, PERIOD)) {
-                    Await.until("the blob to go", CEILING, () -> store.blobs().toList().isEmpty());
+                    Await.until(
+                            "the blob to go",
+                            CEILING,
+                            () -> store.blobs().toList().isEmpty());
                 }
             }
         }

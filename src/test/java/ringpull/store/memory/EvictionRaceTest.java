@@ -1,7 +1,5 @@
 package ringpull.store.memory;
 
-import ringpull.store.BlobSummary;
-
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
@@ -15,10 +13,10 @@ import org.junit.jupiter.api.io.TempDir;
 import ringpull.core.blob.PrivateNames;
 import ringpull.core.config.Config;
 import ringpull.core.config.TestConfig;
+import ringpull.store.BlobSummary;
 import ringpull.store.FileBlobStore;
 import ringpull.store.Index;
 import ringpull.store.StoreFull;
-import ringpull.store.StoredBlob;
 import ringpull.store.TestBlob;
 
 /** A reader uses a blob after the store has chosen it for eviction. */

@@ -1,7 +1,5 @@
 package ringpull.store.rocksdb;
 
-import ringpull.store.BlobSummary;
-
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.BufferedReader;
@@ -31,9 +29,9 @@ import ringpull.core.blob.LadderVerification;
 import ringpull.core.blob.Rungs;
 import ringpull.core.blob.Verification;
 import ringpull.store.BlobStore;
+import ringpull.store.BlobSummary;
 import ringpull.store.PartialBlob;
 import ringpull.store.StoreFull;
-import ringpull.store.StoredBlob;
 import ringpull.store.TestBlob;
 
 /** A process that fills a store is cut off again and again, and the store is true each time. */

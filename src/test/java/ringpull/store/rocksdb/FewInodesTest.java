@@ -1,17 +1,13 @@
 package ringpull.store.rocksdb;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import java.nio.file.Files;
-
-import java.util.List;
-
-import java.time.Instant;
-
-import static org.assertj.core.api.Assertions.assertThat;
-
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Instant;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 import ringpull.core.blob.Digest;
 import ringpull.host.os.Disk;
@@ -40,16 +36,21 @@ class FewInodesTest extends MountedStore {
         }
     }
 
-@Test void recordsAreReadWhileTheIndexCannotBeWritten() throws IOException, Database.Damaged {
-FilledStore.fill(mountPoint.resolve("state"), 2, 100, Instant.EPOCH);
-Database database = new Database(mountPoint.resolve("state/index"));
-try (RocksIndex index = RocksIndex.open(database)) {
-assertThatThrownBy(() -> Files.write(mountPoint.resolve("other"), new byte[32 << 20])).isInstanceOf(IOException.class);
-assertThatThrownBy(() -> index.ladder(FilledStore.digest(0), List.of(new byte[8 << 20]))).isInstanceOf(IOException.class);
+    @Test
+    void recordsAreReadWhileTheIndexCannotBeWritten() throws IOException, Database.Damaged {
+        FilledStore.fill(mountPoint.resolve("state"), 2, 100, Instant.EPOCH);
+        Database database = new Database(mountPoint.resolve("state/index"));
+        try (RocksIndex index = RocksIndex.open(database)) {
+            assertThatThrownBy(() -> Files.write(mountPoint.resolve("other"), new byte[32 << 20]))
+                    .isInstanceOf(IOException.class);
+            assertThatThrownBy(() -> index.ladder(FilledStore.digest(0), List.of(new byte[8 << 20])))
+                    .isInstanceOf(IOException.class);
 
-assertThat(index.blob(FilledStore.digest(1))).isPresent();
+            assertThat(index.blob(FilledStore.digest(1))).isPresent();
 
-Files.delete(mountPoint.resolve("other"));
-index.remove(FilledStore.digest(1));
-assertThat(index.blob(FilledStore.digest(1))).isEmpty(); } }
+            Files.delete(mountPoint.resolve("other"));
+            index.remove(FilledStore.digest(1));
+            assertThat(index.blob(FilledStore.digest(1))).isEmpty();
+        }
+    }
 }

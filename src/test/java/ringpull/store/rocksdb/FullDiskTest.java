@@ -1,14 +1,11 @@
 package ringpull.store.rocksdb;
 
-import ringpull.store.BlobSummary;
-
-import com.google.common.io.MoreFiles;
-
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 import static org.junit.jupiter.api.Assertions.fail;
 import static ringpull.store.TestBlob.CHUNK;
 
+import com.google.common.io.MoreFiles;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -18,9 +15,9 @@ import ringpull.core.blob.BlobFile;
 import ringpull.core.config.TestConfig;
 import ringpull.host.os.Disk;
 import ringpull.host.os.TestMount;
+import ringpull.store.BlobSummary;
 import ringpull.store.PartialBlob;
 import ringpull.store.StoreFull;
-import ringpull.store.StoredBlob;
 import ringpull.store.TestBlob;
 
 /** A file system of its own that is really full. */
@@ -110,7 +107,10 @@ class FullDiskTest extends MountedStore {
             TestBlob blob = TestBlob.of(3, CHUNK);
             assertThatExceptionOfType(StoreFull.class)
                     .isThrownBy(() -> store.receive(blob.digest(), blob.size()))
-                    .withMessageContaining("free inodes on"); assertThat(store.usage().reservedBytes()).isZero(); assertThat(store.partials()).isEmpty(); MoreFiles.deleteRecursively(crowd);
+                    .withMessageContaining("free inodes on");
+            assertThat(store.usage().reservedBytes()).isZero();
+            assertThat(store.partials()).isEmpty();
+            MoreFiles.deleteRecursively(crowd);
             blob.store(store);
             assertThat(store.find(blob.digest())).isPresent();
         }
@@ -193,7 +193,8 @@ class FullDiskTest extends MountedStore {
             exhaustIndex(noise, filler);
 
             assertThat(store.ladder(old.digest()))
-                    .as("while the index is read-only").isPresent();
+                    .as("while the index is read-only")
+                    .isPresent();
             fresh.store(store);
 
             assertThat(store.blobs()).extracting(BlobSummary::digest).containsExactly(fresh.digest());

@@ -164,21 +164,32 @@ class ManyBlobsTest {
         }
     }
 
-@Test void aQueueDoesNotReachAnOnlyCopyWhileOtherBlobsBecomeCold() throws IOException, StoreFull {
-FilledStore.fill(state, BLOBS, SIZE, OLD);
-try (RocksBlobStore store = open((long) BLOBS * SIZE, 2 * BLOBS); PinOwner owner = store.pinOwner()) {
-owner.pin(IntStream.range(20, BLOBS).boxed().collect(Collectors.toMap(FilledStore::digest, _ -> (long) SIZE)));
-store.noteSource(FilledStore.digest(0), StoredBlob.ADDED);
-for (int i = 0; i < 15; i++) { download(store); }
+    @Test
+    void aQueueDoesNotReachAnOnlyCopyWhileOtherBlobsBecomeCold() throws IOException, StoreFull {
+        FilledStore.fill(state, BLOBS, SIZE, OLD);
+        try (RocksBlobStore store = open((long) BLOBS * SIZE, 2 * BLOBS);
+                PinOwner owner = store.pinOwner()) {
+            owner.pin(IntStream.range(20, BLOBS).boxed().collect(Collectors.toMap(FilledStore::digest, _ ->
+                    (long) SIZE)));
+            store.noteSource(FilledStore.digest(0), StoredBlob.ADDED);
+            for (int i = 0; i < 15; i++) {
+                download(store);
+            }
 
-assertThat(evicted(store, BLOBS)).isEqualTo(IntStream.rangeClosed(1, 15).toArray()); } }
+            assertThat(evicted(store, BLOBS))
+                    .isEqualTo(IntStream.rangeClosed(1, 15).toArray());
+        }
+    }
 
-@Test void aBlobCanBeSupersededBeforeItArrives() throws IOException, StoreFull {
-try (RocksBlobStore store = open(1L << 30, 1)) {
-Digest delta = TestBlob.of(downloads, SIZE).digest();
-store.evictions().supersede(List.of(delta));
-store.noteSource(download(store), StoredBlob.ADDED);
-download(store);
+    @Test
+    void aBlobCanBeSupersededBeforeItArrives() throws IOException, StoreFull {
+        try (RocksBlobStore store = open(1L << 30, 1)) {
+            Digest delta = TestBlob.of(downloads, SIZE).digest();
+            store.evictions().supersede(List.of(delta));
+            store.noteSource(download(store), StoredBlob.ADDED);
+            download(store);
 
-assertThat(store.summary(delta)).isEmpty(); } }
+            assertThat(store.summary(delta)).isEmpty();
+        }
+    }
 }

@@ -1,7 +1,5 @@
 package ringpull.store.rocksdb;
 
-import ringpull.store.BlobSummary;
-
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -28,6 +26,7 @@ import ringpull.core.config.Config;
 import ringpull.core.config.TestConfig;
 import ringpull.host.os.Descriptor;
 import ringpull.store.BlobStore;
+import ringpull.store.BlobSummary;
 import ringpull.store.EvictionOrder.Copies;
 import ringpull.store.Evictions;
 import ringpull.store.ImportedBlobs;

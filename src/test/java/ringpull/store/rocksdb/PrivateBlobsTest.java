@@ -1,7 +1,5 @@
 package ringpull.store.rocksdb;
 
-import ringpull.store.BlobSummary;
-
 import static org.assertj.core.api.Assertions.assertThat;
 import static ringpull.store.TestBlob.CHUNK;
 
@@ -24,8 +22,8 @@ import ringpull.core.blob.TailedBlobs;
 import ringpull.core.blob.Verification;
 import ringpull.core.config.Config;
 import ringpull.store.BlobStore;
+import ringpull.store.BlobSummary;
 import ringpull.store.PartialBlob;
-import ringpull.store.StoredBlob;
 import ringpull.store.TestBlob;
 import ringpull.transport.Await;
 

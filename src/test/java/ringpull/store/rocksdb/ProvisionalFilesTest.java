@@ -1,7 +1,5 @@
 package ringpull.store.rocksdb;
 
-import ringpull.store.BlobSummary;
-
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
@@ -15,9 +13,9 @@ import ringpull.core.blob.Digest;
 import ringpull.core.blob.ImageName;
 import ringpull.core.blob.PrivateNames;
 import ringpull.core.config.Config;
+import ringpull.store.BlobSummary;
 import ringpull.store.PartialBlob;
 import ringpull.store.PinOwner;
-import ringpull.store.StoredBlob;
 import ringpull.store.TestBlob;
 
 /** Files that are received before their digest is known. */

@@ -1,7 +1,5 @@
 package ringpull.store.rocksdb;
 
-import ringpull.store.BlobSummary;
-
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 import static ringpull.store.TestBlob.CHUNK;
@@ -28,6 +26,7 @@ import ringpull.core.blob.Source;
 import ringpull.core.config.Config;
 import ringpull.core.config.TestConfig;
 import ringpull.store.BlobStore;
+import ringpull.store.BlobSummary;
 import ringpull.store.PartialBlob;
 import ringpull.store.StoreFull;
 import ringpull.store.StoredBlob;

@@ -1,7 +1,5 @@
 package ringpull.store.rocksdb;
 
-import ringpull.store.BlobSummary;
-
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIOException;
 import static ringpull.store.TestBlob.CHUNK;
@@ -29,6 +27,7 @@ import ringpull.core.blob.PrivateNames;
 import ringpull.core.config.Config;
 import ringpull.core.config.TestConfig;
 import ringpull.host.os.Disk;
+import ringpull.store.BlobSummary;
 import ringpull.store.FileBlobStore;
 import ringpull.store.Index;
 import ringpull.store.NamedContent;
@@ -301,7 +300,8 @@ class SyncOrderTest {
 
         open();
 
-        assertThat(store.blobs().flatMap(one -> store.find(one.digest()).stream())).containsExactlyInAnyOrderElementsOf(intact);
+        assertThat(store.blobs().flatMap(one -> store.find(one.digest()).stream()))
+                .containsExactlyInAnyOrderElementsOf(intact);
         assertThat(store.fileOf(blob.digest())).doesNotExist();
     }
 }

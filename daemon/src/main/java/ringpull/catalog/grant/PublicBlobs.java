@@ -126,8 +126,11 @@ public final class PublicBlobs implements Blobs {
     /** The withdrawn repository that rules out this request. */
     private Optional<Source> withdrawnFrom(BlobRequest request) throws InterruptedException {
         Source from = request.source().orElse(Source.RING_ONLY);
-        boolean wasStored = store.summary(request.digest()).isPresent(); Optional<StoredBlob> stored = store.find(request.digest()); if (wasStored && stored.isEmpty() && store.summary(request.digest()).isPresent()) { return Optional.of(from); // its sources cannot be read
-}
+        boolean wasStored = store.summary(request.digest()).isPresent();
+        Optional<StoredBlob> stored = store.find(request.digest());
+        if (wasStored && stored.isEmpty() && store.summary(request.digest()).isPresent()) {
+            return Optional.of(from); // its sources cannot be read
+        }
         // For the hub, the caller has checked the client's access, and the hub has named the digest.
         if (from instanceof Source.Hub || stored.filter(PublicBlobs::isAdded).isPresent()) {
             return Optional.empty();
@@ -161,8 +164,12 @@ public final class PublicBlobs implements Blobs {
     }
 
     /** @param cachedFrom the source of a copy in memory */
-    boolean isWithheld(Digest digest, Optional<Source> cachedFrom) { boolean isStored = store.summary(digest).isPresent(); Optional<StoredBlob> stored = store.find(digest); if (isStored && stored.isEmpty()) { return true; // its sources cannot be read
-}
+    boolean isWithheld(Digest digest, Optional<Source> cachedFrom) {
+        boolean isStored = store.summary(digest).isPresent();
+        Optional<StoredBlob> stored = store.find(digest);
+        if (isStored && stored.isEmpty()) {
+            return true; // its sources cannot be read
+        }
         // A hub's refusal is itself a blob of the refused repository, and members must be able to read it.
         if (stored.filter(blob -> isAdded(blob) || blob.mediaType().equals(HUB_ANSWER))
                 .isPresent()) {

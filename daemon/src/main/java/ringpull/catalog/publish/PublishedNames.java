@@ -245,7 +245,8 @@ public final class PublishedNames implements Tags, AutoCloseable {
         } catch (IOException e) {
             log.warn("cannot read an earlier version of {}: {}", version.getName(), e.toString());
         }
-        old.removeAll(current); store.evictions().supersede(old);
+        old.removeAll(current);
+        store.evictions().supersede(old);
         store.evictions().reinstate(current);
     }
 
@@ -284,7 +285,8 @@ public final class PublishedNames implements Tags, AutoCloseable {
         List<Digest> unknown =
                 blobs.stream().filter(blob -> !isHeld(blob)).limit(SEARCHES_MAX).toList();
         var _ = Tasks.inParallel("find", SEARCHES_MAX, unknown, blob -> () -> parts.ring.find(blob, false));
-        for (Digest blob : unknown) { while (!isHeld(blob) && endNanos - System.nanoTime() > 0) {
+        for (Digest blob : unknown) {
+            while (!isHeld(blob) && endNanos - System.nanoTime() > 0) {
                 Thread.sleep(ANNOUNCEMENT_POLL_MILLIS);
             }
         }

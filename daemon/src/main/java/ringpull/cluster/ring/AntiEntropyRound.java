@@ -187,7 +187,9 @@ final class AntiEntropyRound implements Exchanges.Reply {
     private void next() {
         MessageBody.Part part = part();
         // A node that can search for holders need not wait for the inventories.
-        if ((part == MessageBody.Part.STATES || (sameMembers && isFast && !progress.hasJoined() && !peers.hasMemberBefore04())) && !isIncomplete) {
+        if ((part == MessageBody.Part.STATES
+                        || (sameMembers && isFast && !progress.hasJoined() && !peers.hasMemberBefore04()))
+                && !isIncomplete) {
             progress.fullySynced();
         }
         ArrayDeque<Bucket> open = buckets(part);

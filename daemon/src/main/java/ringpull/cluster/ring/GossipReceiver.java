@@ -113,7 +113,9 @@ final class GossipReceiver {
         if (outcome == Inventory.Outcome.APPLIED || outcome == Inventory.Outcome.AHEAD) {
             peers.hashTrees().inventoryChanged(owner, hash);
             // Earlier releases would get the additional messages too, and ignore them.
-if (!repairs && delta.changes().size() <= GossipQueue.CHANGES_PER_INVENTORY && (outcome == Inventory.Outcome.APPLIED || !peers.hasMemberBefore04())) {
+            if (!repairs
+                    && delta.changes().size() <= GossipQueue.CHANGES_PER_INVENTORY
+                    && (outcome == Inventory.Outcome.APPLIED || !peers.hasMemberBefore04())) {
                 news.inventoryChanged(owner, before);
             }
         }

@@ -1,18 +1,15 @@
 package ringpull.cluster.ring;
 
-import java.util.function.BiConsumer;
-
-import java.util.stream.Collectors;
-
-import java.util.Set;
-
 import java.util.ArrayDeque;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Queue;
+import java.util.Set;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
+import java.util.stream.Collectors;
 import ringpull.core.blob.Digest;
 import ringpull.core.limits.Wait;
 
@@ -23,7 +20,8 @@ final class HolderCalls {
 
     private final Time time;
     private final Exchanges exchanges;
-    private final Consumer<MessageBody.Holding> results; private final BiConsumer<MemberId, Digest> misses;
+    private final Consumer<MessageBody.Holding> results;
+    private final BiConsumer<MemberId, Digest> misses;
     private final Map<Target, Queue<Question>> queues = new HashMap<>();
     private final Queue<Target> idle = new ArrayDeque<>();
 
@@ -31,7 +29,12 @@ final class HolderCalls {
 
     private record Question(Digest digest, Consumer<Boolean> ended) {}
 
-    HolderCalls(Time time, Exchanges exchanges, Consumer<MessageBody.Holding> results, BiConsumer<MemberId, Digest> misses) { this.misses = misses;
+    HolderCalls(
+            Time time,
+            Exchanges exchanges,
+            Consumer<MessageBody.Holding> results,
+            BiConsumer<MemberId, Digest> misses) {
+        this.misses = misses;
         this.time = time;
         this.exchanges = exchanges;
         this.results = results;
@@ -71,7 +74,13 @@ final class HolderCalls {
                     @Override
                     public void answered(GossipMessage message) {
                         if (message.body() instanceof MessageBody.Found(List<MessageBody.Holding> holdings)) {
-                            Set<Digest> held = holdings.stream().map(MessageBody.Holding::digest).collect(Collectors.toSet()); digests.stream().filter(digest -> !held.contains(digest)).forEach(digest -> misses.accept(target.member.id(), digest)); holdings.forEach(results);
+                            Set<Digest> held = holdings.stream()
+                                    .map(MessageBody.Holding::digest)
+                                    .collect(Collectors.toSet());
+                            digests.stream()
+                                    .filter(digest -> !held.contains(digest))
+                                    .forEach(digest -> misses.accept(target.member.id(), digest));
+                            holdings.forEach(results);
                             end(digests.size(), true);
                         } else {
                             end(queue.size(), false);

@@ -70,20 +70,37 @@ final class HolderSearch {
     }
 
     /** An earlier release does not announce an empty store, so it counts only if entries were dropped. */
-private boolean isUnknown(int number) {
-Inventory inventory = table.inventoryOrNull(number);
-return (inventory == null || !inventory.isComplete()) && (canAnswer(number) || (inventory != null && inventory.isLossy())); }
+    private boolean isUnknown(int number) {
+        Inventory inventory = table.inventoryOrNull(number);
+        return (inventory == null || !inventory.isComplete())
+                && (canAnswer(number) || (inventory != null && inventory.isLossy()));
+    }
 
-private boolean canAnswer(int number) { Member member = table.memberOrNull(number);
-return member != null && number != peers.selfOrdinal() && table.counts(number) && peers.sharesInventories(member) && !MemberVersion.isBefore04(member); }
+    private boolean canAnswer(int number) {
+        Member member = table.memberOrNull(number);
+        return member != null
+                && number != peers.selfOrdinal()
+                && table.counts(number)
+                && peers.sharesInventories(member)
+                && !MemberVersion.isBefore04(member);
+    }
 
-private boolean isAlive(int member) { return table.status(member) == Membership.Status.ALIVE; }
+    private boolean isAlive(int member) {
+        return table.status(member) == Membership.Status.ALIVE;
+    }
 
-/** Forgets a holder that lacks the blob. */
-void disown(MemberId member, Digest digest) { List<Holders.Holder> known = found.get(digest);
-if (known != null) { found.replace(digest, known, known.stream().filter(holder -> !holder.member().id().equals(member)).toList()); } }
-
-
+    /** Forgets a holder that lacks the blob. */
+    void disown(MemberId member, Digest digest) {
+        List<Holders.Holder> known = found.get(digest);
+        if (known != null) {
+            found.replace(
+                    digest,
+                    known,
+                    known.stream()
+                            .filter(holder -> !holder.member().id().equals(member))
+                            .toList());
+        }
+    }
 
     /** The holders in the index, and the live ones that a search has found. */
     List<Holders.Holder> holders(Digest digest) {
@@ -101,10 +118,7 @@ if (known != null) { found.replace(digest, known, known.stream().filter(holder -
     /** Once the member's inventory is complete, only the index counts. */
     private boolean isValid(Member holder) {
         int member = table.find(holder.id());
-        return member != MemberNumbers.NONE
-                && holder.equals(table.memberOrNull(member))
-                && isUnknown(member)
-                ;
+        return member != MemberNumbers.NONE && holder.equals(table.memberOrNull(member)) && isUnknown(member);
     }
 
     private void learn(MessageBody.Holding holding) {
@@ -119,7 +133,10 @@ if (known != null) { found.replace(digest, known, known.stream().filter(holder -
                                                     !other.member().id().equals(holding.member())))
                             .limit(RingLimits.HOLDERS_FOUND)
                             .toList());
-            Stream.of(new Key(holding.digest(), false), new Key(holding.digest(), isInOwnGroup(member))).flatMap(key -> Stream.ofNullable(running.get(key))).forEach(search -> search.isFound = true); lastHolder = member;
+            Stream.of(new Key(holding.digest(), false), new Key(holding.digest(), isInOwnGroup(member)))
+                    .flatMap(key -> Stream.ofNullable(running.get(key)))
+                    .forEach(search -> search.isFound = true);
+            lastHolder = member;
             lastHolderUntilNanos = time.nowNanos() + LAST_HOLDER_NANOS;
         }
     }
@@ -127,8 +144,14 @@ if (known != null) { found.replace(digest, known, known.stream().filter(holder -
     /** @param done runs when a holder is known, or all members have answered or failed */
     void search(Digest digest, Runnable done) {
         start(new Key(digest, false), done, search -> {
-            if (time.nowNanos() < lastHolderUntilNanos && isUnknown(lastHolder) && canAnswer(lastHolder) && isAlive(lastHolder)) {
-                search.ask(lastHolder, false, isAnswered -> { lastHolderUntilNanos = isAnswered ? lastHolderUntilNanos : 0; askRing(search); });
+            if (time.nowNanos() < lastHolderUntilNanos
+                    && isUnknown(lastHolder)
+                    && canAnswer(lastHolder)
+                    && isAlive(lastHolder)) {
+                search.ask(lastHolder, false, isAnswered -> {
+                    lastHolderUntilNanos = isAnswered ? lastHolderUntilNanos : 0;
+                    askRing(search);
+                });
             } else {
                 askRing(search);
             }
@@ -138,10 +161,12 @@ if (known != null) { found.replace(digest, known, known.stream().filter(holder -
 
     private void askRing(Search search) {
         List<Integer> unknown = live().filter(this::isUnknown).boxed().toList();
-        
+
         int[] delegates = delegates();
         unknown.stream().collect(Collectors.groupingBy(table::group)).forEach((group, members) -> {
-            if (((unknown.size() <= GROUPS || members.size() == 1) && members.stream().allMatch(this::canAnswer)) || delegates[group] == MemberNumbers.NONE) {
+            if (((unknown.size() <= GROUPS || members.size() == 1)
+                            && members.stream().allMatch(this::canAnswer))
+                    || delegates[group] == MemberNumbers.NONE) {
                 search.askEach(members);
             } else {
                 search.ask(delegates[group], true, isAnswered -> search.askEach(isAnswered ? List.of() : members));
@@ -157,10 +182,7 @@ if (known != null) { found.replace(digest, known, known.stream().filter(holder -
         live().forEach(member -> {
             int group = table.group(member);
             long score = Keepers.score(table.fingerprint(peers.selfOrdinal()), table.fingerprint(member));
-            if (score >= scores[group]
-                    && table.eligible(member)
-                    && isAlive(member)
-                    && canAnswer(member)) {
+            if (score >= scores[group] && table.eligible(member) && isAlive(member) && canAnswer(member)) {
                 scores[group] = score;
                 delegates[group] = member;
             }
@@ -180,7 +202,8 @@ if (known != null) { found.replace(digest, known, known.stream().filter(holder -
     void answer(long exchange, Rumor asker, MessageBody.Find question) {
         List<Digest> digests = peers.sharesInventories(asker.member()) ? question.digests() : List.of();
         List<Integer> unknown = question.isForGroup()
-                ? live().filter(this::isInOwnGroup).filter(this::isAlive)
+                ? live().filter(this::isInOwnGroup)
+                        .filter(this::isAlive)
                         .filter(this::isUnknown)
                         .boxed()
                         .toList()
@@ -227,13 +250,16 @@ if (known != null) { found.replace(digest, known, known.stream().filter(holder -
                 .map(holder -> new MessageBody.Holding(digest, holder.member().id(), holder.sizeBytes()));
     }
 
-
-
     /** An earlier result does not count for a group, because only the member that reads a blob learns that a holder has lost it. */
-private boolean isKnown(Key key) {
-return key.isInOwnGroup ? peers.index().holders(key.digest).stream().anyMatch(holder -> isInOwnGroup(table.find(holder.member().id()))) : !holders(key.digest).isEmpty(); }
+    private boolean isKnown(Key key) {
+        return key.isInOwnGroup
+                ? peers.index().holders(key.digest).stream()
+                        .anyMatch(holder ->
+                                isInOwnGroup(table.find(holder.member().id())))
+                : !holders(key.digest).isEmpty();
+    }
 
-private void start(Key key, Runnable done, Consumer<Search> ask) {
+    private void start(Key key, Runnable done, Consumer<Search> ask) {
         Search search = running.get(key);
         if (search != null) {
             search.waiting.add(done);
@@ -251,7 +277,8 @@ private void start(Key key, Runnable done, Consumer<Search> ask) {
     private final class Search {
         private final Key key;
         private final List<Runnable> waiting = new ArrayList<>();
-        private int openCalls; private boolean isFound;
+        private int openCalls;
+        private boolean isFound;
 
         Search(Key key) {
             this.key = key;

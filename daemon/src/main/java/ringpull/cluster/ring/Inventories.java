@@ -43,8 +43,9 @@ final class Inventories {
             } else if (inventory.version() > theirs.inventory()) {
                 if (theirs.segment() == 0 && inventory.remembers(theirs.inventory())) {
                     bundle.add(peers.rumor(member), inventory, theirs.inventory());
-                } else if ((canSearch || !inventory.isLossy()) && (wholes.isEmpty()
-                        || (theirs.segment() == segment && wholes.size() < WHOLE_INVENTORIES_AT_ONCE))) {
+                } else if ((canSearch || !inventory.isLossy())
+                        && (wholes.isEmpty()
+                                || (theirs.segment() == segment && wholes.size() < WHOLE_INVENTORIES_AT_ONCE))) {
                     segment = theirs.segment();
                     wholes.add(member);
                 }

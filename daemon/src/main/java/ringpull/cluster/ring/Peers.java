@@ -1,10 +1,9 @@
 package ringpull.cluster.ring;
 
-import java.util.stream.IntStream;
-
 import java.util.ArrayList;
 import java.util.List;
 import java.util.random.RandomGenerator;
+import java.util.stream.IntStream;
 import ringpull.cluster.ring.Membership.Status;
 
 /**
@@ -94,9 +93,12 @@ final class Peers {
                 || other.zone().equals(self().member().zone());
     }
 
-    boolean hasMemberBefore04() { return IntStream.range(0, table.liveCount()).anyMatch(i -> MemberVersion.isBefore04(table.member(table.live(i)))); }
+    boolean hasMemberBefore04() {
+        return IntStream.range(0, table.liveCount())
+                .anyMatch(i -> MemberVersion.isBefore04(table.member(table.live(i))));
+    }
 
-Rumor rumor(int member) {
+    Rumor rumor(int member) {
         return member == selfOrdinal()
                 ? self()
                 : new Rumor(

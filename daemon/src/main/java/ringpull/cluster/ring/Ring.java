@@ -195,7 +195,8 @@ public final class Ring implements Membership, Holders, Rendezvous {
 
     @Override
     public void disown(MemberId member, Digest digest) {
-        peers.index().disown(member, digest); search.disown(member, digest);
+        peers.index().disown(member, digest);
+        search.disown(member, digest);
     }
 
     @Override

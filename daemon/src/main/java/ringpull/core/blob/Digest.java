@@ -91,11 +91,15 @@ public final class Digest implements Comparable<Digest> {
             return Optional.empty();
         }
         long[] words = new long[SIZE_BYTES / Long.BYTES];
-for (int i = 0; i < 2 * SIZE_BYTES; i++) { char digit = text.charAt(PREFIX.length() + i);
-// Digits and lower-case letters have the bit 0x20. Testing for either would be a mispredicted branch.
-if (!HexFormat.isHexDigit(digit) || (digit & 0x20) == 0) { return Optional.empty(); }
-words[i / 16] = words[i / 16] << 4 | HexFormat.fromHexDigit(digit); }
-return Optional.of(ofWords(words, 0));
+        for (int i = 0; i < 2 * SIZE_BYTES; i++) {
+            char digit = text.charAt(PREFIX.length() + i);
+            // Digits and lower-case letters have the bit 0x20. Testing for either would be a mispredicted branch.
+            if (!HexFormat.isHexDigit(digit) || (digit & 0x20) == 0) {
+                return Optional.empty();
+            }
+            words[i / 16] = words[i / 16] << 4 | HexFormat.fromHexDigit(digit);
+        }
+        return Optional.of(ofWords(words, 0));
     }
 
     /**

@@ -7,8 +7,8 @@ import jnr.ffi.Runtime;
 import jnr.ffi.annotations.Out;
 
 /**
- * Creates files and preallocates their disk space, which requires libc. Thread-safe. Calls may block, so do not make
- * them on virtual threads.
+ * Creates files and preallocates their disk space, which requires libc. Thread-safe. Calls may block, so make
+ * them on virtual threads only for small files.
  */
 public final class Disk {
     // Linux constants, the same on x86_64, aarch64 and riscv64.
@@ -125,7 +125,8 @@ public final class Disk {
         if (retried(() -> Libc.INSTANCE.statfs(path.toString(), status)) != 0) {
             throw failure("cannot read the free inodes of", path, errno());
         }
-        long free = status[STATFS_FREE_FILES]; return free < 0 || free > status[STATFS_FILES] ? new Inodes(0, 0) : new Inodes(status[STATFS_FILES], free);
+        long free = status[STATFS_FREE_FILES];
+        return free < 0 || free > status[STATFS_FILES] ? new Inodes(0, 0) : new Inodes(status[STATFS_FILES], free);
     }
 
     private interface Call {

@@ -1,7 +1,5 @@
 package ringpull.store.rocksdb;
 
-import org.jspecify.annotations.Nullable;
-
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -9,6 +7,7 @@ import java.nio.file.attribute.PosixFilePermissions;
 import java.util.Comparator;
 import java.util.List;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import org.rocksdb.BlockBasedTableConfig;
 import org.rocksdb.ChecksumType;
 import org.rocksdb.CompressionType;
@@ -89,11 +88,18 @@ record Database(Path directory) {
     }
 
     /** For a disk that is too full for {@link #open}. Null if this fails too. */
-@Nullable RocksDB openReadOnly() {
-try (LRUCache cache = new LRUCache(CACHE_BYTES); Options options = options(cache)) { return RocksDB.openReadOnly(options, directory.toString()); }
-catch (RocksDBException e) { log.warn("cannot read the index in {}: {}", directory, e.getMessage()); return null; } }
+    @Nullable
+    RocksDB openReadOnly() {
+        try (LRUCache cache = new LRUCache(CACHE_BYTES);
+                Options options = options(cache)) {
+            return RocksDB.openReadOnly(options, directory.toString());
+        } catch (RocksDBException e) {
+            log.warn("cannot read the index in {}: {}", directory, e.getMessage());
+            return null;
+        }
+    }
 
-private static Options options(LRUCache cache) {
+    private static Options options(LRUCache cache) {
         return new Options()
                 .setCreateIfMissing(true)
                 .setWriteBufferSize(MEMTABLE_BYTES)

@@ -111,8 +111,12 @@ final class OpenDatabase implements AutoCloseable {
             boolean reopenedByAnother = db != null && (refusing == null || !refusing.isOwningHandle());
             if (!closed && !reopenedByAnother) {
                 closeDb();
-                try { db = damaged ? database.openWithoutLadders() : database.open(); } catch (IOException e) { db = database.openReadOnly(); // blobs are served only with their records
- throw e; }
+                try {
+                    db = damaged ? database.openWithoutLadders() : database.open();
+                } catch (IOException e) {
+                    db = database.openReadOnly(); // blobs are served only with their records
+                    throw e;
+                }
             }
         } finally {
             inUse.writeLock().unlock();
