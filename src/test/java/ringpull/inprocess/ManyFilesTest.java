@@ -125,4 +125,59 @@ class ManyFilesTest extends LocalRingFixture {
 
         assertThat(ring.grow(1).getFirst().run("add", folder.toString()).err()).contains("the limit of 250000 files");
     }
+
+    @Test
+    void emptyFilesAndFoldersSurviveADrain() throws Exception {
+        List<LocalNode> nodes = ring.grow(2);
+        Path from = files("from", 1);
+        Files.createFile(from.resolve("empty"));
+        Files.createDirectory(from.resolve("folder"));
+        nodes.getFirst().ringpull("add", from.toString(), "--name", "set");
+        nodes.getFirst().ringpull("drain");
+        nodes.getFirst().stop();
+
+        nodes.getLast()
+                .ringpull("pull", "ring://set", "--to", temp.resolve("to").toString());
+
+        assertThat(temp.resolve("to/empty")).isEmptyFile();
+        assertThat(temp.resolve("to/folder")).isEmptyDirectory();
+    }
+
+    private Path files(String name, int count) throws IOException {
+        Path folder = Files.createDirectory(temp.resolve(name));
+        for (int i = 0; i < count; i++) {
+            Files.writeString(folder.resolve("f" + i), name + i);
+        }
+        return folder;
+    }
+
+    private LocalNode withFewBlobs() throws Exception {
+        LocalNode node = ring.grow(1).getFirst();
+        Path file = LocalNode.write(node.config());
+        Files.writeString(file, Files.readString(file).replace("[store]", "[store]\nmax_blobs = 100"));
+        node.ringpull("reload");
+        return node;
+    }
+
+    @Test
+    void aRefusedAddLeavesNothingThatBlocksTheStore() throws Exception {
+        LocalNode node = withFewBlobs();
+
+        assertThat(node.run("add", files("many", 110).toString()).err()).contains("raise [store] max_blobs");
+
+        node.ringpull("add", files("fewer", 98).toString());
+        assertThat(node.run("status").out()).contains("only 0 more blobs fit");
+    }
+
+    @Test
+    void olderVersionsGiveWayAtTheLimitOnBlobs() throws Exception {
+        LocalNode node = withFewBlobs();
+        for (int i = 0; i < 4; i++) {
+            node.ringpull("add", files("v" + i + "-", 40).toString(), "--name", "set");
+        }
+
+        node.ringpull("pull", "ring://set", "--to", temp.resolve("to").toString());
+
+        assertThat(FolderFixture.content(temp.resolve("to"))).isEqualTo(FolderFixture.content(temp.resolve("v3-")));
+    }
 }

@@ -24,7 +24,8 @@ import ringpull.cli.doctor.RdmaPort;
         header = "Show whether this host can use RDMA and NVMe over Fabrics, and why not.",
         description = {
             "For the mirror, reports whether other users of this host could take its port while the daemon is down,"
-                    + " and whether containerd has a setting that damages images.",
+                    + " and whether containerd has a setting that damages images. It also checks the kernel's"
+                    + " neighbour table.",
             "",
             "For RDMA, checks libdisni and its libraries, the kernel's devices with their links, rates and"
                     + " GIDs, the addresses in [peer] rdma, the MTU, and how much memory the user who runs this"

@@ -27,6 +27,8 @@ final class PublishOptions {
     /** Small files are added without asking the daemon for each, up to this many bytes together. */
     private static final long UNASKED_BYTES_MAX = 4 << 20;
 
+    private static final int UNASKED_FILES_MAX = 32;
+
     private long unaskedBytes;
 
     @Option(
@@ -93,7 +95,7 @@ final class PublishOptions {
 
     /** Called before each file, because unchanged files need no more space than they have. */
     void makeRoom(ControlClient daemon, long sizeBytes) throws CommandFailed {
-        unaskedBytes -= sizeBytes;
+        unaskedBytes -= Math.max(sizeBytes, UNASKED_BYTES_MAX / (UNASKED_FILES_MAX - 1));
         if (name.isPresent() && unaskedBytes < 0) {
             daemon.makeRoom(request().setSizeBytes(sizeBytes).build());
             unaskedBytes = Math.min(UNASKED_BYTES_MAX, daemon.availableBytes(0) - sizeBytes);

@@ -15,6 +15,7 @@ import ringpull.core.blob.BlobFile;
 import ringpull.core.blob.ByteRange;
 import ringpull.core.blob.ContentKind;
 import ringpull.core.blob.Digest;
+import ringpull.core.blob.DigestMismatch;
 import ringpull.core.blob.PrivateSource;
 import ringpull.core.blob.Reason;
 import ringpull.core.blob.Repository;
@@ -33,7 +34,9 @@ import ringpull.fetch.range.Wanted;
 import ringpull.origin.OriginException;
 import ringpull.origin.OriginStream;
 import ringpull.store.BlobStore;
+import ringpull.store.StoreFull;
 import ringpull.store.StoredBlob;
+import ringpull.store.WholeBlobs;
 
 /**
  * Delivers blobs from the store, or through one download that all clients share. When the store is full, data from an
@@ -130,6 +133,9 @@ public final class Fetcher implements Blobs, AutoCloseable {
                     Reason.NOT_HELD, "private blobs are served only by their own digest, with credentials");
         }
         try {
+            if (digest.canHave(0) && request.source().flatMap(Source::known).isEmpty()) {
+                storeEmpty(digest);
+            }
             Optional<BlobFile> here = store.open(digest);
             if (here.isPresent()) {
                 request.source().ifPresent(source -> store.noteSource(digest, source.wireName()));
@@ -338,5 +344,14 @@ public final class Fetcher implements Blobs, AutoCloseable {
     public void close() {
         parts.close();
         downloads.close();
+    }
+
+    /** Pins, copies and drains leave out the empty blob, so no member may have it. */
+    private void storeEmpty(Digest digest) throws IOException {
+        try {
+            WholeBlobs.put(store, digest, ByteBuffer.allocate(0), "", "");
+        } catch (StoreFull | DigestMismatch e) {
+            log.warn("cannot store the empty blob: {}", e.getMessage());
+        }
     }
 }

@@ -246,6 +246,7 @@ final class Daemon implements AutoCloseable {
         problems.watchPublic(Kind.RING, members.ring::problems);
         problems.watchPublic(Kind.RING, () -> MemberProblems.of(members.ring));
         problems.watchPublic(Kind.STORE, () -> smallStore(limits.get()));
+        problems.watchPublic(Kind.STORE, () -> store.blobLimit().problems());
         problems.watch(Kind.TRANSPORT, members::problems);
         problems.watch(Kind.INTERNAL, failingJobs::problems);
         parts.add("problem log", ProblemLog.start(problems, clock));

@@ -127,6 +127,7 @@ final class AddedFiles {
         if (stored.isPresent()) {
             stored.get().close();
         }
+        boolean isNew = !complete.has(digest);
         Set<String> sources = complete.find(digest).map(StoredBlob::sources).orElse(Set.of());
         if (complete.isLinked(digest) && Files.notExists(layout.library(digest))) {
             complete.drop(digest); // containerd may delete its file
@@ -136,6 +137,9 @@ final class AddedFiles {
             sources.forEach(source -> complete.noteSource(digest, source));
         }
         complete.noteUse(digest);
+        if (isNew) {
+            complete.blobs.find(digest).ifPresent(blob -> owner.added.put(digest, blob.summary()));
+        }
         return complete.find(digest)
                 .orElseThrow(() -> new IOException("it was evicted from the store immediately: try again"));
     }

@@ -50,6 +50,8 @@ final class BlobPins {
 
     private volatile Supplier<List<Pins.Pin>> lasting = List::of;
 
+    private volatile Supplier<BlobLimit> blobLimit = () -> BlobLimit.NONE;
+
     /** @param chargedBytes the space that the blob needs in the store */
     private record Pin(long chargedBytes, List<PinOwner.Kind> owners) {}
 
@@ -68,6 +70,22 @@ final class BlobPins {
     /** Sets the pins whose content says where its blobs can be downloaded. The supplier must not take a lock. */
     void follow(Supplier<List<Pins.Pin>> lasting) {
         this.lasting = lasting;
+    }
+
+    void limitBy(Supplier<BlobLimit> limit) {
+        blobLimit = limit;
+    }
+
+    /** Refuses a list with more missing blobs than the store can take. Call it without the monitor. */
+    void checkCount(Set<Digest> digests) throws StoreFull {
+        long missing = digests.stream()
+                .filter(digest -> !complete.has(digest) && !isPinned(digest))
+                .count();
+        BlobLimit limit = missing == 0 ? BlobLimit.NONE : blobLimit.get();
+        if (missing > limit.available()) {
+            throw new StoreFull("not enough space in the store: " + missing + " more blobs are needed, and "
+                    + limit.available() + " fit, because " + limit.advice());
+        }
     }
 
     boolean isPinned(Digest digest) {

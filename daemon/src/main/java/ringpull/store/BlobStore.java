@@ -102,6 +102,8 @@ public interface BlobStore extends AutoCloseable {
     /** The space for pins, and so for mounts and commands. */
     Capacity capacity();
 
+    BlobLimit blobLimit();
+
     /**
      * Reserves disk space for files that a command is about to write beside the store, and evicts cached blobs for them. This replaces
      * the owner's previous reservation, and ends with the owner. The quota does not apply.

@@ -89,6 +89,7 @@ public abstract class FileBlobStore implements BlobStore {
         complete.listen(evictions.new Arrivals());
         Quota quota = new Quota(directory, limits, evictions, pins.outsideBytes);
         partials = new PartialFiles(layout, index, removals, quota, complete, pins, disk, clock, contents.partials());
+        pins.limitBy(partials::blobLimit);
         tags = new IndexedTags(contents.tags(), index, disk, complete::has);
         ladders = new KeptLadders(complete, disk);
         containerdFiles = new ContainerdFiles(layout, complete, partials, pins);
@@ -162,6 +163,16 @@ public abstract class FileBlobStore implements BlobStore {
         StoredBlob blob = added.add(file, owner, progress, types);
         complete.noteSource(blob.digest(), StoredBlob.ADDED);
         return blob;
+    }
+
+    /** Closes the owner, and removes the blobs that it has added, unless they were stored before or have been used since. */
+    public final void undoAdds(PinOwner owner) throws IOException {
+        owner.close();
+        for (BlobSummary blob : owner.added.values()) {
+            if (summary(blob.digest()).equals(Optional.of(blob))) {
+                var _ = discard(blob.digest());
+            }
+        }
     }
 
     /** Adds this many bytes from a stream. */
@@ -263,9 +274,9 @@ public abstract class FileBlobStore implements BlobStore {
         return complete.blobs.total(_ -> true);
     }
 
-    /** The current limit for the number of blobs. */
-    final long blobsMax() throws IOException {
-        return partials.blobsMax();
+    @Override
+    public final BlobLimit blobLimit() {
+        return partials.blobLimit();
     }
 
     /** Whether the blob has a pin that outlasts the running commands. */

@@ -185,9 +185,7 @@ final class PartialFiles {
             List<Quota.Candidate> forBytes = quota.victims(digest.toString(), sizeBytes, load, queue, idle);
             victims = Quota.Victims.of(forBytes, sizeBytes);
             forFile = Quota.Victims.of(
-                    quota.victimsForFile(
-                            digest.toString(), load, forBytes, isForUser ? queue : evictions.replaceable, idle),
-                    1);
+                    quota.victimsForFile(load, forBytes, isForUser ? queue : evictions.replaceable, idle), 1);
             victims.later().addAll(forFile.later());
             files.put(digest, file);
         }
@@ -323,9 +321,17 @@ final class PartialFiles {
         }
     }
 
-    long blobsMax() throws IOException {
+    BlobLimit blobLimit() {
         synchronized (lock) {
-            return quota.blobsMax(load());
+            Amount kept = complete.own()
+                    .plus(complete.blobs.reserved())
+                    .minus(quota.evictions().replaceable.total(List.of()));
+            try {
+                return quota.blobLimit(load(), kept.blobs());
+            } catch (IOException e) {
+                log.warn("{}", e.getMessage());
+                return BlobLimit.NONE;
+            }
         }
     }
 

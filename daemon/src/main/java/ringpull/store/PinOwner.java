@@ -4,6 +4,7 @@ import com.google.common.math.LongMath;
 import java.util.HashMap;
 import java.util.Locale;
 import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import ringpull.core.blob.Digest;
@@ -20,6 +21,9 @@ public final class PinOwner implements AutoCloseable {
 
     /** The sizes of this owner's blobs. Guarded by the monitor of {@link #pins}, as is {@link #closed}. */
     private final Map<Digest, Long> own = new HashMap<>();
+
+    /** The blobs that were new to the store when this owner added them. */
+    final Map<Digest, BlobSummary> added = new ConcurrentHashMap<>();
 
     private volatile boolean closed;
 
@@ -67,6 +71,7 @@ public final class PinOwner implements AutoCloseable {
     }
 
     void pinInStore(Map<Digest, Long> blobs) throws StoreFull {
+        pins.checkCount(blobs.keySet());
         Capacity limit = capacity.get();
         synchronized (pins) {
             if (closed) {

@@ -141,17 +141,24 @@ final class Quota {
      *
      * @param chosen the victims that are evicted anyway
      */
-    List<Candidate> victimsForFile(
-            String what, Load load, List<Candidate> chosen, EvictionQueue queue, List<Candidate> partials)
+    List<Candidate> victimsForFile(Load load, List<Candidate> chosen, EvictionQueue queue, List<Candidate> partials)
             throws StoreFull, IOException {
         long limit = blobsMax(load);
         long excess = load.promised.blobs() + 1 - limit;
         if (excess - chosen.size() > queue.total(partials).blobs()) {
-            throw new StoreFull("not enough space for " + what + ": the store may have " + limit
-                    + " blobs, and that many are pinned or have no origin: remove content with ringpull rm, or "
-                    + (limit == limits.get().maxBlobs() ? "raise [store] max_blobs" : "free inodes on " + directory));
+            throw new StoreFull(
+                    "not enough space for another blob: " + blobLimit(load, 0).advice());
         }
         return beside(chosen, excess, queue, partials);
+    }
+
+    /** @param keptBlobs those that this limit cannot evict, including those that pins reserve */
+    BlobLimit blobLimit(Load load, long keptBlobs) throws IOException {
+        long max = blobsMax(load);
+        return new BlobLimit(
+                max,
+                Math.max(0, max - keptBlobs),
+                max == limits.get().maxBlobs() ? "raise [store] max_blobs" : "free inodes on " + directory);
     }
 
     /** Chooses further victims, so that there are this many in all. */
@@ -168,7 +175,7 @@ final class Quota {
     }
 
     /** The current limit for the number of blobs: {@code max_blobs}, or less if the file system lacks inodes. */
-    long blobsMax(Load load) throws IOException {
+    private long blobsMax(Load load) throws IOException {
         Disk.Inodes inodes = Disk.inodes(directory);
         return Math.min(
                 limits.get().maxBlobs(),

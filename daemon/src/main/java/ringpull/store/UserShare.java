@@ -79,7 +79,7 @@ public final class UserShare {
         Map<Digest, Long> missing = new HashMap<>(admitted);
         missing.keySet().removeIf(digest -> !isMissing(digest));
         if (downloads) {
-            Amount limit = new Amount(blobsMax(), limitBytes.getAsLong());
+            Amount limit = new Amount(store.blobLimit().max() / BLOBS_DIVISOR, limitBytes.getAsLong());
             downloaded = downloaded.plus(amount(missing));
             if (downloaded.minus(limit).isPositive()) {
                 pinned.putAll(admitted);
@@ -200,14 +200,6 @@ public final class UserShare {
         });
         earlier.sort(Comparator.comparing(BlobSummary::lastUse));
         return earlier;
-    }
-
-    private long blobsMax() throws StoreFull {
-        try {
-            return store.blobsMax() / BLOBS_DIVISOR;
-        } catch (IOException e) {
-            throw diskFailed(e);
-        }
     }
 
     private static StoreFull tooMany(Amount limit) {

@@ -134,6 +134,8 @@ class ManyBlobsTest {
             store.noteSource(download(store), StoredBlob.ADDED);
             assertThat(evicted(store, 3)).containsExactly(2);
 
+            assertThatThrownBy(() -> owner.pin(Map.of(FilledStore.digest(9), 1L)))
+                    .hasMessageContaining("0 fit");
             assertThatThrownBy(() -> download(store))
                     .isInstanceOf(StoreFull.class)
                     .hasMessageContaining("raise [store] max_blobs");

@@ -22,6 +22,7 @@ import ringpull.core.blob.ByteRange;
 import ringpull.core.blob.Digest;
 import ringpull.core.files.TextFile;
 import ringpull.core.files.WholeFile;
+import ringpull.core.manifest.ManifestJson;
 import ringpull.store.BlobSummary;
 import ringpull.store.FileBlobStore;
 import ringpull.store.NamedContent;
@@ -38,6 +39,9 @@ import ringpull.v1.PublishedVersion;
 final class KeptVersions {
     /** The number of versions if {@code --keep} was never given. A command without that option sends it too. */
     private static final int KEEP = 3;
+
+    /** Covers the files that a command adds until it asks again, and their list. */
+    private static final int BLOBS_AHEAD = 2 * ManifestJson.PAGES_MAX + 2;
 
     private static final int NUMBER_BYTES_MAX = 64;
     private static final int SAMPLE_BYTES_MAX = 64;
@@ -126,6 +130,7 @@ final class KeptVersions {
 
     /** Releases older versions, the oldest first, until one more file of this size fits. */
     synchronized void makeRoom(String name, long sizeBytes) throws IOException {
+        makeRoomForBlobs(name);
         try (PinOwner space = store.pinOwner()) {
             if (sizeBytes <= space.availableBytes()) {
                 return;
@@ -135,6 +140,29 @@ final class KeptVersions {
             for (Pins.Pin pin : kept(records.apply(name), name).reversed()) {
                 if (sizeBytes > space.availableBytes() && !current.equals(Optional.of(pin.key()))) {
                     store.pins().release(pin);
+                }
+            }
+        }
+    }
+
+    /** The limit on the number of blobs evicts an older version only when it is superseded. */
+    private void makeRoomForBlobs(String name) throws IOException {
+        if (store.blobLimit().available() >= BLOBS_AHEAD) {
+            return;
+        }
+        PublishedVersion record = records.apply(name);
+        for (String root : record.getEarlierRootsList().reversed()) {
+            if (!root.equals(record.getRoot()) && store.blobLimit().available() < BLOBS_AHEAD) {
+                Set<Digest> old = new HashSet<>(ManifestContents.digests(store, Digest.parse(root)));
+                if (!old.isEmpty()) {
+                    ManifestContents.digests(store, Digest.parse(record.getRoot()))
+                            .forEach(old::remove);
+                }
+                store.evictions().supersede(old);
+                for (Pins.Pin pin : kept(record, name)) {
+                    if (pin.content().version().equals(root)) {
+                        store.pins().release(pin);
+                    }
                 }
             }
         }

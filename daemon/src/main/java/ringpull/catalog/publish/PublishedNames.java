@@ -297,7 +297,9 @@ public final class PublishedNames implements Tags, AutoCloseable {
     }
 
     private boolean isHeld(Digest digest) {
-        return isStored(digest) || !parts.ring.holders(digest).isEmpty();
+        return digest.canHave(0)
+                || isStored(digest)
+                || !parts.ring.holders(digest).isEmpty();
     }
 
     /** @param otherThan if present, waits for some seconds while this is the root of the newest version, which is empty if there is none */

@@ -121,7 +121,7 @@ public final class AddPort implements AutoCloseable {
         }
     }
 
-    private String add(UnixSocket connection, UnixSocket.Message message, PinOwner pins) {
+    private String add(UnixSocket connection, UnixSocket.Message message, PinOwner pins) throws IOException {
         Descriptor file = message.file().filter(Descriptor::isFile).orElse(null);
         if (!message.text().equals(ADD) || file == null) {
             return NO + " it is not a regular file";
@@ -140,7 +140,10 @@ public final class AddPort implements AutoCloseable {
                     ManifestType::of);
             journal.note(blob.digest(), "added", "", blob.sizeBytes(), "a file of this host");
             return OK + " " + blob.digest();
-        } catch (IOException | StoreFull e) {
+        } catch (StoreFull e) {
+            store.undoAdds(pins); // the limit on blobs would never evict them
+            return NO + " " + e.getMessage();
+        } catch (IOException e) {
             return NO + " " + e.getMessage();
         } catch (RuntimeException e) {
             log.error("a file cannot be added", e);
