@@ -194,7 +194,7 @@ public abstract class BlobStoreContract extends PartialBlobContract {
             @Override
             public void removed(Digest digest) {
                 hear("-" + digest);
-                store.blobs().toList(); // a listener may ask the store
+                var _ = store.blobs().toList(); // a listener may ask the store
             }
 
             private void hear(String what) {

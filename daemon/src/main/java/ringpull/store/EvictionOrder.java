@@ -1,7 +1,5 @@
 package ringpull.store;
 
-import com.google.common.collect.Iterators;
-import com.google.common.collect.PeekingIterator;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -84,15 +82,18 @@ public final class EvictionOrder {
         Selection<T> chosen = new Selection<>(needed);
         Selection<T> ordinary = new Selection<>(needed);
         Selection<T> irreplaceable = new Selection<>(needed);
-        PeekingIterator<T> entries = Iterators.peekingIterator(oldestFirst);
-        Instant coldUntil = entries.hasNext() ? coldUntil(entries.peek().lastUse(), now) : now;
+        Instant coldUntil = null;
         long olderBytes = 0;
-        // An entry belongs to the half that contains its middle.
-        while (chosen.needsMore()
-                && entries.hasNext()
-                && 2 * olderBytes + entries.peek().freedBytes() <= totalBytes
-                && !entries.peek().lastUse().isAfter(coldUntil)) {
-            T entry = entries.next();
+        List<T> firstRecent = List.of();
+        while (chosen.needsMore() && oldestFirst.hasNext()) {
+            T entry = oldestFirst.next();
+            coldUntil = coldUntil == null ? coldUntil(entry.lastUse(), now) : coldUntil;
+            // An entry belongs to the half that contains its middle.
+            if (2 * olderBytes + entry.freedBytes() > totalBytes
+                    || entry.lastUse().isAfter(coldUntil)) {
+                firstRecent = List.of(entry);
+                break;
+            }
             olderBytes += entry.freedBytes();
             switch (group(loss.apply(entry), copies.apply(entry))) {
                 case SPARE -> chosen.offer(entry);
@@ -102,8 +103,9 @@ public final class EvictionOrder {
         }
         ordinary.entries.forEach(chosen::offer);
         irreplaceable.entries.forEach(chosen::offer);
-        while (chosen.needsMore() && entries.hasNext()) {
-            chosen.offer(entries.next());
+        firstRecent.forEach(chosen::offer);
+        while (chosen.needsMore() && oldestFirst.hasNext()) {
+            chosen.offer(oldestFirst.next());
         }
         return chosen.entries;
     }

@@ -87,7 +87,7 @@ final class HolderCalls {
                         }
                     }
 
-                    /** The waiting questions fail too, so that they do not pile up for a silent member. */
+                    // The waiting questions fail too, so that none pile up for a silent member.
                     @Override
                     public void failed(String reason) {
                         end(queue.size(), false);
