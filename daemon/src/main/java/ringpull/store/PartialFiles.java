@@ -12,7 +12,6 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
-import ringpull.core.blob.Chunk;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.Ladder;
 import ringpull.core.blob.Source;
@@ -191,7 +190,7 @@ final class PartialFiles {
         }
         boolean begun = false;
         try {
-            DiskThreads.Task<Disk.Allocation> allocate = () -> {
+            Disk.Allocation allocation = disk.call(() -> {
                 evict(forFile.first());
                 evictions.evictFor(
                         sizeBytes,
@@ -200,14 +199,7 @@ final class PartialFiles {
                 noteEviction(victims.first());
                 removals.beforeReuse(digest);
                 return Disk.create(layout.partial(digest), sizeBytes);
-            };
-            // Every other new download waits for this one, and a switch of threads takes longer than creating a small
-            // file.
-            boolean isQuick = sizeBytes <= Chunk.SIZE_BYTES
-                    && victims.first().isEmpty()
-                    && forFile.first().isEmpty()
-                    && !removals.isPending(digest);
-            Disk.Allocation allocation = isQuick ? allocate.run() : disk.call(allocate);
+            });
             if (allocation == Disk.Allocation.FULL) {
                 throw quota.refused(digest.toString(), sizeBytes);
             }

@@ -7,8 +7,8 @@ import jnr.ffi.Runtime;
 import jnr.ffi.annotations.Out;
 
 /**
- * Creates files and preallocates their disk space, which requires libc. Thread-safe. Calls may block, so make
- * them on virtual threads only for small files.
+ * Creates files and preallocates their disk space, which requires libc. Thread-safe. Calls may block, so do not make
+ * them on virtual threads.
  */
 public final class Disk {
     // Linux constants, the same on x86_64, aarch64 and riscv64.

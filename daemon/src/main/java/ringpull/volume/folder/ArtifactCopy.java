@@ -1,15 +1,11 @@
 package ringpull.volume.folder;
 
-import com.google.common.collect.Sets;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.UUID;
-import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import ringpull.core.blob.Digest;
 import ringpull.core.files.FileProblem;
@@ -22,9 +18,6 @@ import ringpull.volume.folder.ArtifactLayers.Entry;
  */
 public final class ArtifactCopy implements AutoCloseable {
     private static final String ELSEWHERE = ", or choose another folder with --to";
-
-    /** From this many new files on, the small ones are written in parallel. */
-    private static final int MANY_FILES = 50;
 
     private final TargetFolder target;
     private final LayerWriter writer;
@@ -152,50 +145,26 @@ public final class ArtifactCopy implements AutoCloseable {
                 throw new IOException(e.getMessage() + ELSEWHERE, e);
             }
         }
-        Set<Entry> missing = Sets.newIdentityHashSet();
-        entries.stream().filter(entry -> writer.needs(entry.layer())).forEach(missing::add);
         source.expect(entries.stream()
-                .filter(entry -> missing.contains(entry) || writer.replaces(entry.layer()))
+                .filter(entry -> writer.needs(entry.layer()) || writer.replaces(entry.layer()))
                 .flatMap(entry -> entry.contents().stream())
                 .toList());
         List<PlacedLayer> placed = new ArrayList<>();
-        AtomicBoolean isFull = new AtomicBoolean();
-        Consumer<SmallFileWriters.Written> ended = written -> {
-            placed.add(report(written.layer(), written.ranOutOfSpace()));
-            isFull.compareAndSet(false, written.ranOutOfSpace());
-        };
-        try (SmallFileWriters small = new SmallFileWriters(target, ended)) {
-            for (Entry entry : entries) {
-                LayerWriter.Download download = blob -> source.get(entry.content(blob));
-                if (missing.size() >= MANY_FILES
-                        && missing.contains(entry)
-                        && SmallFileWriters.isSmallFile(entry.layer())
-                        && !isFull.get()) {
-                    target.checkLock();
-                    small.write(entry.layer(), download);
-                    continue;
-                }
-                small.awaitAll();
-                target.checkLock();
-                ArtifactLayer layer = isFull.get()
-                        ? ArtifactLayer.skipped(
-                                entry.layer().part(), entry.layer().name(), "the disk is full")
-                        : entry.layer();
-                placed.add(write(layer, download));
-                isFull.compareAndSet(false, writer.ranOutOfSpace());
-            }
-            small.awaitAll();
+        boolean isFull = false;
+        for (Entry entry : entries) {
+            target.checkLock();
+            ArtifactLayer layer = isFull
+                    ? ArtifactLayer.skipped(entry.layer().part(), entry.layer().name(), "the disk is full")
+                    : entry.layer();
+            placed.add(write(layer, blob -> source.get(entry.content(blob))));
+            isFull |= writer.ranOutOfSpace();
         }
         return placed;
     }
 
     private PlacedLayer write(ArtifactLayer layer, LayerWriter.Download download) throws InterruptedException {
         PlacedLayer written = writer.write(layer, download, bytes -> progress.writes(layer.part(), bytes));
-        return report(written, writer.ranOutOfSpace());
-    }
-
-    private PlacedLayer report(PlacedLayer written, boolean ranOutOfSpace) {
-        PlacedLayer ended = ranOutOfSpace ? written.withAdvice(ELSEWHERE) : written;
+        PlacedLayer ended = writer.ranOutOfSpace() ? written.withAdvice(ELSEWHERE) : written;
         progress.ended(ended);
         return ended;
     }

@@ -11,7 +11,6 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 import java.util.stream.Stream;
@@ -20,8 +19,7 @@ import ringpull.core.files.FileProblem;
 import ringpull.core.files.PartFiles;
 import ringpull.host.os.Descriptor;
 
-/** The folder that receives the files. Nothing outside of it is written: no symbolic link in it is followed.
- * Several threads may call {@link #enter}, {@link #find} and {@link #checkLock}. */
+/** The folder that receives the files. Nothing outside of it is written: no symbolic link in it is followed. */
 final class TargetFolder implements AutoCloseable {
     /** With more changed folders than this, the whole file system is synced instead. */
     private static final int SINGLE_SYNCS_MAX = 1_000;
@@ -35,7 +33,7 @@ final class TargetFolder implements AutoCloseable {
     private final Set<Object> swept = new HashSet<>();
 
     /** The folders that were entered since the last sync. */
-    private final Set<RelativePath> unsynced = ConcurrentHashMap.newKeySet();
+    private final Set<RelativePath> unsynced = new HashSet<>();
 
     private boolean areParentsSynced;
     private @Nullable FolderLock lock;
@@ -99,7 +97,7 @@ final class TargetFolder implements AutoCloseable {
     }
 
     /** See {@link FolderLock#check}. */
-    synchronized void checkLock() throws IOException {
+    void checkLock() throws IOException {
         if (lock != null) {
             lock.check();
         }
@@ -265,7 +263,7 @@ final class TargetFolder implements AutoCloseable {
         }
     }
 
-    private synchronized void sweep(Descriptor folder) {
+    private void sweep(Descriptor folder) {
         try {
             if (swept.add(Files.readAttributes(folder.path(), BasicFileAttributes.class)
                     .fileKey())) {
