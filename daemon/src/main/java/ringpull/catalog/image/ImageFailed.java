@@ -96,7 +96,7 @@ public final class ImageFailed extends Exception {
             case FORBIDDEN -> ". If you trust this registry, name it under [[registry]] in the configuration";
             case UNREACHABLE -> ". Check the registry's endpoints in the configuration, and the network to them";
             case BUSY -> ". Try again later";
-            case STORE_FULL -> ". ringpull status shows what limits the store";
+            case STORE_FULL -> ". ringpull status shows whether [store] quota, min_free or max_blobs limits the store";
             case STALLED -> ". The daemon continues the download in the background; see ringpull trace";
             default -> "";
         };
