@@ -138,7 +138,7 @@ final class AddedFiles {
         }
         complete.noteUse(digest);
         if (isNew) {
-            complete.blobs.find(digest).ifPresent(blob -> owner.added.put(digest, blob.summary()));
+            complete.summary(digest).ifPresent(blob -> owner.added.put(digest, blob));
         }
         return complete.find(digest)
                 .orElseThrow(() -> new IOException("it was evicted from the store immediately: try again"));

@@ -109,8 +109,7 @@ final class BlobSync implements AutoCloseable {
     }
 
     private boolean isSmall(Digest digest) {
-        return complete.blobs
-                .find(digest)
+        return complete.summary(digest)
                 .filter(blob -> blob.sizeBytes() <= SMALL_BYTES_MAX)
                 .isPresent();
     }

@@ -93,6 +93,10 @@ final class CompleteBlobs {
         return details.find(digest);
     }
 
+    Optional<BlobSummary> summary(Digest digest) {
+        return blobs.find(digest).map(BlobSummaries.Row::summary);
+    }
+
     boolean has(Digest digest) {
         return blobs.has(digest);
     }

@@ -21,7 +21,7 @@ import ringpull.core.blob.Digest;
  * for many evictions at once, and checks each victim again when its turn comes. Thread-safe.
  */
 final class EvictionQueue {
-    /** With fewer blobs than this, every choice is computed anew. */
+    /** A store with fewer blobs recomputes the order for each eviction. */
     private static final int LARGE_BLOBS = 512;
 
     /** The queue is filled with one in this many blobs. */

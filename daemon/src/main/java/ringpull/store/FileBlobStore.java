@@ -261,7 +261,7 @@ public abstract class FileBlobStore implements BlobStore {
 
     @Override
     public final Optional<BlobSummary> summary(Digest digest) {
-        return complete.blobs.find(digest).map(BlobSummaries.Row::summary);
+        return complete.summary(digest);
     }
 
     @Override

@@ -4,7 +4,6 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
-import ringpull.core.blob.Digest;
 import ringpull.core.blob.PrivateNames;
 import ringpull.v1.StoredName;
 
@@ -83,14 +82,10 @@ public final class Names {
     /** The stored blob of a part: the public one, or else the private one from the part's origin. */
     public Optional<BlobSummary> stored(NamedContent.Part part) {
         int slash = part.source().indexOf('/');
-        return summary(part.digest())
+        return complete.summary(part.digest())
                 .or(() -> slash < 0 || part.digest().isPrivate()
                         ? Optional.empty()
-                        : summary(privateNames.name(part.source().substring(0, slash), part.digest())));
-    }
-
-    private Optional<BlobSummary> summary(Digest digest) {
-        return complete.blobs.find(digest).map(BlobSummaries.Row::summary);
+                        : complete.summary(privateNames.name(part.source().substring(0, slash), part.digest())));
     }
 
     /** Whether a part has yet to be downloaded. An empty file never has. */

@@ -5,7 +5,6 @@ import io.netty.util.collection.LongObjectHashMap;
 import io.netty.util.collection.LongObjectMap;
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -167,7 +166,7 @@ public final class Holdings {
 
     /** The first 64 bits of a digest tell the blobs of one store apart, in a fraction of the memory. */
     private static long key(BlobSummary blob) {
-        return ByteBuffer.wrap(blob.digest().bytes()).getLong();
+        return blob.digest().word(0);
     }
 
     /** A name is obsolete, and not listed, if all that is left of it also belongs to complete names, as a base layer does. */
