@@ -18,8 +18,8 @@ final class Suspicions {
      */
     private static final double TIMEOUT_PER_DECADE = 0.75;
 
-    /** Cap on the minimum timeout. A refutation crosses the largest ring in a fraction of this time. */
-    private static final long TIMEOUT_IN_LARGE_RING_NANOS = 11 * Time.SECONDS;
+    /** Cap on that growth. A refutation crosses the largest ring in a fraction of this time. */
+    private static final double LARGE_RING_FACTOR = 2.75;
 
     /** With a single accuser, the timeout is this many times the minimum. */
     static final int UNCONFIRMED_FACTOR = 6;
@@ -40,14 +40,14 @@ final class Suspicions {
 
     private static final char NOBODY = Character.MAX_VALUE;
 
-    private final long timeoutMinNanos;
+    private final Timeouts timeouts;
     private volatile @Nullable Suspicion[] byOrdinal = {};
     private char[] suspects = {};
     private int count;
     private long wakeAtNanos = Time.NEVER;
 
     Suspicions(Timeouts timeouts) {
-        timeoutMinNanos = timeouts.nanos(Wait.SUSPICION_MIN);
+        this.timeouts = timeouts;
     }
 
     private static final class Suspicion {
@@ -82,7 +82,7 @@ final class Suspicions {
             suspects[count++] = (char) subject;
         }
         byOrdinal[subject] = new Suspicion(nowNanos, slot);
-        wakeAtNanos = Math.min(wakeAtNanos, nowNanos + timeoutMinNanos);
+        wakeAtNanos = Math.min(wakeAtNanos, nowNanos + timeouts.nanos(Wait.SUSPICION_MIN));
     }
 
     /** Records an accuser. Returns true if it is new and the list was not full. */
@@ -100,7 +100,7 @@ final class Suspicions {
                 long mask = 0xffffL << (i * Character.SIZE);
                 suspicion.accusers = (suspicion.accusers & ~mask) | ((long) accuser << (i * Character.SIZE));
                 suspicion.trustedAccusers += trusted ? 1 : 0;
-                wakeAtNanos = Math.min(wakeAtNanos, suspicion.startedAtNanos + timeoutMinNanos);
+                wakeAtNanos = Math.min(wakeAtNanos, suspicion.startedAtNanos + timeouts.nanos(Wait.SUSPICION_MIN));
                 return true;
             }
         }
@@ -164,9 +164,8 @@ final class Suspicions {
 
     /** Returns the time that a suspect has to refute, given the number of accusers and of other live members. */
     long timeoutNanos(int accusers, int live) {
-        double minNanos = Math.clamp(
-                TIMEOUT_PER_DECADE * timeoutMinNanos * Math.log10(live + 1.0), (double) timeoutMinNanos, (double)
-                        TIMEOUT_IN_LARGE_RING_NANOS);
+        double factor = Math.clamp(TIMEOUT_PER_DECADE * Math.log10(live + 1.0), 1, LARGE_RING_FACTOR);
+double minNanos = factor * timeouts.nanos(Wait.SUSPICION_MIN);
         int needed = confirmationsIn(live);
         int confirmations = Math.clamp(accusers - 1L, 0, needed);
         double fallen = needed == 0 ? 1 : Math.log(confirmations + 1.0) / Math.log(needed + 1.0);

@@ -18,13 +18,14 @@ final class Time {
     static final long LATE_MAX_NANOS = 500 * MILLIS;
 
     private final Timeouts timeouts;
+private final Timeouts fixed;
     private long driverNanos;
     private boolean started;
     private long wakeAtNanos;
     private volatile long nowNanos;
 
     Time(Timeouts timeouts) {
-        this.timeouts = timeouts;
+        this.timeouts = timeouts; fixed = timeouts.fixed();
     }
 
     Timeouts timeouts() {
@@ -33,12 +34,12 @@ final class Time {
 
     /** Time between anti-entropy rounds while a member is joining. */
     long joiningIntervalNanos() {
-        return timeouts.nanos(Wait.SYNC_INTERVAL) / 4;
+        return fixed.nanos(Wait.SYNC_INTERVAL) / 4;
     }
 
     /** How long gossip waits for more before it is pushed. */
     long pushDelayNanos() {
-        return timeouts.nanos(Wait.PUSH_INTERVAL) / 5;
+        return fixed.nanos(Wait.PUSH_INTERVAL) / 5;
     }
 
     long nowNanos() {

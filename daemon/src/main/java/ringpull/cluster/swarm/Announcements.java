@@ -100,7 +100,7 @@ final class Announcements {
 
     long intervalMinNanos() {
         return (long) Math.min(
-                (double) (context.link().isFast() ? FAST_LINK_INTERVAL_NANOS : INTERVAL_MIN_NANOS),
+                (double) context.paced(context.link().isFast() ? FAST_LINK_INTERVAL_NANOS : INTERVAL_MIN_NANOS),
                 INTERVAL_MIN_CHUNKS * SwarmLimits.SECONDS / rate.perSecond(context.nowNanos()));
     }
 
@@ -123,7 +123,7 @@ final class Announcements {
     List<ChunkRun> dueFor(Neighbour neighbour, List<ChunkRun> runs) {
         neighbour.unannounced.addAll(runs);
         if (!here.full()
-                && context.nowNanos() - neighbour.announcedAtNanos < INTERVAL_MAX_NANOS
+                && context.nowNanos() - neighbour.announcedAtNanos < context.paced(INTERVAL_MAX_NANOS)
                 && runs.stream().allMatch(run -> neighbour.has.nextClear(run.first()) >= run.end())) {
             return List.of();
         }

@@ -277,8 +277,7 @@ public enum Wait {
     /** Progress while no pull is waiting. */
     UNPACK_STALL(ofMinutes(5));
 
-    private static final Set<Wait> GROWING = EnumSet.of(
-            PROBE,
+    private static final Set<Wait> GROWING = EnumSet.of(PROBE_INTERVAL, SUSPICION_MIN, PUSH_INTERVAL, SYNC_INTERVAL, NAME_HOLDERS, ORIGIN_CONNECT, PROBE,
             PROBE_DIRECT,
             PROBE_FOR_OTHER,
             SYNC,
@@ -327,6 +326,10 @@ public enum Wait {
         if (congestion == 1 || !GROWING.contains(this)) {
             return 1;
         }
-        return this == SILENCE || this == HOME_CALL ? Math.min(congestion, 4) : congestion;
+        return switch (this) {
+ case PROBE_INTERVAL -> Math.ceilDiv(congestion, 5); // probes measure the congestion
+ case SILENCE, HOME_CALL, ORIGIN_CONNECT -> Math.min(congestion, 4);
+ default -> congestion;
+ };
     }
 }

@@ -63,7 +63,7 @@ final class Connections {
                         .setValidateAfterInactivity(TimeValue.ZERO_MILLISECONDS)
                         .setIdleTimeout(Timeout.of(IDLE_LASTS))
                         .build())
-                .setDefaultTlsConfig(TlsConfig.custom()
+                .setTlsConfigResolver(_ -> TlsConfig.custom()
                         .setHandshakeTimeout(Timeout.of(timeouts.of(Wait.ORIGIN_CONNECT)))
                         .build())
                 .build();

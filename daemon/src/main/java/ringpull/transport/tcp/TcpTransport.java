@@ -90,7 +90,7 @@ public final class TcpTransport implements Transport {
      */
     record Limits(int perHolder, int total, Duration idle, int delayedRetries) {
         static final Limits DEFAULT =
-                new Limits(ConnectionPool.PER_HOLDER_MAX, ConnectionPool.TOTAL_MAX, Duration.ofSeconds(30), 3);
+                new Limits(ConnectionPool.PER_HOLDER_MAX, ConnectionPool.TOTAL_MAX, Duration.ofSeconds(45), 3);
     }
 
     /**

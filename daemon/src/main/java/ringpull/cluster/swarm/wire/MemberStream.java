@@ -88,7 +88,7 @@ final class MemberStream {
      * then closed and must not be used again.
      */
     boolean endIfUnused(long nowNanos) {
-        boolean unused = outbox.unusedFor(IDLE_NANOS, nowNanos);
+        boolean unused = outbox.unusedFor(IDLE_NANOS * timeouts.congestion().slowdown(), nowNanos);
         Call open;
         synchronized (this) {
             open = call;
@@ -220,7 +220,7 @@ final class MemberStream {
                     return Sent.NOT;
                 }
                 sentAtNanos = nanoClock.getAsLong();
-                quiet = mayBeQuiet && takesQuiet && sentAtNanos - answeredAtNanos < QUIET_NANOS;
+                quiet = mayBeQuiet && takesQuiet && sentAtNanos - answeredAtNanos < QUIET_NANOS * timeouts.congestion().factor();
                 isUnanswered = !quiet;
                 isUnconfirmed |= quiet;
             }
