@@ -62,7 +62,9 @@ class LayerWriterTest {
         ArtifactLayer layer = ArtifactLayer.of(List.of(part(bytes, mediaType)), List.of(annotations))
                 .getFirst();
         try (TargetFolder folder = TargetFolder.open(target)) {
-            return new LayerWriter(folder).write(layer, _ -> stored(layer.part().digest()), _ -> {});
+            return new LayerWriter(folder)
+                    .write(layer, _ -> stored(layer.part().digest()), _ -> {})
+                    .layer();
         }
     }
 
@@ -138,7 +140,8 @@ class LayerWriterTest {
         blobs.put(part.digest(), new byte[BYTES.length]);
         try (TargetFolder folder = TargetFolder.open(target)) {
             PlacedLayer placed = new LayerWriter(folder)
-                    .write(new ArtifactLayer(part, ArtifactLayer.Form.FILE, "x"), _ -> stored(part.digest()), _ -> {});
+                    .write(new ArtifactLayer(part, ArtifactLayer.Form.FILE, "x"), _ -> stored(part.digest()), _ -> {})
+                    .layer();
 
             assertThat(placed.state()).isEqualTo(State.FAILED);
         }

@@ -1,10 +1,12 @@
 package ringpull.volume.folder;
 
+import com.google.common.collect.Sets;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.UUID;
 import java.util.stream.Collectors;
 import ringpull.core.blob.Digest;
@@ -13,16 +15,20 @@ import ringpull.core.manifest.ImagePart;
 import ringpull.volume.folder.ArtifactLayers.Entry;
 
 /**
- * Writes the files of artifacts into a folder, one layer after the other as they arrive. Where the file system can, the files share
+ * Writes the files of artifacts into a folder, as their layers arrive. Where the file system can, the files share
  * their blocks with the store until one of the two is changed. Used by one thread.
  */
 public final class ArtifactCopy implements AutoCloseable {
     private static final String ELSEWHERE = ", or choose another folder with --to";
 
+    /** A shorter list is written and reported file by file. */
+    private static final int QUEUED_FILES_MIN = 50;
+
     private final TargetFolder target;
     private final LayerWriter writer;
     private final Path store;
     private final Progress progress;
+    private boolean isFull;
 
     /** Receives the progress of each layer. */
     public interface Progress {
@@ -145,26 +151,50 @@ public final class ArtifactCopy implements AutoCloseable {
                 throw new IOException(e.getMessage() + ELSEWHERE, e);
             }
         }
+        Set<Entry> missing = Sets.newIdentityHashSet();
+        entries.stream().filter(entry -> writer.needs(entry.layer())).forEach(missing::add);
         source.expect(entries.stream()
-                .filter(entry -> writer.needs(entry.layer()) || writer.replaces(entry.layer()))
+                .filter(entry -> missing.contains(entry) || writer.replaces(entry.layer()))
                 .flatMap(entry -> entry.contents().stream())
                 .toList());
         List<PlacedLayer> placed = new ArrayList<>();
-        boolean isFull = false;
-        for (Entry entry : entries) {
-            target.checkLock();
-            ArtifactLayer layer = isFull
-                    ? ArtifactLayer.skipped(entry.layer().part(), entry.layer().name(), "the disk is full")
-                    : entry.layer();
-            placed.add(write(layer, blob -> source.get(entry.content(blob))));
-            isFull |= writer.ranOutOfSpace();
+        isFull = false;
+        boolean isAnyOrder = entries.size() >= QUEUED_FILES_MIN && areIndependent(entries);
+        try (WriteQueue queue = new WriteQueue(written -> placed.add(report(written)))) {
+            for (Entry entry : entries) {
+                target.checkLock();
+                ArtifactLayer layer = entry.layer();
+                LayerWriter.Download download = blob -> source.get(entry.content(blob));
+                if (isAnyOrder && !isFull && missing.contains(entry) && isSmallFile(layer)) {
+                    queue.add(writer.prepare(layer, download));
+                } else {
+                    queue.flush();
+                    placed.add(write(
+                            isFull ? ArtifactLayer.skipped(layer.part(), layer.name(), "the disk is full") : layer,
+                            download));
+                }
+            }
+            queue.flush();
         }
         return placed;
     }
 
+    /** Of two layers with one name, the first must be written. */
+    private static boolean areIndependent(List<Entry> entries) {
+        return entries.stream().map(entry -> entry.layer().name()).distinct().count() == entries.size();
+    }
+
+    private static boolean isSmallFile(ArtifactLayer layer) {
+        return layer.form() == ArtifactLayer.Form.FILE && layer.part().sizeBytes() <= WriteQueue.FILE_BYTES_MAX;
+    }
+
     private PlacedLayer write(ArtifactLayer layer, LayerWriter.Download download) throws InterruptedException {
-        PlacedLayer written = writer.write(layer, download, bytes -> progress.writes(layer.part(), bytes));
-        PlacedLayer ended = writer.ranOutOfSpace() ? written.withAdvice(ELSEWHERE) : written;
+        return report(writer.write(layer, download, bytes -> progress.writes(layer.part(), bytes)));
+    }
+
+    private PlacedLayer report(LayerWriter.Written written) {
+        isFull |= written.ranOutOfSpace();
+        PlacedLayer ended = written.ranOutOfSpace() ? written.layer().withAdvice(ELSEWHERE) : written.layer();
         progress.ended(ended);
         return ended;
     }

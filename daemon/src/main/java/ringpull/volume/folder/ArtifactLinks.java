@@ -216,7 +216,8 @@ public final class ArtifactLinks implements AutoCloseable {
                     .write(
                             entry.layer(),
                             blob -> source.get(entry.content(blob)),
-                            bytes -> into.spend(isImage ? 0 : bytes - written.getAndSet(bytes)));
+                            bytes -> into.spend(isImage ? 0 : bytes - written.getAndSet(bytes)))
+                    .layer();
             unpackableBytes -= into.spentBytes();
             if (reservation.failure != null) {
                 throw reservation.failure;

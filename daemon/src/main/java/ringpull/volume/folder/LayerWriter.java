@@ -1,5 +1,6 @@
 package ringpull.volume.folder;
 
+import com.google.common.io.ByteSource;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.FileAlreadyExistsException;
@@ -10,6 +11,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.Callable;
 import java.util.function.LongConsumer;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.DigestMismatch;
@@ -27,7 +29,6 @@ final class LayerWriter {
     private final TargetFolder target;
     private final FileDigests digests = new FileDigests();
 
-    private boolean ranOutOfSpace;
     private Map<RelativePath, Digest> replaceable = Map.of();
     private List<Path> reusable = List.of();
 
@@ -103,35 +104,77 @@ final class LayerWriter {
         }
     }
 
-    /** Whether the last layer failed because the disk is too full. */
-    boolean ranOutOfSpace() {
-        return ranOutOfSpace;
+    /** @param ranOutOfSpace whether the layer failed because the disk is too full */
+    record Written(PlacedLayer layer, boolean ranOutOfSpace) {}
+
+    private interface Step {
+        PlacedLayer run() throws IOException, DigestMismatch, InterruptedException;
     }
 
     /** @param progress receives the number of bytes written so far */
-    PlacedLayer write(ArtifactLayer layer, Download download, LongConsumer progress) throws InterruptedException {
+    Written write(ArtifactLayer layer, Download download, LongConsumer progress) throws InterruptedException {
         ImagePart part = layer.part();
-        ranOutOfSpace = false;
-        try {
-            return switch (layer.form()) {
-                case SKIPPED -> PlacedLayer.skipped(layer);
-                case FILE, COMPRESSED_FILE -> file(layer, download, progress);
-                case ARCHIVE, RELATIVE_ARCHIVE -> archive(layer, download, progress);
-                case IMAGE -> {
-                    Unpacking unpacked = new ImageUnpacking(target, layer, download, progress).run();
-                    yield PlacedLayer.of(part, RelativePath.TOP.toString(), unpacked.state(), unpacked.note());
+        return attempt(layer, () -> switch (layer.form()) {
+            case SKIPPED -> PlacedLayer.skipped(layer);
+            case FILE, COMPRESSED_FILE -> file(layer, download, progress);
+            case ARCHIVE, RELATIVE_ARCHIVE -> archive(layer, download, progress);
+            case IMAGE -> {
+                Unpacking unpacked = new ImageUnpacking(target, layer, download, progress).run();
+                yield PlacedLayer.of(part, RelativePath.TOP.toString(), unpacked.state(), unpacked.note());
+            }
+        });
+    }
+
+    /**
+     * Reads a small file that {@link #needs} writing into memory, and returns the rest of its {@link #write}. The caller must run that, on any thread.
+     */
+    Callable<Written> prepare(ArtifactLayer layer, Download download) throws InterruptedException {
+        try (Content content = download.get(layer.part());
+                InputStream in = content.open()) {
+            Content read = new InMemory(
+                    content.stored(),
+                    ByteSource.wrap(in.readNBytes((int) layer.part().sizeBytes() + 1)));
+            RelativePath path = RelativePath.parse(layer.name());
+            Descriptor folder = target.enter(path.folders());
+            return () -> {
+                try (folder) {
+                    return attempt(layer, () -> create(layer, path, folder, read, _ -> {}, NewFile::place));
                 }
             };
-        } catch (FileAlreadyExistsException e) {
-            return PlacedLayer.of(part, layer.name(), State.DIFFERS, "it appeared while this one was written");
-        } catch (FileSystemException e) {
-            String why =
-                    String.valueOf(FileProblem.writing(target.displayPath(), e).getMessage());
-            return PlacedLayer.of(part, layer.name(), State.FAILED, why);
-        } catch (IllegalArgumentException | IOException | DigestMismatch e) {
-            ranOutOfSpace = e instanceof FreeSpace.Exhausted;
-            return PlacedLayer.of(part, layer.name(), State.FAILED, String.valueOf(e.getMessage()));
+        } catch (IllegalArgumentException | IOException e) {
+            return () -> failed(layer, e);
         }
+    }
+
+    private record InMemory(Optional<Path> stored, ByteSource bytes) implements Content {
+        @Override
+        public InputStream open() throws IOException {
+            return bytes.openStream();
+        }
+
+        @Override
+        public void close() {}
+    }
+
+    private Written attempt(ArtifactLayer layer, Step step) throws InterruptedException {
+        try {
+            return new Written(step.run(), false);
+        } catch (IllegalArgumentException | IOException | DigestMismatch e) {
+            return failed(layer, e);
+        }
+    }
+
+    private Written failed(ArtifactLayer layer, Exception failure) {
+        String why = switch (failure) {
+            case FileAlreadyExistsException _ -> "it appeared while this one was written";
+            case FileSystemException e ->
+                FileProblem.writing(target.displayPath(), e).getMessage();
+            default -> failure.getMessage();
+        };
+        State state = failure instanceof FileAlreadyExistsException ? State.DIFFERS : State.FAILED;
+        return new Written(
+                PlacedLayer.of(layer.part(), layer.name(), state, String.valueOf(why)),
+                failure instanceof FreeSpace.Exhausted);
     }
 
     private PlacedLayer file(ArtifactLayer layer, Download download, LongConsumer progress)

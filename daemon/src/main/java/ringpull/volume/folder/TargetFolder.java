@@ -249,6 +249,9 @@ final class TargetFolder implements AutoCloseable {
     }
 
     private boolean create(Path folder, RelativePath path) throws IOException {
+        if (Files.isDirectory(folder, LinkOption.NOFOLLOW_LINKS)) {
+            return false;
+        }
         try {
             Files.createDirectory(folder);
             return true;
