@@ -12,7 +12,8 @@ final class BlobOrigins {
     /** Whether the blob came from an origin. Getting it again may need a client's credentials, or a URL. */
     static boolean hasOrigin(StoredBlob blob) {
         return !blob.sources().contains(StoredBlob.ADDED)
-                && (blob.digest().isPrivate() || blob.sources().stream().anyMatch(name -> !name.equals(RING_ONLY)));
+                && (blob.digest().isPrivate()
+                        || blob.sources().size() > (blob.sources().contains(RING_ONLY) ? 1 : 0));
     }
 
     /**

@@ -152,7 +152,7 @@ public final class BlobSummaries {
 
     /** The stored blobs with matching flags, in no order. Concurrent changes may be missed. */
     Stream<Row> stream(IntPredicate selects) {
-        return IntStream.range(0, end())
+        return IntStream.range(0, total(selects).blobs() == 0 ? 0 : end())
                 .mapToObj(row -> read(row, selects))
                 .filter(Optional::isPresent)
                 .map(Optional::orElseThrow);
@@ -160,19 +160,27 @@ public final class BlobSummaries {
 
     /** Like {@link #stream}, the least recently used first. Skips blobs that are used meanwhile. Sorts numbers, to save memory. */
     Stream<Row> oldestFirst(IntPredicate selects) {
+        return latest(selects, Integer.MAX_VALUE);
+    }
+
+    /** The last blobs of {@link #oldestFirst}. */
+    Stream<Row> latest(IntPredicate selects, int max) {
         int[] selected = IntStream.range(0, end())
                 .filter(row -> isSelected(row, selects))
                 .toArray();
         long[] times = Arrays.stream(selected).mapToLong(this::lastUse).toArray();
         long[] sorted = times.clone();
         Arrays.sort(sorted);
+        int skipped = Math.max(0, times.length - max);
         int[] order = new int[times.length];
         int[] ties = new int[times.length];
         for (int i = 0; i < times.length; i++) {
-            int rank = firstIndex(sorted, times[i]);
-            order[rank + ties[rank]++] = i;
+            if (max > 0 && times[i] >= sorted[skipped]) {
+                int rank = firstIndex(sorted, times[i]);
+                order[rank + ties[rank]++] = i;
+            }
         }
-        return Arrays.stream(order)
+        return Arrays.stream(order, skipped, order.length)
                 .mapToObj(i -> read(selected[i], selects).filter(blob -> nanos(blob.lastUse) == times[i]))
                 .filter(Optional::isPresent)
                 .map(Optional::orElseThrow);

@@ -269,6 +269,14 @@ public abstract class FileBlobStore implements BlobStore {
         return complete.blobs.stream(_ -> true).map(BlobSummaries.Row::summary);
     }
 
+    /** The most recently used of the blobs that are pinned, or of the others, with the latest at the end. */
+    public final List<Digest> latest(boolean arePinned, int max) {
+        return complete.blobs
+                .latest(flags -> arePinned == ((flags & BlobSummaries.PINNED) != 0), max)
+                .map(BlobSummaries.Row::digest)
+                .toList();
+    }
+
     @Override
     public final Amount total() {
         return complete.blobs.total(_ -> true);

@@ -48,8 +48,8 @@ final class StoreLayout {
     /** Reported as the size of a file that is a symbolic link. */
     static final long LINK_BYTES = -1;
 
-    private static final int FILES_PER_BATCH = 128;
-    private static final int BATCHES_AHEAD = 8;
+    private static final int FILES_PER_BATCH = 256;
+    private static final int BATCHES_AHEAD = 4;
 
     private final Path blobs;
     private final Path partials;
@@ -203,10 +203,11 @@ final class StoreLayout {
 
     private record Entry(Path path, Optional<Digest> digest, BasicFileAttributes attributes) {
         static Entry read(Path path, Function<String, Optional<Digest>> name) {
+            String text = path.toString();
             try {
                 return new Entry(
                         path,
-                        name.apply(path.getFileName().toString()),
+                        name.apply(text.substring(text.lastIndexOf('/') + 1)),
                         Files.readAttributes(path, BasicFileAttributes.class, LinkOption.NOFOLLOW_LINKS));
             } catch (IOException e) {
                 throw new UncheckedIOException(e);

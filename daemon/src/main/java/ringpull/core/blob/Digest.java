@@ -5,6 +5,7 @@ import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.util.HexFormat;
 import java.util.Optional;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -23,6 +24,11 @@ public final class Digest implements Comparable<Digest> {
 
     private static final String PREFIX = "sha256:";
     private static final HexFormat HEX = HexFormat.of();
+
+    /** By character; -1 for any but a lower-case hex digit. A large store parses a million names when it opens. */
+    private static final int[] DIGIT_VALUES =
+            IntStream.rangeClosed(0, 'f').map("0123456789abcdef"::indexOf).toArray();
+
     private static final Digest OF_NOTHING = of(new byte[0]);
 
     /** The last eight bytes of an internal name: "private" and a format version. */
@@ -91,15 +97,18 @@ public final class Digest implements Comparable<Digest> {
             return Optional.empty();
         }
         long[] words = new long[SIZE_BYTES / Long.BYTES];
-        for (int i = 0; i < 2 * SIZE_BYTES; i++) {
-            char digit = text.charAt(PREFIX.length() + i);
-            // Digits and lower-case letters have the bit 0x20. Testing for either would be a mispredicted branch.
-            if (!HexFormat.isHexDigit(digit) || (digit & 0x20) == 0) {
-                return Optional.empty();
+        int invalid = 0;
+        for (int i = 0; i < words.length; i++) {
+            long word = 0;
+            for (int at = PREFIX.length() + 16 * i, end = at + 16; at < end; at++) {
+                char digit = text.charAt(at);
+                int value = digit < DIGIT_VALUES.length ? DIGIT_VALUES[digit] : -1;
+                invalid |= value;
+                word = word << 4 | value;
             }
-            words[i / 16] = words[i / 16] << 4 | HexFormat.fromHexDigit(digit);
+            words[i] = word;
         }
-        return Optional.of(ofWords(words, 0));
+        return invalid < 0 ? Optional.empty() : Optional.of(ofWords(words, 0));
     }
 
     /**

@@ -10,9 +10,10 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.time.DateTimeException;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.BitSet;
-import java.util.HashSet;
+import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.zip.CRC32C;
@@ -129,11 +130,11 @@ final class Records {
             long size = in.readLong();
             String mediaType = in.readUTF();
             Instant lastUse = Instant.ofEpochMilli(in.readLong());
-            Set<String> sources = new HashSet<>();
+            List<String> sources = new ArrayList<>(1);
             for (int left = in.readInt(); left > 0; left--) {
                 sources.add(in.readUTF());
             }
-            return new StoredBlob(digest, size, mediaType, sources, lastUse);
+            return new StoredBlob(digest, size, mediaType, Set.of(sources.toArray(String[]::new)), lastUse);
         });
     }
 
