@@ -143,6 +143,24 @@ class ManyFilesTest extends LocalRingFixture {
         assertThat(temp.resolve("to/folder")).isEmptyDirectory();
     }
 
+    @Test
+    void smallFilesComeInBatchesAndAMissingOneFailsAlone() throws Exception {
+        List<LocalNode> nodes = ring.grow(2);
+        Path from = files("from", 300);
+        nodes.getFirst().ringpull("add", from.toString(), "--name", "set");
+        Digest last = Digest.of(Files.readAllBytes(from.resolve("f99")));
+        nodes.getLast().awaitHolder(nodes.getFirst().name(), last);
+        Files.delete(nodes.getFirst().storedFile(Digest.of(Files.readAllBytes(from.resolve("f7")))));
+        Files.delete(from.resolve("f7"));
+
+        Ran pull = nodes.getLast()
+                .run("pull", "ring://set", "--to", temp.resolve("to").toString());
+
+        assertThat(pull.err()).contains("1 of 300", "f7 was not written");
+        assertThat(FolderFixture.content(temp.resolve("to"))).isEqualTo(FolderFixture.content(from));
+        assertThat(nodes.getLast().trace(last).toString()).contains("in a batch");
+    }
+
     private Path files(String name, int count) throws IOException {
         Path folder = Files.createDirectory(temp.resolve(name));
         for (int i = 0; i < count; i++) {

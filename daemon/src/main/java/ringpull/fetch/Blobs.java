@@ -2,6 +2,7 @@ package ringpull.fetch;
 
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.util.Map;
 import java.util.Optional;
 import ringpull.cluster.home.HomeAnswers.Piece;
 import ringpull.core.blob.ByteRange;
@@ -15,6 +16,16 @@ public interface Blobs {
      * local disk, except for {@link Delivery.PassThrough} and the search for a blob without a source. Call it on a virtual thread.
      */
     Delivery deliver(BlobRequest request) throws InterruptedException;
+
+    /**
+     * Downloads as many of these small blobs as one holder sends in one response. The caller gets the others from {@link #deliver}.
+     *
+     * @param sizes of each blob, within the limits of a {@link ringpull.cluster.peer.BatchReader}
+     * @return the blobs that were downloaded and stored, with the holder's name
+     */
+    default Map<Digest, String> downloadBatch(Map<BlobRequest, Long> sizes) throws InterruptedException {
+        return Map.of();
+    }
 
     /**
      * Reads a few bytes at this offset from an authenticated origin, for a client that would time out before the blob is

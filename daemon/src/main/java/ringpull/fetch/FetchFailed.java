@@ -4,11 +4,12 @@ import ringpull.core.blob.Reason;
 
 /** Thrown when a download fails. */
 final class FetchFailed extends Exception {
+
     private final Reason reason;
     private final String detail;
 
     FetchFailed(Reason reason, String detail) {
-        super(reason + ": " + detail);
+        super(reason + ": " + detail, null, false, false);
         this.reason = reason;
         this.detail = detail;
     }

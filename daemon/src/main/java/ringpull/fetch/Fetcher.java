@@ -20,6 +20,7 @@ import ringpull.core.blob.PrivateSource;
 import ringpull.core.blob.Reason;
 import ringpull.core.blob.Repository;
 import ringpull.core.blob.Source;
+import ringpull.core.blob.VerifiedBlob;
 import ringpull.core.files.FileProblem;
 import ringpull.core.limits.ClientShare;
 import ringpull.core.limits.FoldedLog;
@@ -64,6 +65,7 @@ public final class Fetcher implements Blobs, AutoCloseable {
     private final ManifestSizes manifestSizes;
     private final Downloads downloads;
     private final Parts parts;
+    private final BatchDownloads batches;
     private final Map<Digest, BlobFetch> running = new ConcurrentHashMap<>();
 
     /**
@@ -105,6 +107,7 @@ public final class Fetcher implements Blobs, AutoCloseable {
                 sources.download(),
                 suspects,
                 timeouts);
+        this.batches = new BatchDownloads(sources, this::choice, this::storeFromBatch, timeouts.clock());
         this.downloads = new Downloads(store, sources, cases, swarm, manifestSizes, journal, meters, timeouts);
     }
 
@@ -121,7 +124,7 @@ public final class Fetcher implements Blobs, AutoCloseable {
     /** The members from which ranges of a blob may be read, nearest first. */
     public List<Holder> trustedHolders(Digest digest) {
         BlobRequest request = new BlobRequest(digest, ContentKind.BLOB, Optional.empty());
-        return new HolderChoice(request, sources.ring(), cases, manifestSizes).trustedForParts();
+        return choice(request).trustedForParts();
     }
 
     @Override
@@ -210,7 +213,7 @@ public final class Fetcher implements Blobs, AutoCloseable {
         if (running.containsKey(digest)) {
             return parts.kept(digest, request.source(), part);
         }
-        HolderChoice choice = new HolderChoice(request, sources.ring(), cases, manifestSizes);
+        HolderChoice choice = choice(request);
         choice.search();
         List<Holder> holders = choice.trustedForParts();
         return parts.read(
@@ -230,6 +233,51 @@ public final class Fetcher implements Blobs, AutoCloseable {
         return isAllowed(digest, Optional.of(source))
                 ? parts.serve(digest, source, piece, trace(digest))
                 : Optional.empty();
+    }
+
+    private HolderChoice choice(BlobRequest request) {
+        return new HolderChoice(request, sources.ring(), cases, manifestSizes);
+    }
+
+    @Override
+    public Map<Digest, String> downloadBatch(Map<BlobRequest, Long> sizes) throws InterruptedException {
+        return batches.run(
+                sizes,
+                request -> isAllowed(request.digest(), request.source())
+                        && !isStored(request.digest())
+                        && !running.containsKey(request.digest())
+                        && !storeFull.contains(request.digest()));
+    }
+
+    /** Counts as a download while it writes, so that no other opens the file. A client that comes meanwhile waits for its end. */
+    private boolean storeFromBatch(BlobRequest request, VerifiedBlob verified, ByteBuffer bytes, String holder) {
+        Digest digest = request.digest();
+        BlobTrace trace = trace(digest);
+        trace.received(Meters.Source.PEER, holder, bytes.remaining());
+        meters.carried("inline", "", bytes.remaining());
+        BlobFetch fetch = new BlobFetch(digest, store, false, () -> false);
+        fetch.origins().end();
+        if (running.putIfAbsent(digest, fetch) != null) {
+            return false;
+        }
+        try {
+            boolean isStored = WholeBlobs.put(
+                    store,
+                    verified,
+                    bytes,
+                    "",
+                    request.source().map(Source::wireName).orElse(""));
+            if (isStored) {
+                trace.note("peer", holder, verified.sizeBytes(), "in a batch");
+                trace.note("proof", "", verified.sizeBytes(), "verified and stored");
+            }
+            return isStored;
+        } catch (StoreFull | IOException e) {
+            return false; // its ordinary download reports the cause
+        } finally {
+            running.remove(digest, fetch);
+            fetch.failed(FetchFailed.notHeld());
+        }
     }
 
     private BlobFetch start(BlobRequest request, ClientShare.Slot slot) {
@@ -263,7 +311,7 @@ public final class Fetcher implements Blobs, AutoCloseable {
         if (!isAllowed(request.digest(), request.source())) {
             throw new IOException("private blobs are served only by their own digest, with credentials");
         }
-        HolderChoice choice = new HolderChoice(request, sources.ring(), cases, manifestSizes);
+        HolderChoice choice = choice(request);
         choice.search();
         new UnstoredRead(request, sizeBytes, sources, trace(request.digest()), sink, timeouts)
                 .run(choice.trustedForParts(), choice.sparedForParts());

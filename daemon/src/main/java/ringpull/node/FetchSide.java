@@ -32,6 +32,7 @@ import ringpull.catalog.url.FirstRead;
 import ringpull.catalog.url.UrlFiles;
 import ringpull.cluster.blame.PendingEvidence;
 import ringpull.cluster.home.SmallBlobs;
+import ringpull.cluster.peer.BatchReader;
 import ringpull.cluster.peer.ChunkRereads;
 import ringpull.cluster.records.SharedRecords;
 import ringpull.core.blob.ImageName;
@@ -127,7 +128,12 @@ final class FetchSide {
         wrongHandoffs = new WrongHandoffs(
                 config.helper().socket(), digest -> store.find(digest).map(_ -> store.fileOf(digest)), journal, clock);
         Sources sources = new Sources(
-                members.ring, members.ring.ladders(), members.transport, members.limiters.download(), origin);
+                members.ring,
+                members.ring.ladders(),
+                members.transport,
+                members.limiters.download(),
+                origin,
+                BatchReader.of(members.ring));
         fetcher = parts.add(
                 "fetcher",
                 new Fetcher(

@@ -1,11 +1,9 @@
 package ringpull.node;
 
-import com.google.common.collect.Comparators;
 import io.grpc.BindableService;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.time.Duration;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.LongConsumer;
@@ -22,6 +20,7 @@ import ringpull.cluster.home.HomeAnswers;
 import ringpull.cluster.home.HomeClient;
 import ringpull.cluster.home.HomeService;
 import ringpull.cluster.home.SmallBlobs;
+import ringpull.cluster.peer.BatchService;
 import ringpull.cluster.peer.ChunkService;
 import ringpull.cluster.peer.DataPaths;
 import ringpull.cluster.peer.DiskLeaseService;
@@ -137,6 +136,7 @@ final class MemberSide implements Place {
             tls.ifPresent(certificates -> certificates.onChange(sessions::clear));
         }
         nvmeof = NvmeofSide.start(config, host.address(), served, sessions, tls, meters, parts, timeouts);
+        control.add(new BatchService(served, limiters.upload(), bytes -> meters.served("inline", bytes), timeouts));
         control.add(new DiskLeaseService(nvmeof.exports(), Pressure.ofCpu()));
 
         ring = parts.add(
@@ -221,15 +221,7 @@ final class MemberSide implements Place {
 
         @Override
         public List<Digest> latest(boolean pinned, int max) {
-            return store
-                    .blobs()
-                    .filter(blob -> isPinned(blob.digest()) == pinned)
-                    .collect(Comparators.greatest(
-                            Math.clamp(count(), 0, max), Comparator.comparing(BlobSummary::lastUse)))
-                    .reversed()
-                    .stream()
-                    .map(BlobSummary::digest)
-                    .toList();
+            return store.latest(pinned, max);
         }
     }
 

@@ -15,20 +15,31 @@ public final class WholeBlobs {
     /** Does nothing if the blob is stored, or another thread is storing it. */
     public static void put(BlobStore store, Digest digest, ByteBuffer content, String mediaType, String source)
             throws IOException, StoreFull, DigestMismatch {
-        int sizeBytes = content.remaining();
+
         if (store.find(digest).isPresent()) {
             store.noteSource(digest, source);
             return;
         }
-        VerifiedBlob verified = Verification.of(digest, content.duplicate());
-        try (PartialBlob blob = store.receive(digest, sizeBytes)) {
+        var _ = put(store, Verification.of(digest, content.duplicate()), content, mediaType, source);
+    }
+
+    /** The same for verified content. Returns whether it has stored the blob. */
+    public static boolean put(
+            BlobStore store, VerifiedBlob verified, ByteBuffer content, String mediaType, String source)
+            throws IOException, StoreFull {
+        int sizeBytes = content.remaining();
+        try (PartialBlob blob = store.receive(verified.digest(), sizeBytes)) {
+            if (blob.presentBytes() > 0) {
+                blob.reset(); // an earlier download has left unverified chunks, which a write would keep
+            }
             if (sizeBytes > 0) {
                 blob.write(0, content.duplicate());
                 blob.received(new ByteRange(0, sizeBytes));
             }
             blob.complete(verified, mediaType, source);
+            return true;
         } catch (IllegalStateException e) {
-            // A download has the same blob.
+            return false; // a download has the same blob
         }
     }
 }

@@ -116,6 +116,16 @@ public final class PublicBlobs implements Blobs {
     }
 
     @Override
+    public Map<Digest, String> downloadBatch(Map<BlobRequest, Long> sizes) throws InterruptedException {
+        for (BlobRequest request : sizes.keySet()) {
+            if (withdrawnFrom(request).isPresent()) {
+                return Map.of();
+            }
+        }
+        return blobs.downloadBatch(sizes);
+    }
+
+    @Override
     public void stream(BlobRequest request, long sizeBytes, Sink sink) throws IOException, InterruptedException {
         if (withdrawnFrom(request).isPresent()) {
             throw new IOException("the origin no longer gives this node access to the repository of this blob");
@@ -188,6 +198,7 @@ public final class PublicBlobs implements Blobs {
     /** The repositories from which an origin is known to have sent stored blobs to this node. */
     public static Set<Source> downloadedFrom(List<StoredBlob> blobs) {
         Set<Source> repositories = new HashSet<>();
+        Map<String, Optional<Source>> parsed = new HashMap<>();
         for (StoredBlob blob : blobs) {
             // Clients can add sources, and members send a media type only with manifests and small blobs.
             boolean isFromOrigin = blob.sources().size() == 1
@@ -195,7 +206,7 @@ public final class PublicBlobs implements Blobs {
                     && blob.mediaType().endsWith("/octet-stream");
             boolean isFile = !isAdded(blob) && !blob.mediaType().equals(HUB_ANSWER);
             blob.sources().stream()
-                    .flatMap(source -> Source.ofWire(source).stream())
+                    .flatMap(source -> parsed.computeIfAbsent(source, Source::ofWire).stream())
                     .forEach(source -> {
                         if (isFromOrigin && source instanceof Repository) {
                             repositories.add(source);

@@ -87,10 +87,18 @@ public final class Images {
     public List<PartProgress> pull(Map<ImagePart, Source> parts, Consumer<PartProgress> progress)
             throws InterruptedException {
         parts.keySet().forEach(part -> progress.accept(PartProgress.of(part, 0, PartProgress.State.WAITING, "")));
-        return window.run(
-                parts.keySet(),
-                part -> new PartPull(part, Objects.requireNonNull(parts.get(part)), blobs, journal, wait, progress)
-                        .run());
+        Map<ImagePart, PartProgress> ends = new BatchPull(parts, blobs, progress).run();
+        window.run(
+                        parts.keySet().stream()
+                                .filter(part -> !ends.containsKey(part))
+                                .toList(),
+                        part -> new PartPull(
+                                        part, Objects.requireNonNull(parts.get(part)), blobs, journal, wait, progress)
+                                .run())
+                .forEach(end -> ends.put(end.part(), end));
+        return parts.keySet().stream()
+                .map(part -> Objects.requireNonNull(ends.get(part)))
+                .toList();
     }
 
     /**

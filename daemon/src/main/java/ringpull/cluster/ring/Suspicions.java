@@ -165,7 +165,7 @@ final class Suspicions {
     /** Returns the time that a suspect has to refute, given the number of accusers and of other live members. */
     long timeoutNanos(int accusers, int live) {
         double factor = Math.clamp(TIMEOUT_PER_DECADE * Math.log10(live + 1.0), 1, LARGE_RING_FACTOR);
-double minNanos = factor * timeouts.nanos(Wait.SUSPICION_MIN);
+        double minNanos = factor * timeouts.nanos(Wait.SUSPICION_MIN);
         int needed = confirmationsIn(live);
         int confirmations = Math.clamp(accusers - 1L, 0, needed);
         double fallen = needed == 0 ? 1 : Math.log(confirmations + 1.0) / Math.log(needed + 1.0);

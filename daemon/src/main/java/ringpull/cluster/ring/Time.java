@@ -18,14 +18,15 @@ final class Time {
     static final long LATE_MAX_NANOS = 500 * MILLIS;
 
     private final Timeouts timeouts;
-private final Timeouts fixed;
+    private final Timeouts fixed;
     private long driverNanos;
     private boolean started;
     private long wakeAtNanos;
     private volatile long nowNanos;
 
     Time(Timeouts timeouts) {
-        this.timeouts = timeouts; fixed = timeouts.fixed();
+        this.timeouts = timeouts;
+        fixed = timeouts.fixed();
     }
 
     Timeouts timeouts() {

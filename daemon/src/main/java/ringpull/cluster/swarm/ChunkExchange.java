@@ -368,6 +368,8 @@ final class ChunkExchange {
 
     /** Tells the neighbours that may still read from this node that it is leaving the swarm. */
     void leave() {
-        mesh.neighbours().stream().filter(neighbour -> !neighbour.has.full()).forEach(neighbour -> context.send(neighbour.id, new PullMessage.Bye(digest, true)));
+        mesh.neighbours().stream()
+                .filter(neighbour -> !neighbour.has.full())
+                .forEach(neighbour -> context.send(neighbour.id, new PullMessage.Bye(digest, true)));
     }
 }

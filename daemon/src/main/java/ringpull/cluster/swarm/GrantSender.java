@@ -118,7 +118,8 @@ final class GrantSender {
     /** Returns the report interval for pullers without leases. It grows with their number to limit the home's load. */
     long reportIntervalNanos() {
         return Math.clamp(
-                blob.pullers().size() * REPORT_INTERVAL_PER_PULLER_NANOS, context.paced(SwarmLimits.REPORT_INTERVAL_MIN_NANOS),
+                blob.pullers().size() * REPORT_INTERVAL_PER_PULLER_NANOS,
+                context.paced(SwarmLimits.REPORT_INTERVAL_MIN_NANOS),
                 SwarmLimits.REPORT_INTERVAL_MAX_NANOS);
     }
 

@@ -179,7 +179,9 @@ final class Registration {
         reportDueAtNanos = Math.min(
                 reportDueAtNanos,
                 context.nowNanos()
-                        + (grant.leases().isEmpty() ? intervalNanos : Math.min(intervalNanos, context.paced(SwarmLimits.REPORT_INTERVAL_MIN_NANOS))));
+                        + (grant.leases().isEmpty()
+                                ? intervalNanos
+                                : Math.min(intervalNanos, context.paced(SwarmLimits.REPORT_INTERVAL_MIN_NANOS))));
         homelessSinceNanos = context.nowNanos() + intervalNanos - SwarmLimits.REPORT_INTERVAL_MIN_NANOS;
         return true;
     }

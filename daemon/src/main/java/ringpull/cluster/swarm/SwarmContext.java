@@ -80,10 +80,14 @@ final class SwarmContext {
         tickNanos = Math.clamp(nanos, TICK_MIN_NANOS, tickNanos);
     }
 
-    void ticked() { tickNanos = Math.max(link.isSlow() && link.isInUse() ? SLOW_LINK_TICK_NANOS : 0, paced(TICK_MAX_NANOS)); }
+    void ticked() {
+        tickNanos = Math.max(link.isSlow() && link.isInUse() ? SLOW_LINK_TICK_NANOS : 0, paced(TICK_MAX_NANOS));
+    }
 
-/** Lengthens the interval of periodic work in an overloaded ring, where it would leave no CPU time for transfers. */
-long paced(long intervalNanos) { return intervalNanos * timeouts.congestion().slowdown(); }
+    /** Lengthens the interval of periodic work in an overloaded ring, where it would leave no CPU time for transfers. */
+    long paced(long intervalNanos) {
+        return intervalNanos * timeouts.congestion().slowdown();
+    }
 
     void emit(SwarmEffect effect) {
         effects.add(effect);

@@ -16,7 +16,7 @@ public final class Congestion {
     static final Congestion NONE = new Congestion(() -> 0, 1);
 
     private static final int FACTOR_MAX = 10;
-private static final int FULL_LINK_FACTOR = 4;
+    private static final int FULL_LINK_FACTOR = 4;
 
     /** The longest delay for which the standard timeouts are enough. After packet loss, a few responses take far longer than most. */
     private static final long DELAY_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
@@ -86,6 +86,8 @@ private static final int FULL_LINK_FACTOR = 4;
         return Math.clamp(last.factor - expiredSeconds, 1, last.factor);
     }
 
-/** Returns the factor for the intervals of periodic messages. It stays 1 at the delays of links that are merely full. */
-public int slowdown() { return Math.max(1, factor() - FULL_LINK_FACTOR + 1); }
+    /** Returns the factor for the intervals of periodic messages. It stays 1 at the delays of links that are merely full. */
+    public int slowdown() {
+        return Math.max(1, factor() - FULL_LINK_FACTOR + 1);
+    }
 }

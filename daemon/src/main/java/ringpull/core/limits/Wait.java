@@ -80,6 +80,8 @@ public enum Wait {
     REREAD(ofSeconds(5)),
     /** The turn of such a read at the holder. */
     REREAD_TURN(ofSeconds(2)),
+    /** A batch of small blobs, before each is downloaded by itself. */
+    BATCH(ofSeconds(4)),
     /** A read that arrives before this node knows which blobs it withholds. */
     HOLDER_STARTUP(ofSeconds(5)),
     /** Each of two answers to a probe of a data port. Together they allow for three retransmissions. */
@@ -277,7 +279,14 @@ public enum Wait {
     /** Progress while no pull is waiting. */
     UNPACK_STALL(ofMinutes(5));
 
-    private static final Set<Wait> GROWING = EnumSet.of(PROBE_INTERVAL, SUSPICION_MIN, PUSH_INTERVAL, SYNC_INTERVAL, NAME_HOLDERS, ORIGIN_CONNECT, PROBE,
+    private static final Set<Wait> GROWING = EnumSet.of(
+            PROBE_INTERVAL,
+            SUSPICION_MIN,
+            PUSH_INTERVAL,
+            SYNC_INTERVAL,
+            NAME_HOLDERS,
+            ORIGIN_CONNECT,
+            PROBE,
             PROBE_DIRECT,
             PROBE_FOR_OTHER,
             SYNC,
@@ -290,6 +299,7 @@ public enum Wait {
             PEER_STALL,
             SESSION,
             LADDER,
+            BATCH,
             PATH_ANSWER,
             HOME_CALL,
             SWARM_ACKNOWLEDGEMENT,
@@ -327,9 +337,9 @@ public enum Wait {
             return 1;
         }
         return switch (this) {
- case PROBE_INTERVAL -> Math.ceilDiv(congestion, 5); // probes measure the congestion
- case SILENCE, HOME_CALL, ORIGIN_CONNECT -> Math.min(congestion, 4);
- default -> congestion;
- };
+            case PROBE_INTERVAL -> Math.ceilDiv(congestion, 5); // probes measure the congestion
+            case SILENCE, HOME_CALL, ORIGIN_CONNECT -> Math.min(congestion, 4);
+            default -> congestion;
+        };
     }
 }

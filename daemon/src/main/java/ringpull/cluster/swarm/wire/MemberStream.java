@@ -220,7 +220,10 @@ final class MemberStream {
                     return Sent.NOT;
                 }
                 sentAtNanos = nanoClock.getAsLong();
-                quiet = mayBeQuiet && takesQuiet && sentAtNanos - answeredAtNanos < QUIET_NANOS * timeouts.congestion().factor();
+                quiet = mayBeQuiet
+                        && takesQuiet
+                        && sentAtNanos - answeredAtNanos
+                                < QUIET_NANOS * timeouts.congestion().factor();
                 isUnanswered = !quiet;
                 isUnconfirmed |= quiet;
             }

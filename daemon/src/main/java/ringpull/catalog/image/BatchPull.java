@@ -1,0 +1,77 @@
+package ringpull.catalog.image;
+
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.function.Consumer;
+import ringpull.cluster.peer.BatchReader;
+import ringpull.core.blob.Digest;
+import ringpull.core.blob.Source;
+import ringpull.core.manifest.ImagePart;
+import ringpull.fetch.BlobRequest;
+import ringpull.fetch.Blobs;
+
+/** Downloads the small blobs of a long list in batches, as far as other members have them. Used by one thread. */
+final class BatchPull {
+    private static final int BLOB_BYTES_MAX = BatchReader.BYTES_MAX / 4;
+
+    /** Fewer blobs than this are downloaded all at once anyway. */
+    private static final int BLOBS_MIN = 32;
+
+    private final Map<ImagePart, Source> parts;
+    private final Blobs blobs;
+    private final Consumer<PartProgress> progress;
+    private final Map<ImagePart, PartProgress> done = new HashMap<>();
+
+    BatchPull(Map<ImagePart, Source> parts, Blobs blobs, Consumer<PartProgress> progress) {
+        this.parts = parts;
+        this.blobs = blobs;
+        this.progress = progress;
+    }
+
+    /** Returns the final state of each blob that was downloaded. */
+    Map<ImagePart, PartProgress> run() throws InterruptedException {
+        List<ImagePart> small = parts.keySet().stream()
+                .filter(part -> !part.foreign() && part.sizeBytes() > 0 && part.sizeBytes() <= BLOB_BYTES_MAX)
+                .toList();
+        if (small.size() < BLOBS_MIN) {
+            return done;
+        }
+        int first = 0;
+        long bytes = 0;
+        for (int i = 0; i < small.size(); i++) {
+            if (i - first == BatchReader.BLOBS_MAX || bytes + small.get(i).sizeBytes() > BatchReader.BYTES_MAX) {
+                download(small.subList(first, i));
+                first = i;
+                bytes = 0;
+            }
+            bytes += small.get(i).sizeBytes();
+        }
+        download(small.subList(first, small.size()));
+        return done;
+    }
+
+    private void download(List<ImagePart> batch) throws InterruptedException {
+        if (batch.stream().allMatch(part -> blobs.isStored(part.digest()))) {
+            return;
+        }
+        Map<BlobRequest, Long> sizes = new LinkedHashMap<>();
+        for (ImagePart part : batch) {
+            try (SourceInUse used = new SourceInUse(Objects.requireNonNull(parts.get(part)))) { // holders need no token
+                sizes.put(used.request(part.digest()), part.sizeBytes());
+            }
+        }
+        Map<Digest, String> holders = blobs.downloadBatch(sizes);
+        for (ImagePart part : batch) {
+            String holder = holders.get(part.digest());
+            if (holder != null) {
+                PartProgress end = new PartProgress(
+                        part, part.sizeBytes(), PartProgress.State.DONE, holder, part.sizeBytes(), 0, "");
+                done.put(part, end);
+                progress.accept(end);
+            }
+        }
+    }
+}
