@@ -133,7 +133,7 @@ public final class SwarmPull {
     private boolean awaitChunks() throws IOException, InterruptedException {
         events.moved();
         while (true) {
-            SwarmEffect effect = inbox.poll(POLL_MILLIS, TimeUnit.MILLISECONDS);
+            SwarmEffect effect = inbox.poll(POLL_MILLIS * engine.timeouts().congestion().slowdown(), TimeUnit.MILLISECONDS);
             IOException failed = failure;
             if (failed != null) {
                 throw failed;
