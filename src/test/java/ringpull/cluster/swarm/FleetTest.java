@@ -8,6 +8,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import ringpull.cluster.swarm.sim.Fleet;
 import ringpull.cluster.swarm.sim.Scenario;
+import ringpull.cluster.swarm.sim.SimulatedNode;
 import ringpull.cluster.swarm.sim.SwarmSimulation;
 
 /** Whole jobs on slow links, in zones, and with slow nodes, in virtual time. */
@@ -85,5 +86,20 @@ class FleetTest {
 
         assertThat(swarm.runUntilHealthyAreDone(10)).as(swarm.describe()).isTrue();
         assertThat(swarm.egress()).isLessThan(1.2);
+    }
+
+    @Test
+    void theFirstPullerGivesUpItsLongLeasesWhenOthersJoin() {
+        SwarmSimulation swarm =
+                new SwarmSimulation(Scenario.of(14, 96 * MIB).link(2_500_000).origin(2_500_000));
+        SimulatedNode first = swarm.nodes().getFirst();
+        swarm.start(first);
+        swarm.inSeconds(1, () -> swarm.nodes().stream().skip(1).forEach(swarm::start));
+
+        assertThat(swarm.runUntil(60, () -> swarm.doneCount() == 14))
+                .as(swarm.describe())
+                .isTrue();
+        assertThat(first.originBytes()).isLessThan(16 * MIB);
+        assertThat(swarm.egress()).isLessThan(1.05);
     }
 }

@@ -13,6 +13,7 @@ import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import ringpull.cluster.ring.MemberId;
 import ringpull.core.blob.Digest;
@@ -55,6 +56,21 @@ class HomeTest {
         List<RunLease> leases = leased(hears(1, of(1).wants(PullMessage.Report.HOLDERS, 4)));
 
         assertThat(leases.getFirst().first()).isZero();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"200, 32, 500", "500, 4, 3500"})
+    void overloadReducesNeighboursAndReports(long delayMillis, int neighbours, long intervalMillis) {
+        for (int i = 0; i < PULLERS; i++) {
+            ring.congestion.responded(i, delayMillis * SwarmLimits.MILLIS, true);
+            hears(i, of(i));
+        }
+
+        PullMessage.Grant grant =
+                messages(hears(PULLERS, of(PULLERS)), PullMessage.Grant.class).getFirst();
+
+        assertThat(grant.neighbours()).hasSize(neighbours);
+        assertThat(grant.reportIntervalNanos()).isEqualTo(intervalMillis * SwarmLimits.MILLIS);
     }
 
     @Test

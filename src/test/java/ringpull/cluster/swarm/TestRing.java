@@ -8,9 +8,13 @@ import java.util.Random;
 import java.util.stream.Stream;
 import ringpull.cluster.ring.MemberId;
 import ringpull.core.blob.Digest;
+import ringpull.core.limits.Congestion;
+import ringpull.core.limits.Timeouts;
 
 /** A member and its swarm, told event by event; who is whose home is what the test says. */
 final class TestRing implements Ranking {
+    final Congestion congestion = new Congestion(() -> 0);
+
     static final long MILLIS = SwarmLimits.MILLIS;
     static final long SECONDS = SwarmLimits.SECONDS;
     private static final long TICK = 20 * MILLIS;
@@ -27,7 +31,7 @@ final class TestRing implements Ranking {
         Random random = new Random(seed);
         self = MemberId.random(random);
         order = List.of(self);
-        swarm = new Swarm(self, this, random);
+        swarm = new Swarm(self, this, random, Timeouts.STANDARD.with(congestion));
     }
 
     static Digest digest(int number) {

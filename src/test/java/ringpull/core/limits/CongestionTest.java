@@ -59,4 +59,16 @@ class CongestionTest {
 
         assertThat(timeouts.congestion().factor()).isEqualTo(1);
     }
+
+    @ParameterizedTest
+    @CsvSource({"0, 1, 250, 1, 4", "200, 1, 1000, 1, 16", "500, 7, 2500, 2, 40"})
+    void periodicMessagesSlowDownAndSuspectsGetMoreTime(
+            long millis, int slowdown, int pushMillis, int probeSeconds, int suspicionSeconds) {
+        respond(8, millis, true);
+
+        assertThat(timeouts.congestion().slowdown()).isEqualTo(slowdown);
+        assertThat(timeouts.of(Wait.PUSH_INTERVAL)).hasMillis(pushMillis);
+        assertThat(timeouts.of(Wait.PROBE_INTERVAL)).hasSeconds(probeSeconds);
+        assertThat(timeouts.of(Wait.SUSPICION_MIN)).hasSeconds(suspicionSeconds);
+    }
 }

@@ -366,10 +366,8 @@ final class ChunkExchange {
         return about;
     }
 
-    /** Tells the neighbours that may still read from this node that it is leaving the swarm. */
+    /** Notifies the neighbours that this node is leaving the swarm. */
     void leave() {
-        mesh.neighbours().stream()
-                .filter(neighbour -> !neighbour.has.full())
-                .forEach(neighbour -> context.send(neighbour.id, new PullMessage.Bye(digest, true)));
+        mesh.neighbours().forEach(neighbour -> context.send(neighbour.id, new PullMessage.Bye(digest, true)));
     }
 }

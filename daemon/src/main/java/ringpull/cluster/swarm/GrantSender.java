@@ -224,11 +224,14 @@ final class GrantSender {
 
     /** Each neighbour costs messages, so a small blob and an overloaded ring get few. Pullers connect only when they know the size. */
     private int neighboursWanted() {
-LeaseBook book = blob.book();
-if (book == null) { return 0; }
-int useful = book.chunks() <= SMALL_BLOB_CHUNKS ? NEIGHBOURS_MIN + book.chunks() / 2 : SwarmLimits.NEIGHBOURS_WANTED;
-return Math.max(NEIGHBOURS_MIN, useful / context.timeouts().congestion().slowdown());
-}
+        LeaseBook book = blob.book();
+        if (book == null) {
+            return 0;
+        }
+        int useful =
+                book.chunks() <= SMALL_BLOB_CHUNKS ? NEIGHBOURS_MIN + book.chunks() / 2 : SwarmLimits.NEIGHBOURS_WANTED;
+        return Math.max(NEIGHBOURS_MIN, useful / context.timeouts().congestion().slowdown());
+    }
 
     /** Picks the same pairs for every blob, so that their connections are reused. Random pullers replace those that refuse. */
     private static List<PullerRecord> usualNeighbours(PullerRecord puller, List<PullerRecord> pullers, int count) {

@@ -19,6 +19,8 @@ final class LeaseBook {
     /** Minimum number of remaining chunks for a lease to be worth splitting. */
     private static final int DIVIDED_CHUNKS_MIN = 4;
 
+    private static final int OVER_SHARE_FACTOR = 2;
+
     private static final int ORIGIN_STREAMS_MAX = SwarmLimits.STREAMS_PER_BLOB + RegistryHome.ADDED_STREAMS_PER_BLOB;
 
     private final ChunkBits covered;
@@ -243,18 +245,13 @@ final class LeaseBook {
      */
     @Nullable
     GrantedLease divide(PullerRecord puller, RunLease.Kind kind, long id, long nowNanos, Timeouts timeouts) {
-        long slowNanos = timeouts.nanos(Wait.SLOW_READ);
         GrantedLease slowest = null;
         for (GrantedLease g : leases.values()) {
-            // The reported progress can be one interval old, or more under load. Chunks that were read since then would
-            // be read twice.
-            long tookNanos = nowNanos - g.grantedAtNanos - slowNanos / 2;
-            long chunkNanos = tookNanos / (g.next - g.first + 1);
+            long chunkNanos = chunkNanos(g, nowNanos, timeouts);
             int left = g.end - g.next;
-            // If a chunk takes seconds, a new request costs little in comparison, and idle pullers share whatever is
-            // left.
+
             boolean slow = (nanosPerChunk > 0 && chunkNanos > 3 * nanosPerChunk && left >= DIVIDED_CHUNKS_MIN)
-                    || (chunkNanos > 2 * slowNanos && left > 1 && puller.leases.isEmpty());
+                    || (left * chunkNanos > longNanos(timeouts) && left > 1 && puller.leases.isEmpty());
             if (g.kind == kind
                     && g.puller != puller
                     && slow
@@ -270,6 +267,41 @@ final class LeaseBook {
         slowest.end = middle;
         add(half);
         return half;
+    }
+
+    /**
+     * Shortens the origin leases of pullers that would need seconds for far more than this share. They got them before the other pullers came,
+     * and would have to upload all those chunks.
+     *
+     * @return their owners
+     */
+    List<PullerRecord> rebalance(int shareChunks, long nowNanos, Timeouts timeouts) {
+        List<PullerRecord> owners = new ArrayList<>();
+        for (GrantedLease lease : leases.values()) {
+            long chunkNanos = chunkNanos(lease, nowNanos, timeouts);
+            int left = lease.end - lease.next;
+            if (lease.kind == RunLease.Kind.ORIGIN
+                    && !lease.puller.isRack()
+                    && left > 1
+                    && left * lease.puller.originLeases() > OVER_SHARE_FACTOR * shareChunks
+                    && left * chunkNanos > longNanos(timeouts)) {
+                shorten(lease, 1 + (int) (longNanos(timeouts) / 2 / chunkNanos));
+                owners.add(lease.puller);
+            }
+        }
+        return owners;
+    }
+
+    /** The reported progress can be one interval old, or more under load. Chunks that were read since then would be read twice. */
+    private static long chunkNanos(GrantedLease lease, long nowNanos, Timeouts timeouts) {
+        return (nowNanos - lease.grantedAtNanos - timeouts.nanos(Wait.SLOW_READ) / 2) / (lease.next - lease.first + 1);
+    }
+
+    /** A new request costs little in comparison with a lease that takes this long. */
+    private static long longNanos(Timeouts timeouts) {
+        return 4
+                * timeouts.fixed().nanos(Wait.SLOW_READ)
+                * timeouts.congestion().slowdown();
     }
 
     /** Shortens a lease to this many further chunks, and frees the others. */

@@ -148,6 +148,12 @@ final class LeaseGranter {
         if (puller.hasGained(least)) {
             shortenOverlong(book, puller);
         }
+        if (rackPuller == null && puller.leases.isEmpty()) {
+            int share = Math.ceilDiv(book.chunks(), 2 * Math.max(1, Math.min(streams(), pullers.size())));
+            book.rebalance(share, nowNanos, context.timeouts()).stream()
+                    .distinct()
+                    .forEach(grants::send);
+        }
         ChunkBits allowed = rackPuller == null ? null : rackPuller.leased();
         int chunks = rackPuller != null
                 ? rackPuller.nextLeaseChunks(book)

@@ -158,7 +158,8 @@ final class NeighbourReads {
                 int chunk = run.first();
                 int ownLeft = perNeighbour - from.chunksInFlight;
                 int left = from.crossRack ? Math.min(crossRackLeft, ownLeft) : ownLeft;
-                int share = Math.max(windowChunks / 8, mesh.isSmall() ? CHUNKS_IN_SMALL_MESH : 1);
+                int share =
+                        Math.max(windowChunks / 8, mesh.isSmall() && !mesh.needsRelays() ? CHUNKS_IN_SMALL_MESH : 1);
                 int endMax =
                         (chunk + Math.max(unit, Math.clamp(Math.min(share, left), 1, CHUNKS_PER_READ))) / unit * unit;
                 int end = chunk + 1;

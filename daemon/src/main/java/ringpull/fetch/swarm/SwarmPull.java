@@ -133,7 +133,8 @@ public final class SwarmPull {
     private boolean awaitChunks() throws IOException, InterruptedException {
         events.moved();
         while (true) {
-            SwarmEffect effect = inbox.poll(POLL_MILLIS * engine.timeouts().congestion().slowdown(), TimeUnit.MILLISECONDS);
+            SwarmEffect effect =
+                    inbox.poll(POLL_MILLIS * engine.timeouts().congestion().slowdown(), TimeUnit.MILLISECONDS);
             IOException failed = failure;
             if (failed != null) {
                 throw failed;
