@@ -1,7 +1,10 @@
 package ringpull.store;
 
+import com.google.common.collect.Iterators;
 import java.io.IOException;
-import java.io.UncheckedIOException;
+import java.io.InterruptedIOException;
+import java.nio.file.DirectoryIteratorException;
+import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
@@ -9,7 +12,10 @@ import java.nio.file.StandardCopyOption;
 import java.nio.file.attribute.BasicFileAttributes;
 import java.nio.file.attribute.FileAttribute;
 import java.nio.file.attribute.PosixFilePermissions;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Deque;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Iterator;
@@ -18,14 +24,16 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
 import java.util.function.Function;
-import java.util.stream.Gatherers;
-import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.PrivateNames;
 import ringpull.core.files.WholeFile;
+import ringpull.core.limits.Tasks;
 import ringpull.host.os.Descriptor;
 
 /**
@@ -49,7 +57,9 @@ final class StoreLayout {
     static final long LINK_BYTES = -1;
 
     private static final int FILES_PER_BATCH = 256;
-    private static final int BATCHES_AHEAD = 4;
+
+    /** After a reboot, these threads mostly wait for the disk. */
+    private static final int READERS = 8;
 
     private final Path blobs;
     private final Path partials;
@@ -202,37 +212,42 @@ final class StoreLayout {
     }
 
     private record Entry(Path path, Optional<Digest> digest, BasicFileAttributes attributes) {
-        static Entry read(Path path, Function<String, Optional<Digest>> name) {
-            String text = path.toString();
-            try {
-                return new Entry(
+        static List<Entry> readAll(List<Path> paths, Function<String, Optional<Digest>> name) throws IOException {
+            List<Entry> entries = new ArrayList<>(paths.size());
+            for (Path path : paths) {
+                String text = path.toString();
+                entries.add(new Entry(
                         path,
                         name.apply(text.substring(text.lastIndexOf('/') + 1)),
-                        Files.readAttributes(path, BasicFileAttributes.class, LinkOption.NOFOLLOW_LINKS));
-            } catch (IOException e) {
-                throw new UncheckedIOException(e);
+                        Files.readAttributes(path, BasicFileAttributes.class, LinkOption.NOFOLLOW_LINKS)));
             }
+            return entries;
         }
     }
 
     /** Other threads read the attributes ahead, because that takes most of a large store's start. The visitor runs on this one. */
     private static void visit(Path directory, Function<String, Optional<Digest>> name, Visitor visitor)
             throws IOException {
-        try (Stream<Path> paths = Files.list(directory)) {
-            Iterator<List<Entry>> batches = paths.gather(Gatherers.windowFixed(FILES_PER_BATCH))
-                    .gather(Gatherers.mapConcurrent(
-                            BATCHES_AHEAD,
-                            batch -> batch.stream()
-                                    .map(path -> Entry.read(path, name))
-                                    .toList()))
-                    .iterator();
-            while (batches.hasNext()) {
-                for (Entry entry : batches.next()) {
+        try (DirectoryStream<Path> paths = Files.newDirectoryStream(directory);
+                ExecutorService readers = Executors.newFixedThreadPool(
+                        READERS,
+                        Thread.ofPlatform().daemon().name("store-scan-", 0).factory())) {
+            Iterator<List<Path>> batches = Iterators.partition(paths.iterator(), FILES_PER_BATCH);
+            Deque<Future<List<Entry>>> ahead = new ArrayDeque<>();
+            while (batches.hasNext() || !ahead.isEmpty()) {
+                while (batches.hasNext() && ahead.size() < READERS) {
+                    List<Path> batch = batches.next();
+                    ahead.add(readers.submit(() -> Entry.readAll(batch, name)));
+                }
+                for (Entry entry : Tasks.result(ahead.remove(), Tasks::asIOException)) {
                     visit(entry, visitor);
                 }
             }
-        } catch (UncheckedIOException e) {
+        } catch (DirectoryIteratorException e) {
             throw Objects.requireNonNull(e.getCause());
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw new InterruptedIOException("interrupted while listing " + directory);
         }
     }
 
