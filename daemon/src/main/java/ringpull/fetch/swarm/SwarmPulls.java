@@ -8,6 +8,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
+import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
@@ -59,8 +60,12 @@ public final class SwarmPulls implements ChunkSource {
     /** Passes an I/O effect to the download of its blob. Does not block. */
     public void perform(SwarmEffect.Work effect) {
         SwarmPull pull = running.get(effect.digest());
-        if (pull != null) {
-            pull.perform(effect);
+        try {
+            if (pull != null) {
+                pull.perform(effect);
+            }
+        } catch (RejectedExecutionException e) {
+            // The daemon is stopping, and has interrupted the download.
         }
     }
 
