@@ -341,7 +341,7 @@ public final class RingSimulation {
         long ends = target == null ? Network.NEVER : network.connect(node, target, now());
         at(
                 ends == Network.NEVER ? now() + 5 * SECOND : ends,
-                () -> node.give(life, new RingEvent.Dialled(dial.dial(), problem(target, ends), false)));
+                () -> node.give(life, new RingEvent.Dialled(dial.dial(), problem(target, ends))));
     }
 
     private String problem(@Nullable SimNode target, long ends) {

@@ -37,7 +37,12 @@ public sealed interface RingEvent {
      *
      * @param problem empty if all ports answered
      */
-    record Dialled(long dial, String problem, boolean isDataPortClosed) implements RingEvent {}
+    record Dialled(long dial, String problem, boolean isDataPortClosed) implements RingEvent {
+        /** An outcome that finds no fault with the data port. */
+        public Dialled(long dial, String problem) {
+            this(dial, problem, false);
+        }
+    }
 
     /** Another member should dial this node's ports now. The result is a {@link RingEffect.PortsChecked}. */
     record CheckPorts() implements RingEvent {}

@@ -82,7 +82,7 @@ class TwoReleasesTest {
                 case RingEffect.Refuse refuse -> asked(refuse.exchange()).fail(refuse.reason());
                 case RingEffect.Resolve resolve ->
                     inbox.add(new RingEvent.Resolved(resolve.seed(), List.of(new Address("10.0.0.1", 7746)), ""));
-                case RingEffect.DialBack dial -> inbox.add(new RingEvent.Dialled(dial.dial(), "", false));
+                case RingEffect.DialBack dial -> inbox.add(new RingEvent.Dialled(dial.dial(), ""));
                 case RingEffect.Changed changed -> {}
                 case RingEffect.PortsChecked _, RingEffect.Searched _ -> {}
                 case RingEffect.Left left -> {}

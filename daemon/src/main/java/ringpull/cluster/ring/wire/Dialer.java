@@ -54,7 +54,7 @@ final class Dialer {
         }
         for (List<Future<String>> ports : outcomes) {
             if (failures(ports).isEmpty()) {
-                return new RingEvent.Dialled(id, "", false);
+                return new RingEvent.Dialled(id, "");
             }
         }
         List<Future<String>> best = outcomes.getFirst();
