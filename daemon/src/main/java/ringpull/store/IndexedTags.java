@@ -29,6 +29,7 @@ final class IndexedTags implements TagRecords {
         TAG,
         SHARED,
         POINTS,
+        ANONYMOUS,
         REPOSITORY,
         FILE_LIST,
         NEVER_SERVED;
@@ -36,6 +37,9 @@ final class IndexedTags implements TagRecords {
         static Kind of(ImageName name, TagRecord record) {
             if (!record.verdict().wasServed()) {
                 return NEVER_SERVED;
+            }
+            if (TagRecords.isAnonymousAnswer(name)) {
+                return ANONYMOUS;
             }
             if (name.source() instanceof Source.Url && name.reference().equals(TagRecords.POINTS)) {
                 return POINTS;

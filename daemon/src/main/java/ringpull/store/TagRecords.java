@@ -6,6 +6,7 @@ import java.util.Optional;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.ImageName;
 import ringpull.core.blob.OriginVerdict;
+import ringpull.core.blob.Source;
 
 /** This node's record of what an origin last answered for a tag or a repository. */
 public interface TagRecords {
@@ -20,6 +21,13 @@ public interface TagRecords {
 
     /** The reference under which a layer has its restart points. It includes the version of their format. */
     String POINTS = "points1";
+
+    /** The reference under which a tag or digest has the registry's last answer to a request without credentials. */
+    String ANONYMOUS = "anonymous";
+
+    static boolean isAnonymousAnswer(ImageName key) {
+        return key.source() instanceof Source.Url && key.reference().equals(ANONYMOUS);
+    }
 
     void record(ImageName tag, TagRecord answer);
 

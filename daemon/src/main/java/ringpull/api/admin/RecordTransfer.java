@@ -24,6 +24,7 @@ import ringpull.core.blob.Source;
 import ringpull.store.FileBlobStore;
 import ringpull.store.StoreFull;
 import ringpull.store.StoredBlob;
+import ringpull.store.TagRecords;
 import ringpull.store.TagRecords.TagRecord;
 import ringpull.store.WholeBlobs;
 import ringpull.v1.HandedRecord;
@@ -48,6 +49,7 @@ public final class RecordTransfer {
     /** This node's records, without those of names that no origin ever served. */
     Map<ImageName, TagRecord> all() {
         Map<ImageName, TagRecord> all = store.tags().all();
+        all.keySet().removeIf(TagRecords::isAnonymousAnswer); // the key does not tell their new home
         all.values().removeIf(record -> !record.verdict().wasServed());
         return all;
     }

@@ -69,9 +69,9 @@ public final class SharedRecords {
                 kind);
     }
 
-    /** Whether records of this key are announced. Those of tags and of a hub's answers are found only at their homes. */
+    /** Whether records of this key are announced. Those of tags and of origins' other answers are found only at their homes. */
     public static boolean isShared(ImageName key) {
-        return key.source() instanceof Source.Url
+        return (key.source() instanceof Source.Url && !TagRecords.isAnonymousAnswer(key))
                 || key.isPublished()
                 || (key.source() instanceof Source.Hub && key.reference().equals(TagRecords.FILE_LIST));
     }
