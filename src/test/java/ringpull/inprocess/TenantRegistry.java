@@ -6,11 +6,23 @@ import java.nio.charset.StandardCharsets;
 import java.util.Base64;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicInteger;
 
 /** A registry with tokens. Anyone may read the repositories below {@code public/}, and the password "right" opens the others. */
 final class TenantRegistry extends BlobRegistry {
     /** The digests that the public repositories do not have. */
     final Set<String> privateBlobs = ConcurrentHashMap.newKeySet();
+
+    /** An anonymous GET of a path with one of these texts gets 429. */
+    final Set<String> limited = ConcurrentHashMap.newKeySet();
+
+    /** Whether {@code public/} has become private. */
+    volatile boolean isClosed;
+
+    /** If not 0, the status of every response. Its Retry-After is too long for a retry. */
+    volatile int outage;
+
+    final AtomicInteger logins = new AtomicInteger();
 
     TenantRegistry() throws IOException {}
 
@@ -18,8 +30,15 @@ final class TenantRegistry extends BlobRegistry {
     protected void answer(HttpExchange exchange) throws IOException {
         String path = exchange.getRequestURI().getPath();
         String presented = String.valueOf(exchange.getRequestHeaders().getFirst("Authorization"));
-        boolean isPublic = path.startsWith("/v2/public/");
-        if (path.equals("/token")) {
+        boolean isPublic = path.startsWith("/v2/public/") && !isClosed;
+        boolean isLimited = presented.equals("Bearer anonymous")
+                && exchange.getRequestMethod().equals("GET")
+                && limited.stream().anyMatch(path::contains);
+        if (outage != 0 || isLimited) {
+            exchange.getResponseHeaders().set("Retry-After", "3600");
+            exchange.sendResponseHeaders(isLimited ? 429 : outage, -1);
+        } else if (path.equals("/token")) {
+            logins.addAndGet(presented.startsWith("Basic ") ? 1 : 0);
             boolean isUser = presented.startsWith("Basic ")
                     && new String(Base64.getDecoder().decode(presented.substring(6)), StandardCharsets.UTF_8)
                             .endsWith(":right");

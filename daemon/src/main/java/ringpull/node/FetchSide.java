@@ -30,6 +30,7 @@ import ringpull.catalog.tag.SharedTags;
 import ringpull.catalog.tag.Verdicts;
 import ringpull.catalog.url.FirstRead;
 import ringpull.catalog.url.UrlFiles;
+import ringpull.cluster.attest.Attestations;
 import ringpull.cluster.blame.PendingEvidence;
 import ringpull.cluster.home.SmallBlobs;
 import ringpull.cluster.peer.BatchReader;
@@ -121,6 +122,7 @@ final class FetchSide {
         RateLimiter limiter = members.limiters.origin();
         GatewaySide gateways = new GatewaySide(node, members, registries, models, http);
         Origin recorded = new RecordedOrigin(gateways.serve(meters, parts).routed(registries), access);
+        Attestations attestations = gateways.attestations(node);
         Origins origins = new Origins(recorded, gateways.routed(models), web, grants::refused);
         origin = parts.add(
                 "origin", new WatchedOrigin(origins, limiter, members.limiters.streams(), registries, logins, clock));
@@ -167,7 +169,8 @@ final class FetchSide {
         verifier = parts.add("verifier", new Verifier(store, damage, meters));
         store.verifyUnindexed(ManifestType::of);
         names = parts.add("names", NameRecorder.start(store, clock));
-        TenantPull.Services tenants = new TenantPull.Services(registries, privateImages, blobs, images);
+        TenantPull.Services tenants =
+                new TenantPull.Services(registries, attestations, gateways::usesGateway, privateImages, blobs, images);
         catalog = new Catalog(
                 new Catalog.Services(store, members.ring, images, hub, urls, () -> tenants, signatures),
                 new Abbreviations(

@@ -6,6 +6,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Predicate;
+import ringpull.cluster.attest.AnonymousAnswers;
+import ringpull.cluster.attest.AttestClient;
+import ringpull.cluster.attest.AttestService;
+import ringpull.cluster.attest.Attestations;
 import ringpull.cluster.blame.Reputation;
 import ringpull.cluster.gateway.GatewayPolicy;
 import ringpull.cluster.gateway.GatewayRing;
@@ -25,6 +30,7 @@ import ringpull.core.limits.Timeouts;
 import ringpull.core.metrics.Meters;
 import ringpull.host.setup.CertsDirectories;
 import ringpull.origin.Origin;
+import ringpull.origin.PublicContent;
 import ringpull.origin.RateLimitedOrigin;
 import ringpull.origin.http.HttpEnvironment;
 import ringpull.origin.hub.HubPath;
@@ -115,6 +121,34 @@ final class GatewaySide implements GatewayPolicy, GatewayRing {
         RoutedOrigin origin = new RoutedOrigin(direct, this, search, settings, System::nanoTime);
         routed.put(direct instanceof OciOrigin, origin);
         return origin;
+    }
+
+    /** Starts to record and share the registries' anonymous answers. Call it after {@link #routed}. */
+    Attestations attestations(NodeContext node) {
+        RoutedOrigin origin = routed.get(true);
+        boolean isCertified = config.peer().certified();
+        Predicate<MemberId> isTrusted = id -> trusted(id).isPresent();
+        Attestations attestations = new Attestations(
+                origin == null ? own : origin.routed(own),
+                new AnonymousAnswers(node.store().tags(), node.clock()),
+                new AttestClient(members.ring, () -> isCertified && members.swarm.hasPeers(), isTrusted),
+                config.mirror().tagStaleMax());
+        own.observe(attestations);
+        lent.observe(attestations);
+        if (isCertified) {
+            members.serve(new AttestService(attestations, isTrusted, timeouts()));
+        }
+        return attestations;
+    }
+
+    boolean usesGateway(Repository repository) throws InterruptedException {
+        RoutedOrigin origin = routed.get(true);
+        return origin != null && origin.usesGateway(repository);
+    }
+
+    @Override
+    public PublicContent publicContent() {
+        return lent;
     }
 
     /** Whether a source names content in a registry or a hub, and has nothing of a client in it. */

@@ -24,6 +24,9 @@ public interface TenantAccess {
     Origin.TagAnswer confirm(Repository repository, ContentKind kind, String reference, String authorization)
             throws OriginException, InterruptedException;
 
+    /** Fails if the registry is excluded, or if every request to it would carry a credential of this node. */
+    void checkRegistry(Repository repository) throws OriginException;
+
     /** Fails if a request for this URL would carry a credential of this node. */
     void checkUrl(String url) throws OriginException.Forbidden;
 }

@@ -11,8 +11,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
+import ringpull.catalog.grant.TenantPull;
 import ringpull.catalog.image.Image;
 import ringpull.catalog.image.ImageFailed;
 import ringpull.catalog.image.Images;
@@ -127,7 +129,7 @@ final class ContentCall {
             sources.images().checkPlatform(image, caller.platform().get());
         }
         List<ImagePart> manifests = artifact.blobs().keySet().stream()
-                .filter(part -> part.role() == ImagePart.Role.INDEX || part.role() == ImagePart.Role.MANIFEST)
+                .filter(ContentCall::isManifest)
                 .toList();
         try {
             pin(manifests);
@@ -185,8 +187,14 @@ final class ContentCall {
 
     /** A file that cannot be downloaded counts as failed. */
     private void fetchAll(Resolved resolved) throws ImageFailed, StoreFull, InterruptedException {
+        Set<ImagePart> pinned = resolved.blobs().keySet();
         List<PartProgress> ended = stillStored(resolved.pull(sources.images(), call));
         countDelivered(ended);
+        if (needsLogin(resolved, pinned, ended)) {
+            pin(resolved.blobs().keySet());
+            fetchAll(resolved);
+            return;
+        }
         List<String> notes = new ArrayList<>(resolved.notes().get());
         long foreign = ended.stream()
                 .filter(end -> end.state() == PartProgress.State.SKIPPED)
@@ -200,14 +208,19 @@ final class ContentCall {
         call.finish(resolved.name(), resolved.version(), unavailable + failures(ended), String.join("; ", notes));
     }
 
+    /** Whether failed layers now have private names, under which the user's login can download them. Releases their former names. */
+    private boolean needsLogin(Resolved resolved, Set<ImagePart> pinned, List<PartProgress> ended) {
+        return failures(ended) > 0 && !resolved.blobs().keySet().equals(pinned);
+    }
+
     /** Downloads one blob of a resolved name, and ends the call. */
     void fetch(Source repository, Digest digest) throws ImageFailed, StoreFull, InterruptedException {
         Granted.Blob blob = granted.blob(repository, digest);
         isCopy = true;
-        if (blob.ofPod().isPresent()) {
-            Resolved.Artifact one = blob.ofPod().get().only(List.of(blob.part()));
-            one.blobs().keySet().forEach(call::privateFile);
-            fetchGranted(one);
+        if (isManifest(blob.part()) && call.mayBypassStore()) {
+            sendManifest(blob);
+        } else if (blob.ofPod().isPresent()) {
+            fetchGranted(blob.ofPod().get().only(List.of(blob.part())));
         } else {
             call.privateFile(blob.part());
             if (user.isEmpty()) {
@@ -217,6 +230,22 @@ final class ContentCall {
                     blob.source(),
                     ImagePart.file(blob.part().digest(), blob.part().sizeBytes())));
         }
+    }
+
+    private static boolean isManifest(ImagePart part) {
+        return part.role() == ImagePart.Role.INDEX || part.role() == ImagePart.Role.MANIFEST;
+    }
+
+    /** Sends a manifest for which the store had no space. */
+    private void sendManifest(Granted.Blob blob) throws ImageFailed, InterruptedException {
+        Digest digest = blob.part().digest();
+        Optional<TenantPull> tenant = blob.ofPod().flatMap(Resolved.Artifact::tenant);
+        byte[] bytes = tenant.isPresent()
+                ? tenant.get().manifest(digest)
+                : sources.images().manifest(digest, blob.source());
+        call.unstored(blob.part());
+        call.data(ByteBuffer.wrap(bytes));
+        call.finish("", digest.toString(), 0, "");
     }
 
     /** Downloads several blobs of one resolved name into the store, and ends the call. Each is readable when its event is sent. */
@@ -256,22 +285,36 @@ final class ContentCall {
 
     /** Downloads one blob of a tenant's artifact. It becomes readable only when the registry has granted it. */
     private void fetchGranted(Resolved.Artifact one) throws ImageFailed, StoreFull, InterruptedException {
+        Set<ImagePart> pinned = one.blobs().keySet();
+        pinned.forEach(call::privateFile);
         try {
-            pin(one.blobs().keySet());
+            pin(pinned);
         } catch (StoreFull e) {
             if (!call.mayBypassStore()) {
                 throw e;
             }
-            Map.Entry<ImagePart, Source> blob = one.grantOnly();
-            finish(unstored(blob.getValue(), blob.getKey()));
+            sendGranted(one);
             return;
         }
         List<PartProgress> ended = stillStored(one.pull(sources.images(), call));
+        if (needsLogin(one, pinned, ended)) {
+            fetchGranted(one);
+            return;
+        }
+        if (call.mayBypassStore() && ended.stream().anyMatch(PartProgress::isStoreFull)) {
+            sendGranted(one);
+            return;
+        }
         countDelivered(ended);
         ended.stream()
                 .filter(end -> end.state() == PartProgress.State.HERE || end.state() == PartProgress.State.DONE)
                 .forEach(end -> granted.allowRead(end.part()));
         call.finish(one.name(), one.version(), failures(ended), "");
+    }
+
+    private void sendGranted(Resolved.Artifact one) throws ImageFailed, InterruptedException {
+        Map.Entry<ImagePart, Source> blob = one.grantOnly();
+        finish(unstored(blob.getValue(), blob.getKey()));
     }
 
     /** Sends a stored file, and ends the call. */

@@ -35,6 +35,7 @@ import ringpull.fetch.Delivery;
 import ringpull.origin.Origin;
 import ringpull.origin.OriginException;
 import ringpull.origin.OriginStream;
+import ringpull.origin.PublicContent;
 import ringpull.origin.StreamThreads;
 import ringpull.origin.hub.HubScope;
 import ringpull.store.BlobStore;
@@ -55,17 +56,6 @@ public final class PublicBlobs implements Blobs {
 
     /** Delay before retrying a probe that was inconclusive. */
     private static final Duration RETRY = Duration.ofSeconds(5);
-
-    /** Public registries that confirm a blob only if they have it. Base layers mostly come from these, without any configuration. */
-    private static final Set<String> WELL_KNOWN = Set.of(
-            "docker.io",
-            "ghcr.io",
-            "quay.io",
-            "gcr.io",
-            "registry.k8s.io",
-            "public.ecr.aws",
-            "mcr.microsoft.com",
-            "nvcr.io");
 
     private static final int BUFFER_BYTES = 64 << 10;
 
@@ -254,7 +244,7 @@ public final class PublicBlobs implements Blobs {
 
     /** Whether the registry confirms only blobs that it has. */
     boolean isTrusted(String registry) {
-        return isConfigured.test(registry) || WELL_KNOWN.contains(registry);
+        return isConfigured.test(registry) || PublicContent.WELL_KNOWN.contains(registry);
     }
 
     /** Downloads the whole file to verify that the URL has it. From then on it is shared like an added file. */

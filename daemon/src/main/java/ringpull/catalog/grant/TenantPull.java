@@ -6,15 +6,21 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
 import ringpull.catalog.image.Image;
 import ringpull.catalog.image.ImageFailed;
 import ringpull.catalog.image.Images;
 import ringpull.catalog.image.PartProgress;
+import ringpull.catalog.tag.Tags;
+import ringpull.cluster.attest.Attestations;
 import ringpull.core.blob.ContentKind;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.Grant;
 import ringpull.core.blob.ImageName;
+import ringpull.core.blob.Reason;
+import ringpull.core.blob.Repository;
 import ringpull.core.blob.Source;
 import ringpull.core.limits.Tasks;
 import ringpull.core.manifest.ImagePart;
@@ -23,11 +29,12 @@ import ringpull.fetch.BlobRequest;
 import ringpull.fetch.Delivery;
 import ringpull.origin.Origin;
 import ringpull.origin.OriginException;
+import ringpull.origin.PublicContent;
 import ringpull.origin.TenantAccess;
 
 /**
  * Pulls an artifact for one tenant: a Pod or an ordinary user. The registry must grant the manifests and each blob to it, also if they are stored already:
- * the node may have used credentials of its own, and a manifest can name any digest. What a trusted registry grants anonymously is public.
+ * the node may have used credentials of its own, and a manifest can name any digest. What has an {@link Attestations attestation} is public.
  * The rest is private to its registry, which must therefore deliver it: a tenant's own could confirm any digest. Once {@link #manifests} has returned, several threads may request layers.
  */
 public final class TenantPull implements AutoCloseable {
@@ -38,6 +45,9 @@ public final class TenantPull implements AutoCloseable {
 
     private static final int LOGINS_MAX = 100;
 
+    /** A login may help after these. Some registries hide private content with 404. */
+    private static final Set<Reason> LOGIN_HELPS = Set.of(Reason.DENIED, Reason.NOT_FOUND, Reason.BUSY);
+
     private final Services services;
     private final ImageName name;
     private final String dockerConfig;
@@ -45,11 +55,29 @@ public final class TenantPull implements AutoCloseable {
     private final boolean isUser;
     private volatile String authorization = "";
     private volatile long loggedInNanos;
-    private boolean usesSecret;
+    private volatile boolean usesSecret;
     private boolean isPrivate;
+    private boolean tokenHasSecret;
+    private Optional<OriginException> failedLogin = Optional.empty();
+
+    /** Whether the registry has failed to answer, so that its last answers count. */
+    private volatile boolean isOutage;
+
+    /** The layers of a public image whose download needs the login, and so a private name. */
+    private final Set<Digest> privateLayers = ConcurrentHashMap.newKeySet();
 
     /** @param blobs those that clients get without a grant */
-    public record Services(TenantAccess registries, PrivateImages privateImages, PublicBlobs blobs, Images images) {}
+    public record Services(
+            TenantAccess registries,
+            Attestations attestations,
+            Routes routes,
+            PrivateImages privateImages,
+            PublicBlobs blobs,
+            Images images) {}
+
+    public interface Routes {
+        boolean usesGateway(Repository repository) throws InterruptedException;
+    }
 
     /** @param dockerConfig the tenant's pull secret; may be empty */
     public TenantPull(Services services, ImageName name, String dockerConfig, boolean isUser) {
@@ -57,24 +85,99 @@ public final class TenantPull implements AutoCloseable {
         this.services = services;
         this.name = name;
         this.dockerConfig = dockerConfig;
-        this.isPrivate = !services.blobs.isTrusted(name.source().wireHost());
+        this.loggedInNanos = System.nanoTime() - TOKEN_LIFETIME_MIN.toNanos();
     }
 
     /** Like {@link Images#pullManifests}. */
     public Images.Pulled manifests(Optional<Platform> platform, Consumer<PartProgress> progress)
             throws OriginException, ImageFailed, InterruptedException {
-        Digest root;
+        Repository repository = name.repository();
+        services.registries.checkRegistry(repository);
+        // A gateway attests only for a registry that it trusts.
+        isPrivate = !services.blobs.isTrusted(repository.registry()) && !services.routes.usesGateway(repository);
+        Walk walk = (root, earlier) -> services.images.pullManifestsFrom(
+                request -> deliver(request, opened), name, root, earlier, platform, progress);
         try {
-            root = logIn();
-        } catch (OriginException.Denied | OriginException.NotFound | OriginException.Busy e) {
-            if (dockerConfig.isEmpty()) {
+            Digest root = isPrivate
+                    ? logIn()
+                    : services.attestations.current(subject(ContentKind.MANIFEST, name.reference()));
+            Images.Pulled manifests = walk.from(root, Optional.empty());
+            if (!isPrivate && !dockerConfig.isEmpty()) {
+                var _ = granted(layers(manifests)); // one refused layer makes the whole image private
+            }
+            return manifests;
+        } catch (OriginException e) {
+            return recover(e, walk);
+        } catch (ImageFailed e) {
+            if (!loginMayHelp(e.reason())) {
                 throw e;
             }
-            usesSecret = true;
-            isPrivate = true;
-            root = logIn();
+            return withLogin(walk);
         }
-        return services.images.pullManifestsFrom(this::deliver, name, root, platform, progress);
+    }
+
+    private interface Walk {
+        Images.Pulled from(Digest root, Optional<Tags.Earlier> earlier) throws ImageFailed, InterruptedException;
+    }
+
+    private boolean loginMayHelp(Reason reason) {
+        return !dockerConfig.isEmpty() && LOGIN_HELPS.contains(reason);
+    }
+
+    private Images.Pulled withLogin(Walk walk) throws OriginException, ImageFailed, InterruptedException {
+        usesSecret = true;
+        isPrivate = true;
+        return walk.from(logIn(), Optional.empty());
+    }
+
+    /** Tries the login, and then, in an outage, the registry's last anonymous answer. */
+    private Images.Pulled recover(OriginException anonymous, Walk walk)
+            throws OriginException, ImageFailed, InterruptedException {
+        OriginException failure = anonymous;
+        if (loginMayHelp(anonymous.reason())) {
+            try {
+                return withLogin(walk);
+            } catch (OriginException.Unreachable e) {
+                failure = e.withMessage(anonymous.getMessage()
+                        + "; a login never passes through another node, so this one must reach the registry: "
+                        + e.getMessage());
+            } catch (OriginException e) {
+                failure = e;
+            }
+        }
+        Optional<Attestations.Served> last = lastAnswer(subject(ContentKind.MANIFEST, name.reference()), anonymous);
+        if (last.isEmpty()) {
+            throw failure;
+        }
+        usesSecret = false;
+        isPrivate = false;
+        Tags.Earlier earlier = new Tags.Earlier(last.get().age(), "", String.valueOf(anonymous.getMessage()));
+        return walk.from(last.get().digest(), Optional.of(earlier).filter(_ -> ImageName.isTag(name.reference())));
+    }
+
+    private Optional<Attestations.Served> lastAnswer(PublicContent.Subject subject, OriginException failure)
+            throws InterruptedException {
+        if (failure.extent() != OriginException.Extent.NONE || failure instanceof OriginException.Forbidden) {
+            return Optional.empty();
+        }
+        isOutage = true;
+        return services.attestations.last(subject);
+    }
+
+    private PublicContent.Subject subject(ContentKind kind, String reference) {
+        return new PublicContent.Subject(name.repository(), kind, reference);
+    }
+
+    private void checkPublic(ContentKind kind, Digest digest) throws OriginException, InterruptedException {
+        PublicContent.Subject subject = subject(kind, digest.toString());
+        if (isOutage && services.attestations.last(subject).isPresent()) {
+            return;
+        }
+        try {
+            var _ = services.attestations.confirm(subject, AccessGrants.LASTS);
+        } catch (OriginException e) {
+            var _ = lastAnswer(subject, e).orElseThrow(() -> e);
+        }
     }
 
     /** Adds advice for the user, or for the Pod's author. */
@@ -100,8 +203,11 @@ public final class TenantPull implements AutoCloseable {
 
     /** Returns the digest that the name resolves to. */
     private Digest logIn() throws OriginException, InterruptedException {
-        loggedInNanos = System.nanoTime();
-        authorization = services.registries.logIn(name.repository(), name.reference(), usesSecret ? dockerConfig : "");
+        long startNanos = System.nanoTime();
+        boolean withSecret = usesSecret;
+        authorization = services.registries.logIn(name.repository(), name.reference(), withSecret ? dockerConfig : "");
+        tokenHasSecret = withSecret;
+        loggedInNanos = startNanos;
         return grant(ContentKind.MANIFEST, name.reference()).digest();
     }
 
@@ -110,14 +216,25 @@ public final class TenantPull implements AutoCloseable {
         return AccessGrants.checked(name.repository(), kind, reference, found, authorization);
     }
 
-    private Delivery deliver(BlobRequest request) throws InterruptedException {
+    /** Reads one of the image's manifests again. */
+    public byte[] manifest(Digest digest) throws ImageFailed, InterruptedException {
+        List<GrantedBlob> own = new ArrayList<>();
         try {
-            Grant grant = grant(request.kind(), request.digest().toString());
-            if (!isPrivate) {
-                return services.blobs.deliver(request);
+            return services.images.manifestFrom(request -> deliver(request, own), digest, name.source());
+        } finally {
+            own.forEach(GrantedBlob::close);
+        }
+    }
+
+    private Delivery deliver(BlobRequest request, List<GrantedBlob> toClose) throws InterruptedException {
+        try {
+            if (isPrivate) {
+                toClose.add(services.privateImages.open(
+                        grant(request.kind(), request.digest().toString())));
+                return toClose.getLast().deliver(request);
             }
-            opened.add(services.privateImages.open(grant));
-            return opened.getLast().deliver(request);
+            checkPublic(request.kind(), request.digest());
+            return services.blobs.deliver(request);
         } catch (OriginException e) {
             return new Delivery.Nowhere(e.reason(), String.valueOf(e.getMessage()));
         }
@@ -131,10 +248,15 @@ public final class TenantPull implements AutoCloseable {
                 .toList();
     }
 
+    private boolean isPrivate(ImagePart part) {
+        return isPrivate || privateLayers.contains(part.digest());
+    }
+
     private ImagePart stored(ImagePart part) {
-        if (!isPrivate) {
-            return part;
-        }
+        return isPrivate(part) ? withPrivateName(part) : part;
+    }
+
+    private ImagePart withPrivateName(ImagePart part) {
         Grant unverified = new Grant(name.source(), ContentKind.BLOB, part.digest(), "", part.sizeBytes(), "");
         return new ImagePart(
                 services.privateImages.name(unverified),
@@ -145,19 +267,27 @@ public final class TenantPull implements AutoCloseable {
                 false);
     }
 
-    /** Like {@link Images#pullLayers}. Downloads nothing unless all are granted. */
-    public Images.Pulled layers(Images.Pulled manifests, Consumer<PartProgress> progress)
-            throws OriginException, InterruptedException {
-        List<ImagePart> layers = manifests.image().parts().stream()
+    private static List<ImagePart> layers(Images.Pulled manifests) {
+        return manifests.image().parts().stream()
                 .filter(part -> !part.foreign()
                         && (part.role() == ImagePart.Role.CONFIG || part.role() == ImagePart.Role.LAYER))
                 .toList();
+    }
+
+    /**
+     * Like {@link Images#pullLayers}. Downloads nothing unless all are granted. If the download of a public layer needs a user's login,
+     * its failure is not reported as progress, and its {@link #stored} name changes. The caller pins that name, and calls again.
+     */
+    public Images.Pulled layers(Images.Pulled manifests, Consumer<PartProgress> progress)
+            throws OriginException, InterruptedException {
         for (int logins = 1; ; logins++) {
-            if (isTokenOld()) {
-                var _ = logIn();
-            }
-            List<PartProgress> ended = services.images.pull(granted(layers), progress);
-            if (!(isPrivate && isTokenOld())
+            boolean hadSecret = usesSecret;
+            List<PartProgress> ended = services.images.pull(granted(layers(manifests)), step -> {
+                if (!switchesToLogin(step, hadSecret)) {
+                    progress.accept(step);
+                }
+            });
+            if (!(isPrivate && (isTokenOld() || usesSecret != hadSecret))
                     || logins == LOGINS_MAX
                     || ended.stream().noneMatch(end -> end.state() == PartProgress.State.FAILED)) {
                 return new Images.Pulled(manifests.image(), ended);
@@ -165,34 +295,72 @@ public final class TenantPull implements AutoCloseable {
         }
     }
 
+    /** A Pod's volume depends on the names that its blobs had when it was resolved. */
+    private boolean switchesToLogin(PartProgress step, boolean hadSecret) {
+        Digest digest = step.part().digest();
+        if (!loginMayHelp(step.reason()) || (isPrivate ? hadSecret : !isUser || digest.isPrivate())) {
+            return false;
+        }
+        usesSecret = true;
+        privateLayers.add(digest.content());
+        return true;
+    }
+
     /** Requests one blob that will not be stored. Returns its name in the store, and its source. */
     public Map.Entry<ImagePart, Source> grant(ImagePart layer) throws OriginException, InterruptedException {
-        if (isTokenOld()) {
-            var _ = logIn();
-        }
         return granted(List.of(layer)).entrySet().iterator().next();
     }
 
     private boolean isTokenOld() {
-        return System.nanoTime() - loggedInNanos > TOKEN_LIFETIME_MIN.toNanos();
+        return System.nanoTime() - loggedInNanos >= TOKEN_LIFETIME_MIN.toNanos();
     }
 
     private Map<ImagePart, Source> granted(List<ImagePart> layers) throws OriginException, InterruptedException {
-        List<Grant> grants = Tasks.results(
-                Tasks.inParallel(
-                        "tenant",
-                        QUESTIONS_AT_ONCE,
-                        layers,
-                        part -> () -> grant(ContentKind.BLOB, part.digest().toString())),
-                e -> switch (e) {
+        List<Source> granted = Tasks.results(
+                Tasks.inParallel("tenant", QUESTIONS_AT_ONCE, layers, part -> () -> source(part)), e -> switch (e) {
                     case OriginException refusal -> refusal;
                     default -> throw new IllegalStateException("internal error during a pull", e);
                 });
         Map<ImagePart, Source> sources = new LinkedHashMap<>();
         for (int i = 0; i < layers.size(); i++) {
-            sources.put(stored(layers.get(i)), isPrivate ? grants.get(i) : name.source());
+            sources.put(
+                    granted.get(i) instanceof Grant ? withPrivateName(layers.get(i)) : layers.get(i), granted.get(i));
         }
         return sources;
+    }
+
+    private Source source(ImagePart layer) throws OriginException, InterruptedException {
+        if (!isPrivate(layer)) {
+            checkPublic(ContentKind.BLOB, layer.digest());
+            return name.source();
+        }
+        boolean hadSecret = usesSecret;
+        try {
+            renewToken();
+            return grant(ContentKind.BLOB, layer.digest().toString());
+        } catch (OriginException e) {
+            if (hadSecret || !loginMayHelp(e.reason())) {
+                throw e;
+            }
+            usesSecret = true;
+            return source(layer);
+        }
+    }
+
+    /** A failed login is not repeated for each layer, which could lock the account. */
+    private synchronized void renewToken() throws OriginException, InterruptedException {
+        if (failedLogin.isPresent()) {
+            throw failedLogin.get();
+        }
+        boolean withSecret = usesSecret;
+        try {
+            if (isTokenOld() || tokenHasSecret != withSecret) {
+                var _ = logIn();
+            }
+        } catch (OriginException e) {
+            failedLogin = Optional.of(e).filter(_ -> withSecret || !loginMayHelp(e.reason()));
+            throw e;
+        }
     }
 
     @Override

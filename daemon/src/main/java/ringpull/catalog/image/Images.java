@@ -133,11 +133,26 @@ public final class Images {
 
     /** Like {@link #pullManifests}, for a caller that has resolved the name, and decides itself who may read each manifest. */
     public Pulled pullManifestsFrom(
-            Blobs granted, ImageName name, Digest root, Optional<Platform> platform, Consumer<PartProgress> progress)
+            Blobs granted,
+            ImageName name,
+            Digest root,
+            Optional<Tags.Earlier> earlier,
+            Optional<Platform> platform,
+            Consumer<PartProgress> progress)
             throws ImageFailed, InterruptedException {
         ImageWalk walk = new ImageWalk(name, platform, new ManifestReader(granted, wait), journal, progress);
-        walk.begin(root, Optional.empty());
+        walk.begin(root, earlier);
         return new Pulled(walk.image(), walk.manifests());
+    }
+
+    /** Reads a manifest, also if the store has no space for it. */
+    public byte[] manifest(Digest digest, Source source) throws ImageFailed, InterruptedException {
+        return manifestFrom(blobs, digest, source);
+    }
+
+    /** The same for a caller that decides itself who may read it. */
+    public byte[] manifestFrom(Blobs granted, Digest digest, Source source) throws ImageFailed, InterruptedException {
+        return new ManifestReader(granted, wait).bytes(digest, source);
     }
 
     /** Fails if an image without an index was built for another platform. Only its config names the platform. */

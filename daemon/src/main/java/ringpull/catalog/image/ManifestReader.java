@@ -80,6 +80,17 @@ public final class ManifestReader {
     }
 
     private Manifest read(Digest digest, ContentKind kind, Source source) throws ImageFailed, InterruptedException {
+        try {
+            return attempt(digest, kind, source);
+        } catch (ImageFailed e) {
+            if (e.reason() != Reason.STORE_FULL) {
+                throw e;
+            }
+            return attempt(digest, kind, source); // the fetcher now bypasses the store
+        }
+    }
+
+    private Manifest attempt(Digest digest, ContentKind kind, Source source) throws ImageFailed, InterruptedException {
         BlobRequest request = new BlobRequest(digest, kind, source.known());
         String what = ImageFailed.blob(kind == ContentKind.MANIFEST ? "manifest" : "config", digest, source);
         try {

@@ -20,6 +20,7 @@ import ringpull.core.limits.Wait;
 import ringpull.origin.Origin;
 import ringpull.origin.OriginException;
 import ringpull.origin.OriginStream;
+import ringpull.origin.PublicContent;
 import ringpull.origin.StreamCopy;
 import ringpull.v1.GatewayReply;
 import ringpull.v1.GatewayRequest;
@@ -48,9 +49,15 @@ final class GatewayCall {
     }
 
     /** @throws IllegalArgumentException if the request is invalid */
-    void run(Origin origin, ImageName name, GatewayRequest request)
+    void run(GatewayPolicy policy, ImageName name, GatewayRequest request)
             throws OriginException, IOException, InterruptedException {
+        if (request.getOperation() == GatewayRequest.Operation.FIND_PUBLIC) {
+            Digest found = policy.publicContent().findPublic(PublicContent.Subject.of(name, request.getManifest()));
+            send(GatewayReply.Head.newBuilder().setDigest(ByteString.copyFrom(found.bytes())));
+            return;
+        }
         Source source = name.source();
+        Origin origin = policy.origin(source);
         if (request.getOperation() == GatewayRequest.Operation.RESOLVE) {
             Origin.TagAnswer tag = origin.resolve(source, name.reference());
             send(GatewayReply.Head.newBuilder()

@@ -107,10 +107,10 @@ public final class GatewayService extends GatewayGrpc.GatewayImplBase {
                 // A refusal says nothing about credentials that were not used.
                 String theirs = request.getCredentialId();
                 boolean applies = theirs.isEmpty() || theirs.equals(policy.credentialId(name.source()));
-                responses.onNext(GatewayCodec.encode(
-                        applies
-                                ? explained(e, name.source())
-                                : explained(e, name.source()).inconclusive()));
+                OriginException failure = request.getOperation() == GatewayRequest.Operation.FIND_PUBLIC
+                        ? e
+                        : explained(e, name.source());
+                responses.onNext(GatewayCodec.encode(applies ? failure : failure.inconclusive()));
             }
         });
     }
@@ -134,7 +134,7 @@ public final class GatewayService extends GatewayGrpc.GatewayImplBase {
             throw overloaded();
         }
         try {
-            call.run(policy.origin(name.source()), name, request);
+            call.run(policy, name, request);
         } finally {
             streams.release(slots);
         }

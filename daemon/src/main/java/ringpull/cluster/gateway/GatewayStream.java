@@ -89,7 +89,8 @@ final class GatewayStream implements OriginStream {
             throw GatewayCodec.decode(first.getFailure(), gateway);
         }
         head = first.getHead();
-        boolean resolves = request.getOperation() == GatewayRequest.Operation.RESOLVE;
+        boolean resolves = request.getOperation() == GatewayRequest.Operation.RESOLVE
+                || request.getOperation() == GatewayRequest.Operation.FIND_PUBLIC;
         if (!first.hasHead()
                 || head.getSizeBytes() < 0
                 || head.getSizeBytes() > Chunk.BLOB_BYTES_MAX

@@ -27,6 +27,7 @@ import ringpull.core.limits.Wait;
 import ringpull.origin.Origin;
 import ringpull.origin.OriginException;
 import ringpull.origin.OriginStream;
+import ringpull.origin.PublicContent;
 import ringpull.v1.GatewayRequest;
 import ringpull.v1.GatewayRequest.Operation;
 
@@ -64,6 +65,33 @@ public final class RoutedOrigin implements Origin {
     /** See {@link GatewayPolicy#hasLostRoute}. */
     public boolean hasLostRoute(Source source) {
         return routes.to(source).isLost(source);
+    }
+
+    /** Whether this node reads a source through a gateway. Blocks while it checks a route that is not known. */
+    public boolean usesGateway(Source source) throws InterruptedException {
+        if (!settings.mayUse.test(source)) {
+            return false;
+        }
+        Route route = routes.to(source);
+        if (!route.isOpen() && route.gateways(source).isEmpty()) {
+            var _ = Tasks.tryWithin(ring.timeouts().of(Wait.GATEWAY_FOUND), route.check(source));
+        }
+        return !route.gateways(source).isEmpty();
+    }
+
+    /** Makes anonymous lookups take the same routes. */
+    public PublicContent routed(PublicContent own) {
+        return subject -> ask(new Call<>(
+                subject.repository(),
+                () -> own.findPublic(subject),
+                () -> request(Operation.FIND_PUBLIC, subject.repository(), subject.reference())
+                        .setManifest(subject.kind() == ContentKind.MANIFEST)
+                        .clearCredentialId(),
+                stream -> {
+                    try (stream) {
+                        return stream.tag().digest();
+                    }
+                }));
     }
 
     private interface Own<T> {

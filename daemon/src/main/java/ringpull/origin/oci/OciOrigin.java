@@ -21,6 +21,7 @@ import ringpull.origin.ClientAccess;
 import ringpull.origin.Origin;
 import ringpull.origin.OriginException;
 import ringpull.origin.OriginStream;
+import ringpull.origin.PublicContent;
 import ringpull.origin.RegistryLists;
 import ringpull.origin.RegistrySettings;
 import ringpull.origin.TenantAccess;
@@ -36,7 +37,8 @@ import ringpull.origin.http.HttpUrl;
  * <p>{@link RegistryLogin} decides where credentials are sent, and {@link Failover} what is retried. Calls and streams block;
  * interrupting a virtual thread aborts them. Thread-safe.
  */
-public final class OciOrigin implements Origin, RegistryLists, ClientAccess, TenantAccess, RegistrySettings {
+public final class OciOrigin
+        implements Origin, RegistryLists, ClientAccess, TenantAccess, PublicContent, RegistrySettings {
     private static final int SIZES_MAX = 16_384;
 
     /** The sizes of blobs according to manifests, for registries that do not send them. */
@@ -46,6 +48,7 @@ public final class OciOrigin implements Origin, RegistryLists, ClientAccess, Ten
     private final HttpEnvironment httpEnvironment;
     private final HttpPools connections;
     private volatile Registries registries;
+    private volatile Observer observer = new Observer() {};
 
     /**
      * The settings that apply to all registries.
@@ -135,34 +138,93 @@ public final class OciOrigin implements Origin, RegistryLists, ClientAccess, Ten
         throw new OriginException.NotFound(source + " is not in a registry");
     }
 
+    public void observe(Observer anonymousAnswers) {
+        observer = anonymousAnswers;
+    }
+
+    private boolean isTrusted(String registry) {
+        return isConfigured(registry) || WELL_KNOWN.contains(registry);
+    }
+
+    private interface Request<T> {
+        T to(RegistryClient client) throws OriginException, InterruptedException;
+    }
+
+    /** Sends one of this node's own requests, and passes the answer to the observer if the request was anonymous. */
+    private <T> T observed(Subject subject, Request<T> request) throws OriginException, InterruptedException {
+        String registry = subject.repository().registry();
+        Registries before = registries;
+        RegistryClient client = client(registry);
+        // After a reload in between, the client could have other credentials than the table.
+        if (!isTrusted(registry) || !before.isAnonymous(registry, client) || !before.equals(registries)) {
+            return request.to(client);
+        }
+        try {
+            T answer = request.to(client);
+            if (answer instanceof TagAnswer tag && !isPage(tag.mediaType())) {
+                observer.served(subject, tag.digest());
+            } else if (answer instanceof OriginStream stream && !isPage(stream.mediaType())) {
+                observer.served(subject, Digest.parse(subject.reference()));
+            }
+            return answer;
+        } catch (OriginException e) {
+            observer.failed(subject, e);
+            throw e;
+        }
+    }
+
+    /** A client without access may be sent a login page with the status 200. */
+    private static boolean isPage(String mediaType) {
+        return mediaType.contains("html");
+    }
+
+    @Override
+    public Digest findPublic(Subject subject) throws OriginException, InterruptedException {
+        Repository repository = subject.repository();
+        checkRegistry(repository);
+        if (!isTrusted(repository.registry())) {
+            // This is no refusal, because a gateway may have the table.
+            throw new OriginException.Unreachable("for volumes and ordinary users, a node that reaches "
+                    + repository.registry() + " needs a [[registry]] table for it");
+        }
+        return client(repository.registry())
+                .forClients()
+                .confirmAnonymously(repository, subject.kind(), subject.reference())
+                .digest();
+    }
+
     @Override
     public TagAnswer resolve(Source source, String tag) throws OriginException, InterruptedException {
         Repository repository = repository(source);
-        return client(repository.registry()).resolve(repository, tag);
+        return observed(new Subject(repository, ContentKind.MANIFEST, tag), client -> client.resolve(repository, tag));
     }
 
     @Override
     public OriginStream open(Source source, ContentKind kind, Digest digest, long offsetBytes)
             throws OriginException, InterruptedException {
         Repository repository = repository(source);
-        RegistryClient client = client(repository.registry());
         if (source instanceof Grant grant) {
-            return client.forClients().open(repository, kind, digest, offsetBytes, grant.authorization());
+            return client(repository.registry())
+                    .forClients()
+                    .open(repository, kind, digest, offsetBytes, grant.authorization());
         }
-        return switch (kind) {
+        return observed(new Subject(repository, kind, digest.toString()), client -> switch (kind) {
             case MANIFEST -> client.openManifest(repository, digest, offsetBytes);
             case BLOB -> client.openBlob(repository, digest, offsetBytes);
-        };
+        });
     }
 
     @Override
     public OriginStream openRun(Source source, Digest digest, ByteRange run)
             throws OriginException, InterruptedException {
         Repository repository = repository(source);
-        RegistryClient client = client(repository.registry());
         return source instanceof Grant grant
-                ? client.forClients().openRun(repository, grant.kind(), digest, run, grant.authorization())
-                : client.openRun(repository, digest, run);
+                ? client(repository.registry())
+                        .forClients()
+                        .openRun(repository, grant.kind(), digest, run, grant.authorization())
+                : observed(
+                        new Subject(repository, ContentKind.BLOB, digest.toString()),
+                        client -> client.openRun(repository, digest, run));
     }
 
     @Override
@@ -185,12 +247,17 @@ public final class OciOrigin implements Origin, RegistryLists, ClientAccess, Ten
     @Override
     public String logIn(Repository repository, String reference, String dockerConfig)
             throws OriginException, InterruptedException {
-        RegistryClient client = client(repository.registry());
+        checkRegistry(repository);
+        return client(repository.registry()).forClients().logIn(repository, reference, dockerConfig);
+    }
+
+    @Override
+    public void checkRegistry(Repository repository) throws OriginException {
+        var _ = client(repository.registry());
         if (registries.identifiesNode(repository.registry())) {
             throw new OriginException.Forbidden("this node shows " + repository.registry()
                     + " a client certificate or headers of its own, which volumes and ordinary users may not use");
         }
-        return client.forClients().logIn(repository, reference, dockerConfig);
     }
 
     @Override

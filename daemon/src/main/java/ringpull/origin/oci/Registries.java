@@ -136,6 +136,12 @@ final class Registries {
                         .containsAll(route.settings.headers().keySet());
     }
 
+    /** Whether this node's own requests go to the registry alone, and carry no credential. A cache may have credentials of its own. */
+    boolean isAnonymous(String registry, RegistryClient client) {
+        return client.hasOneEndpoint()
+                && table(registry).stream().allMatch(table -> table.equals(table.withoutCredentials()));
+    }
+
     RegistryClient client(String registry) throws OriginException.Malformed {
         Instant now = httpEnvironment.clock().instant();
         Known last = known.get(registry);

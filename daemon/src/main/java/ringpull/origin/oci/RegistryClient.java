@@ -155,6 +155,10 @@ final class RegistryClient {
                         : probeBlob(endpoint, repository, digest));
     }
 
+    boolean hasOneEndpoint() {
+        return all.size() == 1;
+    }
+
     boolean isReachable() throws InterruptedException {
         return endpoints.isReachable();
     }

@@ -1,5 +1,6 @@
 package ringpull.origin.oci;
 
+import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -12,6 +13,7 @@ import ringpull.core.blob.ByteRange;
 import ringpull.core.blob.ContentKind;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.Repository;
+import ringpull.core.limits.Caches;
 import ringpull.origin.Origin.TagAnswer;
 import ringpull.origin.OriginException;
 import ringpull.origin.OriginStream;
@@ -35,6 +37,10 @@ final class RegistryForClients {
     private static final String NEEDS_TLS = "enable TLS there, or set username and password in its [[registry]] table";
     private static final String OCTETS = "application/octet-stream";
 
+    private static final int TOKENS_MAX = 256;
+    private static final Duration TOKEN_REUSED = Duration.ofSeconds(50);
+
+    private final Map<Repository, String> anonymousTokens;
     private final RegistryEndpoint endpoint;
     private final Failover<RegistryEndpoint> asked;
     private final boolean basic;
@@ -52,6 +58,7 @@ final class RegistryForClients {
         this.endpoint = endpoint;
         this.asked = new Failover<>(List.of(endpoint), httpEnvironment);
         this.basic = basic;
+        this.anonymousTokens = Caches.map(TOKENS_MAX, TOKEN_REUSED, httpEnvironment.clock());
         this.sizes = sizes;
     }
 
@@ -168,6 +175,22 @@ final class RegistryForClients {
             check(header);
         }
         return header;
+    }
+
+    /** A manifest is looked up with a new token, because a token can outlive the access that it was issued for. */
+    TagAnswer confirmAnonymously(Repository repository, ContentKind kind, String reference)
+            throws OriginException, InterruptedException {
+        if (kind == ContentKind.BLOB) {
+            try {
+                return confirm(repository, kind, reference, anonymousTokens.getOrDefault(repository, ""));
+            } catch (OriginException.Denied e) {
+                // The token is missing, or has expired.
+            }
+        }
+        anonymousTokens.remove(repository);
+        String token = logIn(repository, reference, "");
+        anonymousTokens.put(repository, token);
+        return confirm(repository, kind, reference, token);
     }
 
     /** @param authorization may be empty */
