@@ -17,8 +17,11 @@ import java.util.Random;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.UnaryOperator;
+import java.util.stream.Stream;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import ringpull.api.client.CommandFailed;
 import ringpull.api.client.ControlClient;
 import ringpull.api.client.PullStream;
@@ -36,6 +39,7 @@ import ringpull.host.os.TestMount;
 import ringpull.transport.Await;
 import ringpull.v1.Contents;
 import ringpull.v1.FetchRequest;
+import ringpull.v1.ImagePullEvent;
 import ringpull.v1.ResolveRequest;
 import ringpull.volume.squashfs.SquashfsImage;
 
@@ -291,6 +295,59 @@ class SquashfsTest extends SquashfsFixture {
                 assertThat(user.findPoints(layer)).isEmpty();
             }
         }
+    }
+
+    /** With 3 MiB the layers take turns, and with less they bypass the store. */
+    @ParameterizedTest
+    @CsvSource({"3 MiB, 0 %", "1 MiB, 0 %", "100 %, 1000 TB"})
+    void aSmallOrFullStoreIsNoObstacle(String share, String minFree) throws Exception {
+        ring.close();
+        ring = LocalRing.secure(
+                Files.createDirectory(temp.resolve("tls"))); // a manifest bypasses the store only with TLS
+        List<byte[]> files = Stream.of(0, 1, 2)
+                .map(seed -> KnownBlob.random(seed, 2 * MIB).bytes())
+                .toList();
+        TestImage image = TestImage.push(
+                ring.registry(),
+                "v1",
+                Stream.of(0, 1, 2)
+                        .map(i -> new TestTar().file("f" + i, new String(files.get(i), ISO_8859_1)))
+                        .toArray(TestTar[]::new));
+        LocalNode node = ring.join(ring.config("n1").more(USERS.replace("100 %", share)));
+        Path config = node.config().directory().resolve("ringpull.toml");
+        Files.writeString(config, Files.readString(config).replace("\"0 %\"", "'" + minFree + "'"));
+        node.ringpull("reload");
+
+        build(node, NAME);
+
+        Path tree = extract(file());
+        for (int i = 0; i < files.size(); i++) {
+            assertThat(Files.readAllBytes(tree.resolve("f" + i))).isEqualTo(files.get(i));
+            assertThat(node.trace(image.layers().get(i)).toString().contains("not stored"))
+                    .isEqualTo(!share.equals("3 MiB"));
+        }
+        node.ringpull("pull", "--squashfs=" + file(), NAME);
+    }
+
+    @Test
+    void aLayerThatIsEvictedDuringTheBuildIsDownloadedAgain() throws Exception {
+        Digest layer = TestImage.push(ring.registry(), "v1", large()).layers().getFirst();
+        LocalNode node = ring.join(ring.config("n1").more(USERS.replace("100 %", "1 MiB")));
+        node.ringpull("pull", NAME);
+        SquashfsImage.Progress evict = new SquashfsImage.Progress() {
+            @Override
+            public void event(ImagePullEvent event) {
+                if (event.getBlob().getState() == ImagePullEvent.State.HERE
+                        && event.getBlob().getDigest().equals(layer.toString())) {
+                    var _ = node.run("rm", "--force", NAME);
+                }
+            }
+        };
+        try (ControlClient user = connect(node)) {
+            SquashfsImage.resolve(user, request(NAME), _ -> {}).write(file(), evict);
+        }
+        assertThat(node.storedFile(layer)).doesNotExist();
+        assertHasLarge();
     }
 
     @Test

@@ -64,7 +64,9 @@ class SquashfsTreeTest extends SquashfsFixture {
         List<String> kernel = list("mount -t squashfs -o loop,ro", file());
         assertThat(list("squashfuse", file())).as("squashfuse").isEqualTo(kernel);
         assertThat(list("mount --bind", extract(file()))).as("unsquashfs").isEqualTo(kernel);
-        return kernel;
+        return kernel.stream()
+                .filter(line -> !line.startsWith("./.singularity.d"))
+                .toList();
     }
 
     private static List<String> withoutEtc(List<String> tree) {
@@ -304,6 +306,18 @@ class SquashfsTreeTest extends SquashfsFixture {
             images.add(importWithEnroot("v1").orElseThrow());
             assertEqualsEnroots(tree(), images.getLast(), "enroot");
         }
+
+        String apptainer =
+                "for f in \"$1\"/env/*.sh; do . \"$f\"; done; printenv B LD_LIBRARY_PATH; cd /; \"$1\"/runscript";
+        assertThat(output(
+                        "env",
+                        "-i",
+                        "sh",
+                        "-c",
+                        apptainer,
+                        "sh",
+                        extract(file()).resolve(".singularity.d")))
+                .isEqualTo("it's $HOME\n/.singularity.d/libs\n/\n<it's><><$A b>");
 
         for (Path image : images) {
             Path root = extract(image);

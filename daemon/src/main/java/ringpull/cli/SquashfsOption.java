@@ -23,7 +23,7 @@ final class SquashfsOption {
     @Option(
             names = "--squashfs",
             paramLabel = "FILE",
-            description = "Write the image as a squashfs file, as enroot import does.")
+            description = "Write the image as a squashfs file, for enroot or Apptainer.")
     private Optional<Path> file = Optional.empty();
 
     boolean isWanted() {
@@ -62,7 +62,7 @@ final class SquashfsOption {
         Path path = file.orElseThrow();
         SquashfsImage image = SquashfsImage.resolve(daemon, request, events);
         try {
-            SquashfsImage.Written written = image.write(path, new SquashfsImage.Progress() {
+            SquashfsImage.Written written = image.write(path, true, new SquashfsImage.Progress() {
                 @Override
                 public synchronized void event(ImagePullEvent event) {
                     events.accept(event);

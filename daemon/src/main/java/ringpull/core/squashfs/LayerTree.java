@@ -67,11 +67,10 @@ public final class LayerTree {
         add(path, node, modified);
     }
 
-    /** Adds a file with the mode 0644. */
-    public void addFile(String name, long start, long sizeBytes, int modified) throws Declined {
+    public void addFile(String name, int mode, long start, long sizeBytes, int modified) throws Declined {
         current = name;
         Node file = new Node.File(start, sizeBytes);
-        file.mode = 0644;
+        file.mode = mode;
         file.modified = modified;
         add(path(name), file, modified);
     }

@@ -103,16 +103,17 @@ final class Build {
     }
 
     private LayerTree read(Layer layer) throws IOException, InterruptedException {
-        blobs.fetch(layer.blob);
         try {
-            long pointBytesMax =
-                    layer.blob.mediaType().endsWith("gzip") ? RestartPoint.sharedBytesMax(layer.blob.sizeBytes()) : 0;
-            Optional<Digest> points =
-                    mayUsePoints && pointBytesMax > 0 ? blobs.findPoints(layer.blob) : Optional.empty();
-            LayerTree tree =
-                    points.isPresent() ? readWithPoints(layer, points.get()) : readAndShare(layer, pointBytesMax);
-            blobs.release(layer.blob);
-            return tree;
+            return blobs.use(layer.blob, (blob, isStored) -> {
+                long pointBytesMax = isStored && layer.blob.mediaType().endsWith("gzip")
+                        ? RestartPoint.sharedBytesMax(layer.blob.sizeBytes())
+                        : 0;
+                Optional<Digest> points =
+                        mayUsePoints && pointBytesMax > 0 ? blobs.findPoints(layer.blob) : Optional.empty();
+                return points.isPresent()
+                        ? readWithPoints(layer, blob, points.get())
+                        : readAndShare(layer, blob, pointBytesMax);
+            });
         } catch (Declined e) {
             // The stream wraps the failures of the daemon and of the disk.
             throw e.getCause() instanceof CommandFailed cause
@@ -121,9 +122,9 @@ final class Build {
         }
     }
 
-    private LayerTree readWithPoints(Layer layer, Digest points) throws IOException {
+    private LayerTree readWithPoints(Layer layer, Input blob, Digest points) throws IOException {
         hasTriedPoints = true;
-        try (LayerStream tar = reader.restart(open(layer.blob.digest()), layer.diffId, open(points))) {
+        try (LayerStream tar = reader.restart(untilEnd(blob), layer.diffId, untilEnd(blobs.open(points)))) {
             try {
                 LayerTree tree = copy(tar);
                 layersWithPoints.incrementAndGet();
@@ -145,12 +146,11 @@ final class Build {
     }
 
     /** The points that this records replace any wrong ones, also if there are none. */
-    private LayerTree readAndShare(Layer layer, long pointBytesMax) throws IOException, InterruptedException {
+    private LayerTree readAndShare(Layer layer, Input blob, long pointBytesMax)
+            throws IOException, InterruptedException {
         try (FileChannel points = file.scratch();
                 LayerStream tar = reader.record(
-                        open(layer.blob.digest()),
-                        layer.diffId,
-                        (bytes, offset) -> file.write(points, bytes, offset))) {
+                        untilEnd(blob), layer.diffId, (bytes, offset) -> file.write(points, bytes, offset))) {
             LayerTree tree = copy(tar);
             if (pointBytesMax > 0) {
                 blobs.sharePoints(layer.blob, ByteStreams.limit(Channels.newInputStream(points), pointBytesMax));
@@ -159,8 +159,7 @@ final class Build {
         }
     }
 
-    private Input open(Digest blob) {
-        Input input = blobs.open(blob);
+    private Input untilEnd(Input input) {
         return (direct, offset) -> {
             if (hasEnded) {
                 throw new InterruptedIOException("another layer has failed");

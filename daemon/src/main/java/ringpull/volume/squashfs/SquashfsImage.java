@@ -75,12 +75,12 @@ public final class SquashfsImage {
     public static SquashfsImage resolve(ControlClient daemon, ResolveRequest request, Consumer<ImagePullEvent> events)
             throws CommandFailed {
         Contents contents = daemon.resolve(request.toBuilder().setCopy(true).build(), events);
-        DaemonBlobs blobs = new DaemonBlobs(daemon, contents.getRepository(), new Progress() {});
+        DaemonBlobs blobs = new DaemonBlobs(daemon, contents, new Progress() {});
         Map<Digest, ManifestJson.Parsed.Manifest> images = new HashMap<>();
         for (String text : contents.getManifestsMap().keySet()) {
             Digest digest = Digest.parse(text);
             try {
-                ByteBuffer json = ByteBuffer.wrap(blobs.readAll(digest, ManifestJson.BYTES_MAX));
+                ByteBuffer json = ByteBuffer.wrap(blobs.manifest(digest));
                 if (ManifestJson.parse(digest, json, "") instanceof ManifestJson.Parsed.Manifest manifest
                         && CONFIG.matcher(manifest.config().mediaType()).matches()) {
                     images.put(digest, manifest);
@@ -128,9 +128,15 @@ public final class SquashfsImage {
      * @throws IOException a {@link CommandFailed}, or what {@link Progress#grows} has thrown
      */
     public Written write(Path file, Progress progress) throws IOException, InterruptedException {
-        DaemonBlobs blobs = new DaemonBlobs(daemon, contents.getRepository(), progress);
+        return write(file, false, progress);
+    }
+
+    /** @param isForApptainer whether to add Apptainer's files to the tree of enroot */
+    public Written write(Path file, boolean isForApptainer, Progress progress)
+            throws IOException, InterruptedException {
+        DaemonBlobs blobs = new DaemonBlobs(daemon, contents, progress);
         try (LayerReader reader = new LayerReader(Pools.workers())) {
-            ImageConfig config = config(blobs);
+            ImageConfig config = config(blobs, isForApptainer);
             List<Build.Layer> layers = layers(config);
             for (boolean mayUsePoints = true; ; mayUsePoints = false) {
                 try (ImageFile out = ImageFile.create(file, isPrivate() ? 0600 : 0644, progress)) {
@@ -140,6 +146,11 @@ public final class SquashfsImage {
                     return written;
                 } catch (Build.WrongPoints e) {
                     // The second attempt uses none, and shares its own.
+                } catch (CommandFailed e) {
+                    // A stored layer that does not fit into the user's share is not pinned, and can be evicted.
+                    if (!mayUsePoints || !e.is(Reason.NOT_HELD)) {
+                        throw e;
+                    }
                 }
             }
         } catch (Declined e) {
@@ -147,12 +158,11 @@ public final class SquashfsImage {
         }
     }
 
-    private ImageConfig config(DaemonBlobs blobs) throws IOException {
+    private ImageConfig config(DaemonBlobs blobs, boolean isForApptainer) throws IOException {
         if (manifest.config().sizeBytes() > ImageConfig.BYTES_MAX) {
             throw new Declined(Declined.Kind.LIMIT, "its config has more than " + ImageConfig.BYTES_MAX + " bytes");
         }
-        blobs.fetch(manifest.config());
-        return new ImageConfig(blobs.readAll(manifest.config().digest(), ImageConfig.BYTES_MAX));
+        return new ImageConfig(blobs.config(manifest.config()), isForApptainer);
     }
 
     /** A layer that occurs again hides all that its earlier occurrences have done, so only the highest one is kept. */
