@@ -171,6 +171,32 @@
               <outputDirectory>${project.build.directory}/lib</outputDirectory>
             </configuration>
           </execution>
+          <!-- Commands load these from the library path. An ordinary user may have no folder that allows both writing and executing. -->
+          <execution>
+            <id>native-code-of-commands</id>
+            <phase>process-classes</phase>
+            <goals><goal>unpack</goal></goals>
+            <configuration>
+              <outputDirectory>${project.build.directory}/native</outputDirectory>
+              <artifactItems>
+                <artifactItem>
+                  <groupId>com.github.jnr</groupId><artifactId>jffi</artifactId><version>${jffi.version}</version><classifier>native</classifier>
+                  <includes>jni/x86_64-Linux/*.so,jni/aarch64-Linux/*.so,jni/riscv64-Linux/*.so</includes>
+                  <fileMappers>
+                    <fileMapper implementation="org.codehaus.plexus.components.io.filemappers.RegExpFileMapper"><pattern>jni/(.*)-Linux</pattern><replacement>$1</replacement></fileMapper>
+                    <fileMapper implementation="org.codehaus.plexus.components.io.filemappers.RegExpFileMapper"><pattern>x86_64</pattern><replacement>amd64</replacement></fileMapper>
+                  </fileMappers>
+                </artifactItem>
+                <artifactItem>
+                  <groupId>com.github.luben</groupId><artifactId>zstd-jni</artifactId><version>${zstd.version}</version>
+                  <includes>linux/amd64/*.so,linux/aarch64/*.so,linux/riscv64/*.so</includes>
+                  <fileMappers>
+                    <fileMapper implementation="org.codehaus.plexus.components.io.filemappers.RegExpFileMapper"><pattern>linux/(.*)</pattern><replacement>$1</replacement></fileMapper>
+                  </fileMappers>
+                </artifactItem>
+              </artifactItems>
+            </configuration>
+          </execution>
           <execution>
             <id>native-ciphers</id>
             <phase>process-classes</phase>

@@ -48,6 +48,23 @@ class LauncherTest {
     }
 
     @Test
+    void onlyServicesTakeJavaOptionsFromTheEnvironment() throws IOException, InterruptedException {
+        Map<String, String> job = Map.of(
+                "JAVA_TOOL_OPTIONS",
+                "-Da=1",
+                "_JAVA_OPTIONS",
+                "-Db=2",
+                "JDK_JAVA_OPTIONS",
+                "-Dc=3",
+                "SHELLOPTS",
+                "errexit:noglob");
+        Path launcher = installed.resolve("ringpull");
+
+        assertThat(run(job, launcher, "pull")).isEqualTo(new Launched(3, "first [pull]\n", ""));
+        assertThat(run(job, launcher, "daemon").output()).contains("-Da=1", "-Db=2", "-Dc=3");
+    }
+
+    @Test
     void fileNamesAreUtf8InEveryLocale() throws IOException, InterruptedException {
         for (Map<String, String> locale : List.of(
                 Map.of("LC_ALL", "POSIX"),

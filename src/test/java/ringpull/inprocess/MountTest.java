@@ -115,6 +115,8 @@ class MountTest extends MountFixture {
         assertThat(anonymous.err()).contains("Set HF_TOKEN");
         assertThat(temp.resolve("other")).doesNotExist();
         mount(node, 2, NAME, "other", "--user=no such user");
+        mount(node, 2, NAME, "other", "--user=4294967295");
+        assertThat(mount(node, 0, NAME, "large", "--user=3000000001").out()).contains("readable only by 3000000001");
     }
 
     @Test

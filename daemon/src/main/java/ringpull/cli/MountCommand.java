@@ -172,10 +172,23 @@ final class MountCommand extends ControlCommand {
         }
     }
 
+    /** Java parses and prints a UID as a signed number. */
+    private static String signed(String user) {
+        boolean isLarge = user.matches("\\d{10}")
+                && Long.parseLong(user) > Integer.MAX_VALUE
+                && Long.parseLong(user) < 0xffffffffL;
+        return isLarge ? Integer.toString(Integer.parseUnsignedInt(user)) : user;
+    }
+
+    private static String unsigned(UserPrincipal user) {
+        String text = user.getName();
+        return text.matches("-\\d{1,10}") ? Integer.toUnsignedString((int) Long.parseLong(text)) : text;
+    }
+
     private UserPrincipal reader() throws IOException {
         String wanted = user.orElse(environment.getOrDefault("SUDO_UID", "0"));
         try {
-            return FileSystems.getDefault().getUserPrincipalLookupService().lookupPrincipalByName(wanted);
+            return FileSystems.getDefault().getUserPrincipalLookupService().lookupPrincipalByName(signed(wanted));
         } catch (UserPrincipalNotFoundException e) {
             throw new CommandFailed(ExitCode.WRONG_USAGE, "there is no user " + wanted + ": give a name or a number");
         }
@@ -196,7 +209,7 @@ final class MountCommand extends ControlCommand {
     }
 
     private void print(Path point, Mounter.Mounted mounted) throws IOException {
-        String reader = mounted.reader().map(UserPrincipal::getName).orElse("");
+        String reader = mounted.reader().map(MountCommand::unsigned).orElse("");
         if (json()) {
             Json.print(
                     out(),
@@ -212,7 +225,7 @@ final class MountCommand extends ControlCommand {
                     + (mounted.files() == 1 ? " file, " : " files, ") + Text.bytes(mounted.sizeBytes())
                     + (reader.isEmpty()
                             ? ""
-                            : ", readable only by " + Files.getOwner(point).getName() + " (see --user)"));
+                            : ", readable only by " + unsigned(Files.getOwner(point)) + " (see --user)"));
         }
         if (!mounted.note().isEmpty()) {
             err().println("ringpull: " + mounted.note());

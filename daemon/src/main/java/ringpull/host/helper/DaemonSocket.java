@@ -43,7 +43,10 @@ public record DaemonSocket(UnixSocket listener, int uid) {
             if (peer.uid() == uid || peer.uid() == ROOT) {
                 return true;
             }
-            log.warn("refused pid {} of uid {}: not the daemon's user", peer.pid(), peer.uid());
+            log.warn(
+                    "refused pid {} of uid {}: not the daemon's user",
+                    peer.pid(),
+                    Integer.toUnsignedString(peer.uid()));
         } catch (IOException e) {
             log.warn("refused: {}", e.toString());
         }
