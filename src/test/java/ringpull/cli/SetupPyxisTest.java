@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -29,6 +30,9 @@ class SetupPyxisTest {
         write("etc/slurm/plugstack.conf", "# required spank_pyxis.so\ninclude plugstack.conf.d/*\n");
         write("etc/slurm/slurm.conf", "PluginDir=/nowhere:" + root + "/lib\n");
         write("lib/spank_pyxis.so", "\0importer=\0");
+        for (String file : List.of("usr/bin/enroot", "usr/bin/squashfuse", "dev/fuse")) {
+            Files.setAttribute(write(file, ""), "unix:mode", 0777);
+        }
         original = "optional other.so\nrequired spank_pyxis.so use_squashfuse=1 # containers\n";
         conf = write("share/pyxis.conf", original);
         Files.createSymbolicLink(
@@ -60,7 +64,7 @@ class SetupPyxisTest {
     void addsTheOptionOnceAndUndoKeepsOnlyTheScript() throws IOException {
         assertThat(setup(0, "--undo")).isEmpty();
         assertThat(setup(0, "--dry-run")).contains("would be in place: " + conf + " (changed)");
-        assertThat(root.resolve("usr")).doesNotExist();
+        assertThat(root.resolve("usr/local")).doesNotExist();
         assertThat(root.resolve("var")).doesNotExist();
 
         assertThat(setup(0, "--limit=2 TB", "--when-down=refuse")).doesNotContain("(unchanged)");
@@ -129,6 +133,21 @@ class SetupPyxisTest {
 
         assertThat(script).doesNotExist();
         assertThat(conf).hasContent(original);
+    }
+
+    @Test
+    void reportsWhatJobsWillMiss() throws IOException {
+        assertThat(setup(0)).contains("cannot remove a folder", "ENROOT_NATIVE_OVERLAYFS no");
+
+        write("etc/enroot/enroot.conf.d/site.conf", "ENROOT_NATIVE_OVERLAYFS no\n");
+        Files.delete(root.resolve("usr/bin/squashfuse"));
+        Files.setAttribute(root.resolve("dev/fuse"), "unix:mode", 0600);
+        assertThat(setup(3))
+                .contains("need squashfuse", "need fuse-overlayfs", "dev/fuse")
+                .doesNotContain("cannot remove");
+
+        Files.writeString(conf, "required spank_pyxis.so\n");
+        assertThat(setup(3)).contains("squashfs-tools").doesNotContain("fuse");
     }
 
     @Test

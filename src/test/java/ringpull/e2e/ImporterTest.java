@@ -62,7 +62,7 @@ class ImporterTest {
         sh(0, """
             chmod 755 . && umask 022 && mkdir -p app bin etc/slurm etc/enroot && mkdir -m 1777 calls
             cp "$1/ringpull" app/ && cd "$1/daemon/target"
-            cp -rl ringpull.jar lib tests.aot "$OLDPWD/app/" 2> /dev/null || cp -a ringpull.jar lib tests.aot "$OLDPWD/app/"
+            cp -rl ringpull.jar lib native tests.aot "$OLDPWD/app/" 2> /dev/null || cp -a ringpull.jar lib native tests.aot "$OLDPWD/app/"
             cd "$OLDPWD"
             echo importer= > spank_pyxis.so
             echo "required $PWD/spank_pyxis.so" > etc/slurm/plugstack.conf
@@ -71,6 +71,7 @@ class ImporterTest {
             printf '%s\\n' 'ENROOT_DATA_PATH $HOME' 'ENROOT_CONFIG_PATH $ENROOT_DATA_PATH/enroot-$(id -u)' > etc/enroot/enroot.conf.d/site.conf
             printf '#!/bin/sh\\necho "$1 $4" >> %s/calls/$(id -u)\\ncase $4 in *missing*) exit 7; esac\\necho enroot > "$3"\\n' "$PWD" > bin/enroot
             chmod 755 bin/enroot
+            ln -s "$(command -v unsquashfs)" bin/
             """, root.toAbsolutePath());
     }
 
@@ -137,7 +138,8 @@ class ImporterTest {
                 "HOME=" + temp,
                 "PATH=" + temp + "/bin:" + System.getenv("PATH"),
                 "RINGPULL_JAVA=" + System.getProperty("java.home"),
-                "RINGPULL_JAVA_OPTS=-XX:AOTCache=" + temp + "/app/tests.aot",
+                "RINGPULL_JAVA_OPTS=-XX:AOTCache=" + temp
+                        + "/app/tests.aot -Djava.io.tmpdir=/proc", // as useless as one with noexec
                 "JAVA_TOOL_OPTIONS=-XX:+OptionOfTheJob",
                 "SLURM_JOB_ID=" + job,
                 "PYXIS_RUNTIME_PATH=" + temp + "/runtime",
@@ -356,6 +358,36 @@ class ImporterTest {
         }
     }
 
+    private Step importsInto(String prefix) throws IOException, InterruptedException {
+        Step step = get(ADA, URI);
+        assertThat(step.errors).contains("ringpull setup pyxis").hasLineCount(1);
+        assertThat(step.file.toString()).startsWith(prefix).endsWith("/image.sqsh");
+        assertThat(as(BOB, "cat \"$1\"", step.file).output()).contains("Permission denied");
+        return step;
+    }
+
+    @Test
+    void aNewScratchDiskNeedsNoSetupAndTrustsNoOtherUser() throws IOException, InterruptedException {
+        start();
+        setup("--cache=" + temp + "/scratch/cache");
+        sh(0, "rm -r scratch; mkdir -m 3777 scratch");
+        sh(BOB, "cd scratch; mkdir -p -m 1777 cache/pyxis-private cache/pyxis-shared ringpull-user-$1.0", ADA);
+
+        String own = temp + "/scratch/ringpull-user-" + ADA + ".1/";
+        Step first = importsInto(own);
+        assertThat(Files.isSameFile(importsInto(own).file, first.file)).isTrue();
+
+        sh(0, "rm -r scratch/cache");
+        setup();
+        release(first);
+        assertThat(first.file).doesNotExist();
+
+        sh(0, "chmod -t scratch"); // any user can now replace the cache
+        Step temporary = importsInto("/var/tmp/");
+        release(temporary);
+        assertThat(temporary.file.resolve("../..").normalize()).doesNotExist();
+    }
+
     @Test
     void theFallbackUsesARuntimePathWithMoreSpace() throws IOException, InterruptedException {
         start();
@@ -411,10 +443,6 @@ class ImporterTest {
                 .contains("journalctl");
         assertThat(PyxisSetup.problems(temp, Instant.now().plus(Duration.ofHours(2))))
                 .isEmpty();
-
-        sh(0, "chown $1 var/cache/ringpull", BOB);
-        fallsBack(ADA, URI, "cannot create a folder in the cache");
-        sh(0, "chown 0 var/cache/ringpull");
 
         sh(0, "rm app/ringpull.jar; echo broken > app/ringpull.jar");
         refuses(URI, "--when-down=refuse");

@@ -140,7 +140,7 @@ final class ImporterCommand implements Callable<Integer> {
             throw new CommandFailed(
                     ExitCode.FAILED,
                     "cannot create a folder in the cache " + cache
-                            + ": check the disk, and run \"ringpull setup pyxis\" again");
+                            + ", in /var/tmp or in /tmp: check the disks, and run \"ringpull setup pyxis\" again");
         }
         StepFile file = new StepFile(
                 new SharedFiles(

@@ -105,6 +105,14 @@ record Plugstack(Path file, Path importer) {
         return findings;
     }
 
+    /** The options on the line of pyxis; empty if no file loads it. */
+    Optional<List<String>> options() throws IOException {
+        return texts().values().stream()
+                .flatMap(text -> PYXIS.matcher(text).results())
+                .findFirst()
+                .map(line -> List.of(line.group(2).split("\\s+", -1)));
+    }
+
     private static List<SetupFinding> finding(String problem, String remedy) {
         return List.of(new SetupFinding(problem, remedy));
     }

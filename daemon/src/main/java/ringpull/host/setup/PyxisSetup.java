@@ -108,16 +108,26 @@ public final class PyxisSetup {
                             .map(each -> each.directory().toString())
                             .collect(Collectors.joining(" ")));
             install(cache, former, settings);
-            return outcome(former, plugstack.add(changes));
+            if (!dryRun && !Files.isExecutable(script)) {
+                throw new SetupFailed("jobs could not run " + script + ": mount its file system without noexec");
+            }
+            List<SetupFinding> findings = new ArrayList<>(plugstack.add(changes));
+            Optional<List<String>> options = plugstack.options();
+            if (options.isPresent()) {
+                findings.addAll(new JobRequirements(root, options.get()).missing());
+            }
+            return outcome(former, findings);
         } catch (IOException e) {
             throw new SetupFailed("the importer cannot be installed", e);
         }
     }
 
-    /** Describes the installed settings in one line. */
+    /** Describes the installed settings in one line, after any warning. */
     public String describe() throws IOException {
         Map<Setting, String> settings = installed();
-        return "options in effect: --cache " + caches(settings).getFirst().directory() + " --limit "
+        Optional<String> warning = new JobRequirements(root, plugstack.options().orElse(List.of())).warning();
+        return warning.map(line -> line + "\n").orElse("") + "options in effect: --cache "
+                + caches(settings).getFirst().directory() + " --limit "
                 + settings.get(Setting.LIMIT) + " --user-limit " + settings.get(Setting.USER_LIMIT)
                 + (settings.containsKey(Setting.WHEN_DOWN) ? " --when-down " + settings.get(Setting.WHEN_DOWN) : "");
     }

@@ -30,18 +30,52 @@ report() {
 }
 
 # One lstat decides, so another user cannot swap a link in between two checks.
-is_own() { [[ -O $1 && $(stat -c '%u %A' -- "$1" 2> /dev/null) == "$EUID drwx------" ]]; }
+is_own() { [[ -O $1 && $(stat -c '%u %A' -- "$1" 2> /dev/null) == "$EUID drwx--"[-S]--- ]]; }
 
-# Creates a folder for this step inside the user's folder, and prints it. Names that another user has taken are skipped.
-create_folder() {
-  local private=$cache/pyxis-private number=0 own
-  [[ $(stat -c '%u %A' -- "$cache" "$private") == '0 d'*$'\n0 drwxrwxrwt' ]] || return
-  while own=$private/$EUID.$((number++)); do
-    [[ -e $own || -L $own ]] || mkdir -m 700 "$own" || [[ -e $own ]] || return
+# Prints the longest start of a path in which no user can replace a folder or another user's entry, with root's links resolved. A disk
+# may have been mounted since the setup.
+safe_part() {
+  local rest=${1#/}/ path='' next
+  while [[ -n $rest ]]; do
+    next=$path/${rest%%/*} rest=${rest#*/}
+    case $(stat -c '%u %A' -- "$next") in
+      '0 d'????-??-? | '0 d'????????t) ;;
+      '0 l'*) if ! next=$(realpath -e -- "$next") || [[ $(safe_part "$next") != "$next" ]]; then break; fi ;;
+      *) break ;;
+    esac
+    path=$next
+  done
+  echo "$path"
+} 2> /dev/null
+
+# Prints the user's folder whose path is $1 and a number, and creates it if it is missing. Names that another user has taken are skipped.
+own_folder() {
+  local number=0 own
+  while own=$1.$((number++)) && ! is_own "$own"; do
+    [[ -e $own || -L $own ]] && ! is_own "$own" && continue
+    if mkdir -m 700 "$own"; then is_own "$own" || return; else [[ -e $own ]] || return; fi
     is_own "$own" && break
   done
-  mktemp -d "$own/$step.XXXXXX"
+  echo "$own"
+}
+
+# Sets folder to a new folder for this step. Only root can create a cache that users share safely. If that is missing, cache is set to
+# one for this user on the same disk, or else to a temporary one for this step.
+create_folder() {
+  local place own
+  place=$(safe_part "$cache/pyxis-private")
+  if [[ $place == */pyxis-private && (-z $program || $(stat -c '%u %A' -- "${place%/*}/pyxis-shared") == '0 d'??????rw[xt]) ]]; then
+    own=$(own_folder "$place/$EUID") && folder=$(mktemp -d "$own/$step.XXXXXX") && cache=${place%/*} && return
+  fi
+  [[ -n $program ]] || return
+  [[ -k $place ]] && own=$(own_folder "$place/ringpull-user-$EUID") && use_cache "$own" && return
+  for place in /var/tmp /tmp; do
+    place=$(safe_part "$place")
+    [[ -k $place ]] && own=$(mktemp -d "$place/$spare.XXXXXX") && use_cache "$own" && return
+  done
 } 2> /dev/null
+
+use_cache() { mkdir -p "$1/pyxis-shared" && folder=$(mktemp -d "$1/$step.XXXXXX") && cache=$1 substitute=yes; }
 
 # Prints ENROOT_CONFIG_PATH as enroot finds it: the variable, else the first setting in its files. A value may contain shell code and
 # earlier keys, and is empty if it names a variable that is not set.
@@ -80,7 +114,7 @@ fallback_folder() {
   [[ $(realpath -q "$runtime") != /run/* ]] && is_own "$runtime" && places+=("$runtime")
   for place in "${places[@]}"; do
     read -rd '' device blocks size < <(stat -c %d "$place/" && stat -f -c '%a %S' "$place/")
-    if [[ -n $size && $device != "$best_device" ]] && ((blocks * size > most)); then
+    if [[ -w $place && -n $size && $device != "$best_device" ]] && ((blocks * size > most)); then
       best=$place best_device=$device most=$((blocks * size))
     fi
   done 2> /dev/null
@@ -88,10 +122,10 @@ fallback_folder() {
 }
 
 get() {
-  local uri=$1 name=${1%@sha256:*} shown=$1 folder output code reason=''
+  local uri=$1 name=${1%@sha256:*} shown=$1 folder='' substitute='' output code reason=''
   # The user's part of a URI may have a password.
   [[ $name != *@* ]] || shown=${uri%%://*}://${uri#"${name%@*}"@}
-  folder=$(create_folder)
+  create_folder
   if [[ -z $program ]]; then
     reason='Ringpull is not set up for pyxis on this node'
   elif [[ $uri != docker://* ]]; then
@@ -103,6 +137,8 @@ get() {
     [[ $output != *$'\nringpull: '* ]] || reason=${output##*$'\nringpull: '}
     if ((code == 0)) && [[ -n $folder && -s $folder/image.sqsh ]]; then
       [[ -z $reason ]] || report "$shown: ${reason%$'\nanswered'}"
+      [[ -z $substitute ]] ||
+        report "the cache ${caches%% *} is missing, full or unsafe, so this step uses $cache. As root, run: ringpull setup pyxis"
       echo "$folder/image.sqsh"
       return
     fi
@@ -127,10 +163,15 @@ get() {
 }
 
 release() {
-  local cache own folder surplus folders=({/var/tmp,"$runtime"}/"$spare".*)
+  local cache place own folder surplus folders=({/var/tmp,"$(safe_part /tmp)","$runtime"}/"$spare".*)
   for cache in $caches; do
-    for own in "$cache/pyxis-private/$EUID".*; do
-      is_own "$own" && folders+=("$own/$step".*)
+    # Root may have created the cache since the step began.
+    place=$(safe_part "$cache/pyxis-private")
+    while [[ -n $place ]]; do
+      for own in "$place/ringpull-user-$EUID".* "$place/$EUID".*; do
+        [[ $own != "$place/$EUID".* || $place == */pyxis-private ]] && is_own "$own" && folders+=("$own/$step".*)
+      done
+      place=${place%/*}
     done
   done
   for folder in "${folders[@]}"; do
