@@ -17,8 +17,8 @@ class BlobSummariesTest {
         BlobSummaries blobs = new BlobSummaries();
         byte number = 0;
         for (int second : List.of(5, 9, 1, 5, 7, 5)) {
-            blobs.load(
-                    new StoredBlob(Digest.of(new byte[] {number++}), 1, "", Set.of(), Instant.ofEpochSecond(second)));
+            blobs.load(List.of(
+                    new StoredBlob(Digest.of(new byte[] {number++}), 1, "", Set.of(), Instant.ofEpochSecond(second))));
         }
 
         assertThat(blobs.latest(_ -> true, max)

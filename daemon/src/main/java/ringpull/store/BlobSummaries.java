@@ -3,6 +3,7 @@ package ringpull.store;
 import com.google.common.math.LongMath;
 import java.time.Instant;
 import java.util.Arrays;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.function.IntPredicate;
@@ -51,9 +52,9 @@ public final class BlobSummaries {
         }
     }
 
-    /** Adds a record of the index. */
-    public void load(StoredBlob blob) {
-        put(blob, UNCHECKED);
+    /** Adds records of the index. */
+    public synchronized void load(List<StoredBlob> blobs) {
+        blobs.forEach(blob -> put(blob, UNCHECKED));
     }
 
     /** Adds or replaces a blob. Its pin stays. */

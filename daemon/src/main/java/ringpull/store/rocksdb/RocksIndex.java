@@ -1,9 +1,7 @@
 package ringpull.store.rocksdb;
 
 import java.io.IOException;
-import java.util.ArrayList;
 import java.util.Collection;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -14,7 +12,6 @@ import org.rocksdb.WriteBatch;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.ImageName;
 import ringpull.core.limits.FoldedLog;
-import ringpull.store.BlobSummaries;
 import ringpull.store.Index;
 import ringpull.store.StoredBlob;
 import ringpull.store.TagRecords.TagRecord;
@@ -39,7 +36,7 @@ final class RocksIndex implements Index {
         RocksDB db = database.open();
         boolean opened = false;
         try {
-            Contents contents = read(db);
+            Contents contents = new IndexLoader().load(db);
             opened = true;
             return new RocksIndex(new OpenDatabase(database, db), contents);
         } catch (RocksDBException e) {
@@ -49,31 +46,6 @@ final class RocksIndex implements Index {
                 db.close();
             }
         }
-    }
-
-    private static Contents read(RocksDB db) throws RocksDBException {
-        BlobSummaries blobs = new BlobSummaries();
-        Map<Digest, PartialRecord> partials = new HashMap<>();
-        Map<ImageName, TagRecord> tags = new HashMap<>();
-        List<byte[]> unreadable = new ArrayList<>();
-        Database.eachButLadders(db, (key, value) -> {
-            try {
-                switch (key.length == 0 ? 0 : key[0]) {
-                    case Records.BLOB -> blobs.load(Records.readBlob(key, value));
-                    case Records.PARTIAL -> partials.put(Records.digest(key), Records.readPartial(key, value));
-                    case Records.TAG -> tags.put(Records.tag(key), Records.readTag(key, value));
-                    case 'v' -> {} // read before
-                    default -> throw new Records.Unreadable("its key has an unknown type");
-                }
-            } catch (Records.Unreadable e) {
-                log.warn("removed an unreadable record from the index: {}", e.getMessage());
-                unreadable.add(key);
-            }
-        });
-        for (byte[] key : unreadable) {
-            db.delete(key);
-        }
-        return new Contents(blobs, partials, tags);
     }
 
     @Override
