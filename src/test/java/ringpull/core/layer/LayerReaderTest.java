@@ -178,10 +178,10 @@ class LayerReaderTest {
         byte[] blob = TestLayers.gzip(TAR);
         byte[] wrongChecksum = blob.clone();
         wrongChecksum[blob.length - 5] ^= 1;
-        for (byte[] damaged :
-                List.of(wrongChecksum, Arrays.copyOf(blob, blob.length - 1), Arrays.copyOf(blob, blob.length + 4))) {
+        for (byte[] damaged : List.of(wrongChecksum, Arrays.copyOf(blob, blob.length - 1))) {
             assertDeclined(Declined.Kind.MALFORMED, () -> read(record(damaged, DIFF_ID), 1));
         }
+        assertDeclined(Declined.Kind.UNSUPPORTED, () -> read(record(Arrays.copyOf(blob, blob.length + 4), DIFF_ID), 1));
     }
 
     /** The last segment alone would match the diffID. */

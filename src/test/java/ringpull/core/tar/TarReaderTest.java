@@ -14,6 +14,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
+import ringpull.core.layer.Declined;
 
 class TarReaderTest {
     private static List<TarEntry> read(byte[] archive, boolean isStrict) throws IOException {
@@ -88,7 +89,10 @@ class TarReaderTest {
                 new TestTar().file("a", "").set(108, "root"),
                 new TestTar().file("a/", ""),
                 new TestTar().file("a", "").zeros().file("hidden", ""))) {
-            assertThatIOException().isThrownBy(() -> read(archive.bytes(), true));
+            assertThatIOException()
+                    .isThrownBy(() -> read(archive.bytes(), true))
+                    .isInstanceOfSatisfying(
+                            Declined.class, e -> assertThat(e.kind()).isEqualTo(Declined.Kind.UNSUPPORTED));
             assertThat(read(archive.bytes(), false))
                     .singleElement()
                     .matches(entry -> entry.name().matches("a/?"));

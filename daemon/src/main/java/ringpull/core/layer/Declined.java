@@ -11,7 +11,7 @@ public final class Declined extends IOException {
     public enum Kind {
         /** The layer may be valid, but uses something that Ringpull does not handle. */
         UNSUPPORTED,
-        /** The archive or its compression is damaged or ambiguous. */
+        /** The archive or its compression is damaged, so that containerd refuses it too. */
         MALFORMED,
         /** The bytes do not match the diffID. */
         MISMATCH,

@@ -88,7 +88,7 @@ final class Gzip implements Decoder {
 
     private void readHeader() throws IOException {
         if (number(3) != MAGIC) {
-            throw malformed("is followed by other data");
+            throw irregular("is followed by other data");
         }
         int flags = number(1);
         if ((flags & ~(TEXT | EXTRA | NAME | COMMENT)) != 0) {
@@ -99,7 +99,7 @@ final class Gzip implements Decoder {
         for (int texts = Integer.bitCount(flags & (NAME | COMMENT)); texts > 0; texts--) {
             for (int length = 1; number(1) != 0; length++) {
                 if (length > TEXT_BYTES_MAX) {
-                    throw malformed("has too long a header");
+                    throw irregular("has too long a header");
                 }
             }
         }
@@ -143,6 +143,11 @@ final class Gzip implements Decoder {
             readOffset += blob.fill(input, readOffset).remaining();
         }
         return input.hasRemaining();
+    }
+
+    /** Go refuses such a stream, but containerd uses pigz or igzip where one is installed. */
+    private static Declined irregular(String problem) {
+        return new Declined(Declined.Kind.UNSUPPORTED, "the gzip stream " + problem);
     }
 
     static Declined malformed(String problem) {

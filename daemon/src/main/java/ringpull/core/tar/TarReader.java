@@ -21,10 +21,11 @@ import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
+import ringpull.core.layer.Declined;
 
 /**
  * Reads a tar archive as POSIX, GNU and pax write them. It returns the same entries as Go's {@code archive/tar}, which container runtimes
- * use, or refuses the archive. Sparse files are refused.
+ * use, or refuses the archive. If a runtime might accept the archive, as it does sparse files, the refusal is a {@link Declined}.
  *
  * <p>The archive is not trusted, and Apache Commons Compress (1.28) keeps long names and sparse maps of any size in memory, so that a few
  * compressed MiB would fill the heap.
@@ -134,7 +135,7 @@ public final class TarReader {
 
     private TarEntry entry(char flag, long headerSize, Map<Character, String> extensions) throws IOException {
         if (flag == 'S' || pax.keySet().stream().anyMatch(key -> key.startsWith("GNU.sparse"))) {
-            throw new IOException("the archive has a sparse file, which is not supported");
+            throw new Declined(Declined.Kind.UNSUPPORTED, "the archive has a sparse file, which is not supported");
         }
         boolean isPosix = header.startsWith("ustar\0", 257);
         boolean isGnu = header.startsWith("ustar  \0", 257);
@@ -143,8 +144,8 @@ public final class TarReader {
         String prefix = isPosix ? field(345, isStar && isStrict ? 131 : 155) : "";
         String name = name("path", extensions.get('L'), (prefix.isEmpty() ? "" : prefix + "/") + field(0, 100));
         TarEntry.Type type = type(flag, name);
-        check(headerSize >= 0, "a size is negative");
         long size = decimal("size", headerSize);
+        check(headerSize >= 0 && size >= 0, "a size is negative");
         if (size < 0) {
             throw malformed();
         }
@@ -251,7 +252,7 @@ public final class TarReader {
 
     private String extension(long size) throws IOException {
         if (size < 0 || size > EXTENSION_BYTES_MAX) {
-            throw new IOException("the archive has a header of " + size + " bytes");
+            throw new Declined(Declined.Kind.LIMIT, "the archive has a header of " + size + " bytes");
         }
         begin(size);
         return new String(content().readNBytes((int) size), ISO_8859_1);
@@ -289,7 +290,9 @@ public final class TarReader {
 
     private long decimal(String key, long inHeader) throws IOException {
         Optional<Long> value = record(key).flatMap(TarReader::parse);
-        if (value.isEmpty() && record(key).isPresent() && (isStrict || key.equals("size"))) {
+        boolean isValid = value.isPresent() || record(key).isEmpty();
+        check(isValid, "a pax record has a malformed number");
+        if (!isValid && key.equals("size")) {
             throw malformed();
         }
         return value.orElse(inHeader);
@@ -375,7 +378,7 @@ public final class TarReader {
     /** Refuses, unless lenient, what Go refuses or other programs read differently. */
     private void check(boolean isRegular, String otherwise) throws IOException {
         if (isStrict && !isRegular) {
-            throw new IOException("the archive is damaged or ambiguous: " + otherwise);
+            throw new Declined(Declined.Kind.UNSUPPORTED, "the archive is damaged or ambiguous: " + otherwise);
         }
     }
 
