@@ -12,12 +12,12 @@ args:
   - --sync
   {{- end }}
 resources: {{- toYaml (.Values.containerd.resources | default dict) | nindent 2 }}
-# The process that parses archives gives up SYS_ADMIN, and confines itself with chroot and seccomp.
+# The process that parses archives gives up SYS_ADMIN and MKNOD, and confines itself with chroot and seccomp.
 securityContext:
   runAsUser: 0
   readOnlyRootFilesystem: true
   seccompProfile: {type: RuntimeDefault}
-  capabilities: {drop: [ALL], add: [CHOWN, DAC_OVERRIDE, FOWNER, FSETID, SETFCAP, SYS_CHROOT, SYS_ADMIN]}
+  capabilities: {drop: [ALL], add: [CHOWN, DAC_OVERRIDE, FOWNER, FSETID, SETFCAP, SYS_CHROOT, SYS_ADMIN, MKNOD]}
 volumeMounts:
   - {name: unpacker-run, mountPath: /run/ringpull-unpacker}
   - {name: unpacker-tmp, mountPath: /tmp}

@@ -8,7 +8,7 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import ringpull.LongRun;
 import ringpull.core.blob.Digest;
-import ringpull.demo.SampleImage;
+import ringpull.core.tar.TestTar;
 import ringpull.host.os.Descriptor;
 import ringpull.host.unpack.UnpackState;
 import ringpull.host.unpack.UnpackerClient;
@@ -44,17 +44,22 @@ class UnpackerUnitTest extends UnitFixture {
                 .doesNotContain("not unpacked");
         assertThat(run("stat -c '%A %U' " + UnpackerClient.SOCKET)).isEqualTo("srw------- ringpull");
 
-        SampleImage image = SampleImage.write(
-                directory.resolve("image"),
-                "v1",
-                1,
-                List.of(new SampleImage.Layer(4096, SampleImage.Compression.GZIP)));
+        byte[] tar = new TestTar()
+                .device("dev/null")
+                .device("dev/console")
+                .set(329, "0000005")
+                .set(337, "0000001")
+                .device("dev/tty0")
+                .set(329, "0000004")
+                .set(337, "0000000")
+                .device("dev/ptmx")
+                .set(329, "0000005")
+                .set(337, "0000002")
+                .bytes();
         try (UnpackerClient unpacker = UnpackerClient.connect(machine.file(UnpackerClient.SOCKET.toString()));
-                Descriptor layer =
-                        Descriptor.open(UnpackingNode.layersOf(image).getFirst().file())) {
+                Descriptor layer = Descriptor.open(Files.write(directory.resolve("layer"), tar))) {
             var keep = new UnpackerClient.Purpose.Keep("k8s.io", Digest.of(new byte[0]), Cluster.CEILING);
-            assertThat(unpacker.begin(keep, UnpackingNode.diffIds(image)).declined())
-                    .isEmpty();
+            assertThat(unpacker.begin(keep, List.of(Digest.of(tar))).declined()).isEmpty();
             assertThat(unpacker.start().declined()).isEmpty();
             unpacker.layer(0, layer);
             machine.await("the layer's outcome", () -> {

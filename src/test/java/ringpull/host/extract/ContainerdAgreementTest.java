@@ -32,7 +32,8 @@ import ringpull.host.extract.RandomLayers.Style;
 
 /**
  * Generates images, and extracts the layers of each until one is declined. containerd must unpack all the accepted ones, and its
- * snapshots must equal them. {@code RINGPULL_TEST_SCALE} is the number of seeds, and {@code -Dringpull.seed} is the first.
+ * snapshots must equal them. It must refuse those that were declined as malformed.
+ * {@code RINGPULL_TEST_SCALE} is the number of seeds, and {@code -Dringpull.seed} is the first.
  */
 @NeedsRoot
 @NeedsPrograms({"containerd", "ctr"})
@@ -45,8 +46,9 @@ class ContainerdAgreementTest {
     @TempDir
     Path directory;
 
-    private final TestTar archive = new TestTar();
+    private TestTar archive = new TestTar();
     private final Set<Digest> archived = new HashSet<>();
+    private final List<byte[]> malformed = new ArrayList<>();
 
     /** @param folders the top one first */
     private record Image(String name, List<Digest> diffIds, List<String> layers, List<Path> folders) {}
@@ -93,13 +95,28 @@ class ContainerdAgreementTest {
                             .containsExactlyElementsOf(Trees.describe(snapshots.get(layer)));
                 }
             }
+            for (byte[] tar : malformed) {
+                assertRefuses(containerd, tar);
+            }
         }
+    }
+
+    private void assertRefuses(Containerd containerd, byte[] tar) throws IOException, InterruptedException {
+        archive = new TestTar();
+        archived.clear();
+        Image image = new Image(
+                "test/malformed:v1", List.of(Digest.of(tar)), List.of(add("layer.v1.tar", tar, "")), List.of());
+        String file = write(List.of(image)).toString();
+        assertThat(containerd
+                        .ctr(Duration.ofMinutes(5), "images", "import", "--snapshotter", "overlayfs", file)
+                        .output())
+                .contains("failed to extract layer");
     }
 
     private Image extract(Extractor extractor, String name, Style style, Random random, Path outside)
             throws IOException, InterruptedException {
         Image image = new Image(name, new ArrayList<>(), new ArrayList<>(), new ArrayList<>());
-        RandomLayers layers = new RandomLayers(random, style, outside);
+        RandomLayers layers = new RandomLayers(random, style, outside).withDevices();
         for (int attempt = 0; attempt < LAYERS; attempt++) {
             boolean isBottom = image.folders.isEmpty();
             byte[] tar = layers.next(isBottom);
@@ -117,6 +134,9 @@ class ContainerdAgreementTest {
                 image.layers.add(add("layer.v1.tar" + suffix, blob, ""));
             } catch (Declined e) {
                 assertThat(style).as("%s is declined: %s", name, e).isNotEqualTo(Style.ORDINARY);
+                if (e.kind() == Declined.Kind.MALFORMED) {
+                    malformed.add(tar);
+                }
             }
         }
         return image;

@@ -37,12 +37,19 @@ public final class RandomLayers {
     private final Set<String> used = new HashSet<>();
     private final List<String> linkable = new ArrayList<>();
     private TestTar tar = new TestTar();
+    private boolean hasDevices;
 
     /** @param outside a folder with the file "f", at which links and names point */
     public RandomLayers(Random random, Style style, Path outside) {
         this.random = random;
         this.style = style;
         this.outside = outside;
+    }
+
+    /** Also generates the devices of base images. */
+    RandomLayers withDevices() {
+        hasDevices = true;
+        return this;
     }
 
     public byte[] next(boolean isBottom) {
@@ -84,6 +91,16 @@ public final class RandomLayers {
             if (kind == 4 || kind == 5) {
                 add('0', prefix + name.replaceFirst("[^/]*$", ".wh.$0"), "", "");
                 return;
+            } else if (kind == 8 && hasDevices) {
+                String number = pick("13", "19", "40", "51");
+                tar.device(prefix + name)
+                        .mode(pick(0666, 0620, 04600))
+                        .set(116, "0000005")
+                        .set(136, "00000001234");
+                tar.set(329, "000000" + number.charAt(0)).set(337, "%07o".formatted(number.charAt(1) - '0'));
+                if (style == Style.ORDINARY) {
+                    return;
+                }
             } else if (kind == 6) {
                 add('2', prefix + name, pick("f", "../a", outside + "/f", "t".repeat(300)), "");
             } else if (kind == 7 && !linkable.isEmpty()) {

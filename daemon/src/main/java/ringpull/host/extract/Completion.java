@@ -19,8 +19,9 @@ import java.util.Set;
 import ringpull.core.layer.Declined;
 
 /**
- * What the confined process cannot do for a layer: it has no access to the layers below, and lacks CAP_SYS_ADMIN for opaque folders.
- * It leaves notes instead. They are not trusted, so each must name a folder of the layer to which no link leads.
+ * What the confined process cannot do for a layer: it has no access to the layers below, and lacks CAP_SYS_ADMIN for opaque folders
+ * and CAP_MKNOD for devices. It leaves notes instead. They are not trusted, so each must name a folder or a pipe of the layer to which no
+ * link leads.
  */
 final class Completion {
     // Offsets in struct statx.
@@ -55,7 +56,9 @@ final class Completion {
         /** It also keeps that folder's times if nothing was created in it. */
         INHERIT_WITH_TIMES,
         /** A later entry has replaced all but the attributes. */
-        INHERIT_ATTRIBUTES
+        INHERIT_ATTRIBUTES,
+        /** A standard device replaces a pipe, and takes its metadata. The major and the minor number follow the path. */
+        MAKE_DEVICE
     }
 
     /** Writes the notes, in the confined process. */
@@ -72,8 +75,17 @@ final class Completion {
             note.put((byte) List.of(Step.values()).indexOf(step))
                     .putShort((short) path.length())
                     .put(path.getBytes(ISO_8859_1));
-            file.write(note.flip(), sizeBytes);
-            sizeBytes += note.limit();
+            append(note);
+        }
+
+        void addDevice(String path, int number) throws Declined {
+            add(Step.MAKE_DEVICE, path);
+            append(ByteBuffer.allocate(Short.BYTES).putShort((short) number));
+        }
+
+        private void append(ByteBuffer bytes) throws Declined {
+            file.write(bytes.flip(), sizeBytes);
+            sizeBytes += bytes.limit();
         }
 
         @Override
@@ -91,19 +103,46 @@ final class Completion {
         try (DataInputStream in = new DataInputStream(new BufferedInputStream(Files.newInputStream(notes)))) {
             for (int number = in.read(); number >= 0; number = in.read()) {
                 String path = new String(in.readNBytes(in.readUnsignedShort()), ISO_8859_1);
-                if (number >= Step.values().length
-                        || !isClean(path)
-                        || find(root, path).filter(Completion::isFolder).isEmpty()) {
-                    throw new Declined(Declined.Kind.FAILED, "the extractor has left an invalid note");
+                if (number >= Step.values().length || !isClean(path)) {
+                    throw invalid();
                 }
-                if (Step.values()[number] == Step.MARK_OPAQUE) {
+                Step step = Step.values()[number];
+                ByteBuffer status = find(root, path)
+                        .filter(found -> (mode(found) & TYPE) == (step == Step.MAKE_DEVICE ? Kernel.PIPE : FOLDER))
+                        .orElseThrow(Completion::invalid);
+                if (step == Step.MAKE_DEVICE) {
+                    makeDevice(
+                            path,
+                            status,
+                            StandardDevice.number(in.read(), in.read()).orElseThrow(Completion::invalid));
+                } else if (step == Step.MARK_OPAQUE) {
                     int result = LIBC.lsetxattr(c(root + path), c("trusted.overlay.opaque"), new byte[] {'y'}, 1, 0);
                     Kernel.check(result, "mark as opaque", path);
                 } else {
-                    inherit(Step.values()[number], path);
+                    inherit(step, path);
                 }
             }
         }
+    }
+
+    private static Declined invalid() {
+        return new Declined(Declined.Kind.FAILED, "the extractor has left an invalid note");
+    }
+
+    private void makeDevice(String path, ByteBuffer pipe, int number) throws Declined {
+        String parentPath = path.substring(0, path.lastIndexOf('/'));
+        ByteBuffer parent = find(root, parentPath).orElseThrow(Completion::invalid);
+        Kernel.check(LIBC.unlinkat(Kernel.CURRENT_FOLDER, c(root + path), 0), "replace", path);
+        long result = LIBC.syscall(
+                SystemCall.MKNODAT.number(), Kernel.CURRENT_FOLDER, c(root + path), Kernel.CHARACTER_DEVICE, number);
+        if (result < 0 && Kernel.errno() == Kernel.EPERM) {
+            throw unsupported("the unpacker needs CAP_MKNOD, and a device policy that lets it create", path);
+        }
+        Kernel.check(result, "create", path);
+        Kernel.setOwner(root + path, pipe.getInt(UID), pipe.getInt(GID));
+        Kernel.setMode(root + path, mode(pipe) & ~TYPE);
+        Kernel.setTimes(root + path, time(pipe, ACCESSED), time(pipe, MODIFIED));
+        Kernel.setTimes(root + parentPath, time(parent, ACCESSED), time(parent, MODIFIED));
     }
 
     private static boolean isClean(String path) {

@@ -37,8 +37,8 @@ public final class ExtractedLayer {
     }
 
     /**
-     * Marks opaque folders, and gives missing parents the owner, mode and attributes that they have below. Call it once, before the
-     * folder becomes a snapshot.
+     * Creates devices, marks opaque folders, and gives missing parents the owner, mode and attributes that they have below. Call it
+     * once, before the folder becomes a snapshot.
      *
      * @param lowerDirs the snapshots below, the top one first
      */

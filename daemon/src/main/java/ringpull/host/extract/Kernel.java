@@ -19,6 +19,10 @@ final class Kernel {
     static final int CURRENT_FOLDER = -100;
     static final int NO_FOLLOW = 0x100;
 
+    // File types.
+    static final int PIPE = 0010000;
+    static final int CHARACTER_DEVICE = 0020000;
+
     static final int EPERM = 1;
     static final int ENOENT = 2;
     static final int EINTR = 4;

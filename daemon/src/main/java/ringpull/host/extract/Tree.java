@@ -32,8 +32,6 @@ final class Tree implements AutoCloseable {
     private static final String WHITEOUT = ".wh.";
     private static final String OPAQUE = ".wh..wh..opq";
     private static final int PARENT_MODE = 0755;
-    private static final int CHARACTER_DEVICE = 0020000;
-    private static final int PIPE = 0010000;
     private static final int WAITING_LINKS_MAX = 1024;
 
     // The approximate memory for a path, apart from its characters.
@@ -49,6 +47,9 @@ final class Tree implements AutoCloseable {
 
     /** All but folders. A whiteout is a character device, and a hard link has the type of its target. */
     private final Map<String, TarEntry.Type> files = new HashMap<>();
+
+    /** The numbers of the standard devices. A pipe holds the place and the metadata of each. */
+    private final Map<String, Integer> devices = new HashMap<>();
 
     /** Hard links wait until their targets are written. */
     private final List<Link> links = new ArrayList<>();
@@ -87,6 +88,9 @@ final class Tree implements AutoCloseable {
         }
         stream.verify();
         flush(stream);
+        for (Map.Entry<String, Integer> device : devices.entrySet()) {
+            notes.addDevice(device.getKey(), device.getValue());
+        }
         for (Map.Entry<String, Folder> named : folders.entrySet()) {
             Folder folder = named.getValue();
             if (folder.times != null) {
@@ -134,6 +138,7 @@ final class Tree implements AutoCloseable {
         } else {
             parent.isChanged = true;
             if (files.remove(path) != null) {
+                devices.remove(path);
                 flush(stream);
                 Kernel.check(LIBC.unlinkat(CURRENT_FOLDER, c(root + path), 0), "replace", path);
             }
@@ -170,13 +175,22 @@ final class Tree implements AutoCloseable {
             }
             case PIPE -> {
                 require(entry.deviceMajor() == 0 && entry.deviceMinor() == 0, "a pipe has a device number:", path);
-                createNode(path, PIPE);
+                createNode(path, Kernel.PIPE);
                 metadata.apply(root + path, TarEntry.Type.PIPE, false);
             }
             case HARD_LINK -> {
                 return addLink(path, entry.link(), metadata, stream);
             }
-            case CHARACTER_DEVICE, BLOCK_DEVICE -> throw unsupported("the layer has the device", path);
+            case CHARACTER_DEVICE -> {
+                int number = StandardDevice.number(entry.deviceMajor(), entry.deviceMinor())
+                        .orElseThrow(() -> unsupported("the layer has the device", path));
+                require(metadata.attributes().isEmpty(), "a device has extended attributes:", path);
+                bounds.addMemory(FILE_MEMORY_BYTES);
+                createNode(path, Kernel.PIPE);
+                metadata.apply(root + path, TarEntry.Type.PIPE, false);
+                devices.put(path, number);
+            }
+            case BLOCK_DEVICE -> throw unsupported("the layer has the device", path);
             default -> throw unsupported("an entry has an unknown type:", path);
         }
         return entry.type();
@@ -202,7 +216,7 @@ final class Tree implements AutoCloseable {
         if (!isBottom) {
             parent.isChanged = true;
             remember(path, TarEntry.Type.CHARACTER_DEVICE);
-            createNode(path, CHARACTER_DEVICE);
+            createNode(path, Kernel.CHARACTER_DEVICE);
             Kernel.setOwner(root + path, metadata.uid(), metadata.gid());
         }
     }
