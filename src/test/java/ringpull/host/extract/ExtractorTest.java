@@ -8,11 +8,14 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Random;
+import java.util.concurrent.FutureTask;
 import java.util.stream.Stream;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.Test;
@@ -24,9 +27,13 @@ import ringpull.core.layer.TestLayers;
 import ringpull.core.tar.TestTar;
 import ringpull.e2e.NeedsRoot;
 import ringpull.host.os.Descriptor;
+import ringpull.transport.Await;
 
 @NeedsRoot
 class ExtractorTest {
+    private static final Duration CEILING = Duration.ofMinutes(1);
+    private static final int SIGCONT = 18;
+    private static final int SIGSTOP = 19;
     private static final byte[] SMALL = new TestTar().file("a/f", "content").bytes();
 
     @TempDir
@@ -71,9 +78,7 @@ class ExtractorTest {
         byte[] tar = entries.bytes();
         try (Extractor extractor = Extractor.start(staging(), 0);
                 Descriptor blob = Descriptor.open(Files.write(directory.resolve("blob"), TestLayers.gzip(tar)))) {
-            long progress = extractor.progress();
             ExtractedLayer first = extractor.extract(blob, Digest.of(tar), true, Optional.empty());
-            assertThat(extractor.progress()).isGreaterThan(progress + 4);
             assertThat(first.tarBytes()).isEqualTo(tar.length);
             assertThat(first.folder().resolve("large"))
                     .hasBinaryContent(TestLayers.text(new Random(1), 17 << 20).getBytes(ISO_8859_1));
@@ -101,9 +106,13 @@ class ExtractorTest {
             assertDeclined(
                     Declined.Kind.MALFORMED,
                     () -> extract(extractor, "x".repeat(600).getBytes(ISO_8859_1)));
-            assertDeclined(
-                    Declined.Kind.UNSUPPORTED,
-                    () -> extract(extractor, new TestTar().device("null").bytes()));
+            for (TestTar odd : List.of(
+                    new TestTar().device("other").set(329, "0000074"),
+                    new TestTar().device("wraps").set(337, "0000403"),
+                    new TestTar().device("block").set(156, "4"),
+                    new TestTar().pax(Map.of("GNU.sparse.major", "1")).file("sparse", ""))) {
+                assertDeclined(Declined.Kind.UNSUPPORTED, () -> extract(extractor, odd.bytes()));
+            }
             assertDeclined(
                     Declined.Kind.LIMIT,
                     () -> extract(
@@ -132,6 +141,63 @@ class ExtractorTest {
             assertDeclined(Declined.Kind.FAILED, () -> extract(extractor, SMALL));
         }
         assertThat(staging()).doesNotExist();
+    }
+
+    @Test
+    void aStoppedExtractorHangsOnlyWhileItHasAJobAndACancelledJobWritesLittle() throws Exception {
+        byte[] tar = new TestTar().file("large", "\0".repeat(64 << 20)).bytes();
+        Digest diffId = Digest.of(tar);
+        try (Extractor extractor = Extractor.start(staging(), 0);
+                Descriptor blob = Descriptor.open(Files.write(directory.resolve("blob"), TestLayers.gzip(tar)))) {
+            int pid = (int) process().pid();
+            Kernel.LIBC.kill(pid, SIGSTOP);
+            assertThat(extractor.isHealthy()).isTrue();
+            FutureTask<ExtractedLayer> job =
+                    new FutureTask<>(() -> extractor.extract(blob, diffId, true, Optional.empty()));
+            Thread thread = Thread.ofPlatform().start(job);
+            Await.until("the hang", CEILING, () -> !extractor.isHealthy());
+
+            job.cancel(true);
+            thread.join();
+            Kernel.LIBC.kill(pid, SIGCONT);
+
+            extractor.extract(blob, diffId, true, Optional.empty());
+            assertThat(staging().resolve("root/1/fs/large").toFile().length()).isLessThan(32 << 20);
+        }
+    }
+
+    @Test
+    void anExtractorThatComputesWithoutAReplyIsWorkingAndOneThatSleepsIsNot() throws Exception {
+        try (Extractor extractor = Extractor.start(staging(), 0)) {
+            Activity activity = new Activity(process().pid());
+            extract(extractor, SMALL);
+            Await.until("all threads to sleep", CEILING, () -> !activity.isWorking(0));
+
+            extract(extractor, Arrays.copyOf(SMALL, 64 << 20));
+
+            assertThat(activity.isWorking(0)).isTrue();
+        }
+    }
+
+    @Test
+    void aNoteMakesOnlyAStandardDeviceAndOnlyInPlaceOfAPipeOfTheLayer() throws Exception {
+        Path layer = Files.createDirectory(directory.resolve("layer"));
+        Path pipe = layer.resolve("pipe");
+        assertThat(new ProcessBuilder("mkfifo", pipe.toString()).start().waitFor())
+                .isZero();
+        Files.createSymbolicLink(layer.resolve("link"), layer);
+        Files.createFile(layer.resolve("file"));
+        List<String> before = Trees.describe(layer);
+        for (String path : List.of("/pipe", "/link/pipe", "/../layer/pipe", "/file", "/missing", "")) {
+            Path file = directory.resolve("notes");
+            Files.deleteIfExists(file);
+            try (Completion.Notes notes = new Completion.Notes(file.toString())) {
+                notes.addDevice(path, path.equals("/pipe") ? 0x3c00 : 0x103);
+            }
+            assertThatThrownBy(() -> new Completion(layer, List.of()).apply(file))
+                    .isInstanceOf(Declined.class);
+        }
+        assertThat(Trees.describe(layer)).isEqualTo(before);
     }
 
     @Test

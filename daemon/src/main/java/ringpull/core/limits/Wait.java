@@ -274,9 +274,9 @@ public enum Wait {
     POINTS(ofSeconds(3)),
     /** Reading a manifest or config that the mirror is about to send. */
     UNPACK_READ(ofSeconds(5)),
-    /** Progress while a pull is held. With the time to notice a stall, it is released within 10 s. */
+    /** A sign that the unpacker does not hang, while a pull is held. */
     UNPACK_HELD_STALL(ofSeconds(9)),
-    /** Progress while no pull is waiting. */
+    /** The same while no pull is waiting, and the next byte of a layer. containerd's default for a pull's progress is as long. */
     UNPACK_STALL(ofMinutes(5));
 
     private static final Set<Wait> GROWING = EnumSet.of(

@@ -1,5 +1,6 @@
 package ringpull.host.containerd;
 
+import com.google.common.collect.Streams;
 import containerd.runtime.v1.ImageFsInfoRequest;
 import containerd.runtime.v1.ImageServiceGrpc;
 import containerd.services.content.v1.ContentGrpc;
@@ -17,6 +18,7 @@ import containerd.services.namespaces.v1.ListNamespacesRequest;
 import containerd.services.namespaces.v1.Namespace;
 import containerd.services.namespaces.v1.NamespacesGrpc;
 import containerd.services.snapshots.v1.CommitSnapshotRequest;
+import containerd.services.snapshots.v1.ListSnapshotsRequest;
 import containerd.services.snapshots.v1.Mount;
 import containerd.services.snapshots.v1.PrepareSnapshotRequest;
 import containerd.services.snapshots.v1.SnapshotKey;
@@ -144,6 +146,19 @@ public final class Snapshotter implements AutoCloseable {
                 .filter(ingest -> ingest.getRef().equals("config-" + config))
                 .map(ingest -> Instant.ofEpochSecond(ingest.getStartedAt().getSeconds()))
                 .findFirst();
+    }
+
+    /** Returns when containerd itself last began to download and extract a layer; empty if it has no unfinished snapshot of it. */
+    public Optional<Instant> extractionStart(String namespace, Digest chainId) throws IOException {
+        ListSnapshotsRequest request = ListSnapshotsRequest.newBuilder()
+                .setSnapshotter(OVERLAY)
+                .addFilters("name~=\"^extract-.* " + chainId + "$\"")
+                .build();
+        return call(() -> Streams.stream(
+                        timed(SnapshotsGrpc.newBlockingStub(in(namespace))).list(request))
+                .flatMap(page -> page.getInfoList().stream())
+                .map(info -> Instant.ofEpochSecond(info.getCreatedAt().getSeconds()))
+                .max(Instant::compareTo));
     }
 
     /** Returns whether a config refers to a snapshot; empty if the namespace does not have that config. */

@@ -1,6 +1,7 @@
 package ringpull.host.extract;
 
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BooleanSupplier;
 import ringpull.core.layer.Declined;
 
 /** Limits the entries, memory and disk space of one layer, and reports its progress. */
@@ -30,11 +31,13 @@ final class Bounds implements AutoCloseable {
 
     private final long freeBytesMin;
     private final Runnable onProgress;
+    private final BooleanSupplier isCancelled;
     private int entries;
     private long memoryBytes;
     private long uncheckedBytes = STEP_BYTES;
 
-    Bounds(long freeBytesMin, Runnable onProgress) {
+    Bounds(long freeBytesMin, Runnable onProgress, BooleanSupplier isCancelled) {
+        this.isCancelled = isCancelled;
         this.freeBytesMin = freeBytesMin;
         this.onProgress = onProgress;
     }
@@ -70,6 +73,9 @@ final class Bounds implements AutoCloseable {
             return;
         }
         uncheckedBytes = 0;
+        if (isCancelled.getAsBoolean()) {
+            throw new Declined(Declined.Kind.FAILED, "the extraction was cancelled");
+        }
         long[] status = new long[16];
         Kernel.check(Kernel.LIBC.statfs(Kernel.c("."), status), "read the free space of", "the staging folder");
         if (status[AVAILABLE_BLOCKS] * status[BLOCK_SIZE] - bytes - followingBytes < freeBytesMin) {

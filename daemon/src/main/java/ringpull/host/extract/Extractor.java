@@ -29,6 +29,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -79,7 +80,12 @@ public final class Extractor implements AutoCloseable {
 
     private final Path staging;
     private final AtomicInteger numbers = new AtomicInteger();
-    private final AtomicLong progress = new AtomicLong();
+    private final AtomicLong replies = new AtomicLong();
+
+    /** Whether the process is stopped for a rename, which may wait for the disk. */
+    private volatile boolean isMoving;
+
+    private final Activity activity;
 
     /** The jobs that await a reply. Job 0 is the start. */
     private final Map<Integer, CompletableFuture<String>> jobs = new ConcurrentHashMap<>();
@@ -92,6 +98,7 @@ public final class Extractor implements AutoCloseable {
     private Extractor(Path staging, Process process) {
         this.staging = staging;
         this.process = process;
+        activity = new Activity(process.pid());
     }
 
     /**
@@ -102,6 +109,11 @@ public final class Extractor implements AutoCloseable {
      * @throws IOException also if the process cannot be confined
      */
     public static Extractor start(Path staging, long freeBytesMin) throws IOException {
+        return start(staging, freeBytesMin, _ -> {});
+    }
+
+    /** @param onLaunch receives the extractor as soon as {@link #isHealthy} and {@link #kill} can be called */
+    public static Extractor start(Path staging, long freeBytesMin, Consumer<Extractor> onLaunch) throws IOException {
         Files.createDirectory(
                 staging, PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------")));
         Extractor extractor = null;
@@ -113,6 +125,7 @@ public final class Extractor implements AutoCloseable {
                     staging,
                     command(staging, jar().toString(), ExtractorProcess.class, Long.toString(freeBytesMin))
                             .start());
+            onLaunch.accept(extractor);
             extractor.connect(listener);
             return extractor;
         } catch (IOException | RuntimeException e) {
@@ -187,7 +200,7 @@ public final class Extractor implements AutoCloseable {
                 String kind = in.readUTF();
                 int number = in.readInt();
                 String text = in.readUTF();
-                progress.incrementAndGet();
+                replies.incrementAndGet();
                 CompletableFuture<String> job = kind.equals(ExtractorProcess.PROGRESS) ? null : jobs.get(number);
                 if (job != null && (kind.equals(ExtractorProcess.READY) || kind.equals(ExtractorProcess.DONE))) {
                     job.complete(text);
@@ -212,14 +225,21 @@ public final class Extractor implements AutoCloseable {
         }
     }
 
-    /** A number that grows while any layer advances. */
-    public long progress() {
-        return progress.get();
+    /** False if the process owes a reply, and has not worked on it since the last call. It hangs if that lasts. */
+    public boolean isHealthy() {
+        return jobs.values().stream().allMatch(CompletableFuture::isDone)
+                || isMoving
+                || activity.isWorking(replies.get());
+    }
+
+    /** Makes the start and all extractions fail. Extracted layers stay until {@link #close}. */
+    public void kill() {
+        process.destroyForcibly();
     }
 
     /**
      * Extracts a layer in gzip, zstd or plain form, and returns after it has matched its diffID. Call it for all layers at once. The
-     * caller closes the descriptors, which must be regular files that are open only for reading.
+     * caller closes the descriptors, which must be regular files that are open only for reading. An interrupt cancels the extraction.
      *
      * @param isBottom whether it is the first layer of its image
      * @param points the layer's restart points. If they are wrong, it is extracted again without them.
@@ -230,6 +250,9 @@ public final class Extractor implements AutoCloseable {
             try {
                 return attempt(blob, diffId, isBottom, points);
             } catch (Declined e) {
+                if (e.kind() == Declined.Kind.NO_SPACE) {
+                    throw e;
+                }
                 log.debug("extracting {} again without its restart points: {}", diffId, e.getMessage());
             }
         }
@@ -249,6 +272,9 @@ public final class Extractor implements AutoCloseable {
             } catch (ExecutionException e) {
                 discard(number);
                 throw declined(e);
+            } catch (InterruptedException e) {
+                cancel(number);
+                throw e;
             }
         } catch (IOException | NumberFormatException e) {
             throw Declined.of(Declined.Kind.FAILED, e);
@@ -280,6 +306,15 @@ public final class Extractor implements AutoCloseable {
             } catch (IOException e) {
                 process.destroyForcibly();
                 throw e;
+            }
+        }
+    }
+
+    private void cancel(int number) throws IOException {
+        synchronized (sending) {
+            UnixSocket open = socket;
+            if (open != null) {
+                open.send(Integer.toString(number), Optional.empty());
             }
         }
     }
@@ -317,9 +352,11 @@ public final class Extractor implements AutoCloseable {
                     throw new IOException("cannot stop the extractor");
                 }
             }
+            isMoving = true;
             return Files.move(
                     staging.resolve(ROOT).resolve(name), staging.resolve(name), StandardCopyOption.ATOMIC_MOVE);
         } finally {
+            isMoving = false;
             if (isStopping && process.isAlive()) {
                 LIBC.kill(pid, SIGCONT);
             }

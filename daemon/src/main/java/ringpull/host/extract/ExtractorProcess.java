@@ -8,6 +8,8 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutorService;
 import org.jspecify.annotations.Nullable;
 import ringpull.core.blob.Digest;
@@ -21,7 +23,8 @@ import ringpull.host.os.UnixSocket;
 
 /**
  * The confined process. It receives jobs on a socket, and ends when that is closed. A job is the message {@code NUMBER DIFFID BOTTOM}
- * with the blob, after the message {@code points} with the points if there are any. The replies go to the standard output.
+ * with the blob, after the message {@code points} with the points if there are any. {@code NUMBER} without a file cancels
+ * it. The replies go to the standard output.
  *
  * <p>Each job writes below a folder that has its number as a name. So no layer can place a file where the JVM or the C library would
  * look for one.
@@ -41,6 +44,7 @@ final class ExtractorProcess {
     private final DataOutputStream replies =
             new DataOutputStream(new BufferedOutputStream(new FileOutputStream(FileDescriptor.out)));
     private final LayerReader reader = new LayerReader(Pools.workers());
+    private final Set<Integer> cancelled = ConcurrentHashMap.newKeySet();
     private final long freeBytesMin;
 
     private ExtractorProcess(long freeBytesMin) throws IOException {
@@ -68,6 +72,10 @@ final class ExtractorProcess {
         reply(READY, 0, "");
         while (true) {
             UnixSocket.Message first = jobs.receive();
+            if (first.file().isEmpty()) {
+                cancelled.add(Integer.parseInt(first.text()));
+                continue;
+            }
             Optional<Descriptor> points = first.text().equals(POINTS) ? first.file() : Optional.empty();
             UnixSocket.Message job = points.isPresent() ? jobs.receive() : first;
             layers.execute(() -> run(job, points.orElse(null)));
@@ -92,7 +100,8 @@ final class ExtractorProcess {
             throws IOException {
         String folder = number + "/";
         Kernel.check(Kernel.LIBC.mkdirat(Kernel.CURRENT_FOLDER, Kernel.c(folder), 0700), "create", folder);
-        try (Bounds bounds = new Bounds(freeBytesMin, () -> reply(PROGRESS, number, ""));
+        try (Bounds bounds =
+                        new Bounds(freeBytesMin, () -> reply(PROGRESS, number, ""), () -> cancelled.contains(number));
                 NewFile recorded = new NewFile(folder + ExtractedLayer.POINTS, 0644);
                 Completion.Notes notes = new Completion.Notes(folder + ExtractedLayer.NOTES);
                 Tree tree = new Tree(folder + ExtractedLayer.FILES, isBottom, bounds);

@@ -10,16 +10,20 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.attribute.PosixFilePermissions;
+import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 import ringpull.core.blob.Digest;
 import ringpull.core.layer.Declined;
@@ -37,6 +41,9 @@ import ringpull.host.unpack.UnpackState.Decline;
 final class ImageCommit implements AutoCloseable {
     private static final long CHANGE_WAIT_MILLIS = 50;
 
+    /** An unfinished snapshot of containerd that is older may be abandoned, so no pull waits for it. */
+    private static final Duration EXTRACTION_AGE_MAX = Duration.ofMinutes(1);
+
     private final UnpackerServer.Settings settings;
     private final Snapshotter containerd;
     private final Snapshotter.Lease lease;
@@ -45,23 +52,26 @@ final class ImageCommit implements AutoCloseable {
     private final Path staging;
     private final List<CompletableFuture<ExtractedLayer>> extracted = new ArrayList<>();
     private final Map<Integer, Descriptor> points = new HashMap<>();
-    private final Map<Integer, Thread> extracting = new HashMap<>();
+    private final Map<Integer, Thread> extracting = new ConcurrentHashMap<>();
     private final CompletableFuture<Extractor> extractor = new CompletableFuture<>();
     private final Semaphore changes = new Semaphore(0);
-    private final Sync sync = new Sync();
+    private final Claims.Claim claim;
+    private final AtomicInteger lowestFailed = new AtomicInteger(Integer.MAX_VALUE);
+    private volatile Optional<Extractor> launched = Optional.empty();
+    private long progress;
     private int present;
-    private @Nullable Running running;
+    private @Nullable Thread committer;
     private volatile int snapshots;
     private volatile Optional<Decline> declined = Optional.empty();
-
-    private record Running(Thread committer, Semaphore permits) {}
 
     ImageCommit(
             UnpackerServer.Settings settings,
             Snapshotter containerd,
             Snapshotter.Lease lease,
             List<Digest> diffIds,
-            Path staging) {
+            Path staging,
+            Claims.Claim claim) {
+        this.claim = claim;
         this.staging = staging;
         this.settings = settings;
         this.containerd = containerd;
@@ -82,6 +92,37 @@ final class ImageCommit implements AutoCloseable {
         return state();
     }
 
+    /** See {@link UnpackerClient#claim}. containerd's own pulls wait for each other in the same way. */
+    Optional<UnpackState> claim() throws IOException {
+        require(committer == null && declined.isEmpty(), "nothing is left to claim");
+        while (present < chain.size()) {
+            Digest next = chain.get(present);
+            boolean isOwn = claim.takeSnapshots(chain.subList(present, chain.size()));
+            Optional<Instant> since = isOwn ? containerd.extractionStart(lease.namespace(), next) : Optional.empty();
+            if (containerd.retain(lease, next)) { // last, because the other pull may just have ended
+                snapshots = ++present;
+            } else if (!isOwn
+                    || since.filter(Instant.now().minus(EXTRACTION_AGE_MAX)::isBefore)
+                            .isPresent()) {
+                return Optional.empty();
+            } else {
+                since.ifPresent(_ -> decline(Outcome.BUSY, "containerd is unpacking " + next + " for another pull"));
+                break;
+            }
+        }
+        return Optional.of(state());
+    }
+
+    boolean reserve(long bytes) throws IOException {
+        require(bytes >= 0, "a size is negative");
+        return claim.reserve(bytes, disk().getUsableSpace() - freeBytesMin());
+    }
+
+    /** The device number of the snapshots' file system. */
+    long device() throws IOException {
+        return (Long) Files.getAttribute(staging.resolveSibling(""), "unix:dev");
+    }
+
     /** The topmost snapshot that exists. */
     Optional<Digest> top() {
         return snapshots == 0 ? Optional.empty() : Optional.of(chain.get(snapshots - 1));
@@ -100,16 +141,15 @@ final class ImageCommit implements AutoCloseable {
     }
 
     /** Starts an extractor for the other layers. */
-    UnpackState start(Semaphore permits) throws IOException {
-        require(running == null && declined.isEmpty() && snapshots < chain.size(), "nothing is left to start");
+    UnpackState start() throws IOException {
+        require(committer == null && declined.isEmpty() && snapshots < chain.size(), "nothing is left to start");
         long freeBytesMin = freeBytesMin();
         if (isFull()) {
             decline(Outcome.NO_SPACE, "containerd's file system is nearly full");
-        } else if (!permits.tryAcquire()) {
+        } else if (!claim.takeExtractor()) {
             decline(Outcome.BUSY, "the unpacker is working on other images");
         } else {
-            running = new Running(
-                    Thread.ofPlatform().daemon().name("commit").start(() -> commitAll(freeBytesMin)), permits);
+            committer = Thread.ofPlatform().daemon().name("commit").start(() -> commitAll(freeBytesMin));
         }
         return state();
     }
@@ -126,17 +166,31 @@ final class ImageCommit implements AutoCloseable {
         Optional<Descriptor> restarts = Optional.ofNullable(points.remove(layer));
         extracting.put(layer, Thread.ofPlatform().daemon().name("extract").start(() -> {
             try (blob) {
-                extracted.get(layer).complete(extractor.get().extract(blob, diffIds.get(layer), layer == 0, restarts));
+                Extractor ready = extractor.get();
+                if (layer < lowestFailed.get()) {
+                    extracted.get(layer).complete(ready.extract(blob, diffIds.get(layer), layer == 0, restarts));
+                }
             } catch (IOException | ExecutionException | InterruptedException | RuntimeException e) {
                 extracted.get(layer).completeExceptionally(e);
+                cancelAbove(layer);
             } finally {
                 restarts.ifPresent(Descriptor::close);
             }
         }));
     }
 
+    /** containerd will unpack these layers anyway, so every further byte would be written twice. */
+    private void cancelAbove(int failed) {
+        lowestFailed.accumulateAndGet(failed, Math::min);
+        extracting.forEach((layer, thread) -> {
+            if (layer > failed) {
+                thread.interrupt();
+            }
+        });
+    }
+
     private void check(int layer, Descriptor file) {
-        if (running == null || layer < present || layer >= chain.size() || extracting.containsKey(layer)) {
+        if (committer == null || layer < present || layer >= chain.size() || extracting.containsKey(layer)) {
             throw new IllegalArgumentException("this layer is not expected");
         }
         require(file.isFile() && isReadable(file), "a regular file that is open for reading is needed");
@@ -154,16 +208,22 @@ final class ImageCommit implements AutoCloseable {
     /** Also starts the extractor, so that the daemon can download meanwhile. */
     private void commitAll(long freeBytesMin) {
         try {
-            extractor.complete(Extractor.start(staging, freeBytesMin));
+            extractor.complete(Extractor.start(staging, freeBytesMin, process -> launched = Optional.of(process)));
             boolean syncs = settings.syncs().getAsBoolean();
             for (int layer = present; layer < chain.size(); layer++) {
                 ExtractedLayer files = extracted.get(layer).get();
+                if (files.recordedPoints().isPresent()) { // the daemon reopens their descriptor
+                    Files.setPosixFilePermissions(
+                            files.recordedPoints().get(), PosixFilePermissions.fromString("r--r--r--"));
+                }
                 Optional<Digest> parent = layer == 0 ? Optional.empty() : Optional.of(chain.get(layer - 1));
                 containerd.create(lease, chain.get(layer), parent, (folder, lower) -> {
                     files.complete(lower);
                     Files.move(files.folder(), folder, StandardCopyOption.ATOMIC_MOVE);
                     if (syncs) {
-                        sync.fileSystemOf(folder);
+                        try (Descriptor open = Descriptor.openFolderItself(folder)) {
+                            open.syncFileSystem();
+                        }
                     }
                 });
                 snapshots = layer + 1;
@@ -206,7 +266,10 @@ final class ImageCommit implements AutoCloseable {
 
     private UnpackState state() {
         Optional<Decline> why = declined; // first, because no snapshot is added after it
-        long progress = started().map(Extractor::progress).orElse(0L) + sync.progress();
+        // A commit waits only for the disk and for containerd, as a pull without the unpacker would.
+        if (launched.map(Extractor::isHealthy).orElse(true)) {
+            progress++;
+        }
         return new UnpackState(snapshots, progress, why);
     }
 
@@ -215,81 +278,30 @@ final class ImageCommit implements AutoCloseable {
         require(layer >= present && layer < snapshots, "this layer was not extracted");
         ExtractedLayer files = extracted.get(layer).resultNow();
         Optional<Descriptor> recorded = Optional.empty();
-        if (running != null && files.recordedPoints().isPresent()) {
-            recorded = Optional.of(openForDaemon(files.recordedPoints().get()));
+        if (committer != null && files.recordedPoints().isPresent()) {
+            recorded = Optional.of(Descriptor.openItself(files.recordedPoints().get()));
         }
         return new Message("ok " + files.tarBytes() + " " + files.usedPoints(), recorded);
     }
 
-    /** The daemon reopens the descriptor, for which it needs the permission. */
-    private static Descriptor openForDaemon(Path path) throws IOException {
-        Descriptor file = Descriptor.openItself(path);
-        try {
-            require(file.isFile(), "the points are not a regular file");
-            Files.setPosixFilePermissions(file.path(), PosixFilePermissions.fromString("r--r--r--"));
-            return file;
-        } catch (IOException | RuntimeException e) {
-            file.close();
-            throw e;
-        }
-    }
-
     /** A commit that has begun ends first: deleting the staging folder under it could commit part of a layer. */
     private void stop() {
-        Running ending = running;
+        Thread ending = committer;
         if (ending == null) {
             return;
         }
-        running = null;
+        committer = null;
         extracted.forEach(layer -> layer.cancel(false));
-        Uninterruptibles.joinUninterruptibly(ending.committer);
-        try {
-            started().ifPresent(Extractor::close);
-        } finally {
-            ending.permits.release();
-        }
+        launched.ifPresent(Extractor::kill);
+        Uninterruptibles.joinUninterruptibly(ending);
+        started().ifPresent(Extractor::close);
     }
 
     @Override
     public void close() {
-        stop();
-        points.values().forEach(Descriptor::close);
-    }
-
-    /** Syncs a file system, and measures the progress of that by the kernel's unwritten memory. */
-    private static final class Sync {
-        private volatile boolean isRunning;
-        private volatile long lowestKib;
-        private long steps;
-
-        void fileSystemOf(Path folder) throws IOException {
-            lowestKib = Long.MAX_VALUE;
-            isRunning = true;
-            try (Descriptor open = Descriptor.openFolderItself(folder)) {
-                open.syncFileSystem();
-            } finally {
-                isRunning = false;
-            }
-        }
-
-        long progress() {
-            long kib = isRunning ? unwrittenKib() : Long.MAX_VALUE;
-            if (kib < lowestKib) {
-                lowestKib = kib;
-                steps++;
-            }
-            return steps;
-        }
-
-        private static long unwrittenKib() {
-            try {
-                return Files.readAllLines(Path.of("/proc/meminfo")).stream()
-                        .filter(line -> line.startsWith("Dirty:") || line.startsWith("Writeback:"))
-                        .mapToLong(line -> Long.parseLong(line.replaceAll("\\D", "")))
-                        .sum();
-            } catch (IOException e) {
-                return Long.MAX_VALUE;
-            }
+        try (claim) {
+            stop();
+            points.values().forEach(Descriptor::close);
         }
     }
 }

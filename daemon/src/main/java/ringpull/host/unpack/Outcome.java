@@ -20,7 +20,7 @@ public enum Outcome {
     ABOVE_DECLINED,
     /** The missing layers are too small to make up for the start of an extractor. */
     SMALL,
-    /** The unpacker is working on other images. */
+    /** The unpacker is working on other images, or containerd on the same layer. */
     BUSY,
     /** containerd was not seen to pull the image. */
     NOT_PULLING,

@@ -7,7 +7,7 @@ import java.util.Optional;
  * How far the unpacker is with an image.
  *
  * @param snapshots the number of layers, from the bottom, that have a snapshot
- * @param progress a number that changes while any work advances
+ * @param progress a number that changes unless the extractor hangs
  * @param declined why the next layer gets no snapshot; empty while it may get one
  */
 public record UnpackState(int snapshots, long progress, Optional<Decline> declined) {

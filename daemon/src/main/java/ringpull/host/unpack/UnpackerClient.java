@@ -1,6 +1,7 @@
 package ringpull.host.unpack;
 
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -19,6 +20,8 @@ public final class UnpackerClient implements AutoCloseable {
 
     /** overlayfs cannot mount many more. */
     public static final int LAYERS_MAX = 500;
+
+    static final String WAIT = "ok wait";
 
     private static final Duration ANSWER_MAX = Duration.ofSeconds(30);
 
@@ -66,6 +69,22 @@ public final class UnpackerClient implements AutoCloseable {
         return ask(request, Optional.empty());
     }
 
+    /** Claims the missing snapshots. Returns empty while another pull is making the lowest of them. */
+    public Optional<UnpackState> claim() throws IOException {
+        String answer = exchange("claim", Optional.empty());
+        return answer.equals(WAIT) ? Optional.empty() : Optional.of(parse(answer));
+    }
+
+    /** Replaces this image's reservation of containerd's disk. Returns false, and changes nothing, if too little would stay free. */
+    public boolean reserve(long bytes) throws IOException {
+        return ask("reserve " + bytes, Optional.empty()).declined().isEmpty();
+    }
+
+    /** Whether a folder is on the file system of the snapshots. */
+    public boolean sharesDiskWith(Path folder) throws IOException {
+        return exchange("device", Optional.empty()).equals("ok " + Files.getAttribute(folder, "unix:dev"));
+    }
+
     /** Starts an extractor for the layers that have no snapshot. */
     public UnpackState start() throws IOException {
         return ask("start", Optional.empty());
@@ -103,8 +122,16 @@ public final class UnpackerClient implements AutoCloseable {
     }
 
     private UnpackState ask(String request, Optional<Descriptor> file) throws IOException {
+        return parse(exchange(request, file));
+    }
+
+    private static UnpackState parse(String answer) throws IOException {
+        return UnpackState.parse(answer.replaceFirst("^ok ", ""));
+    }
+
+    private String exchange(String request, Optional<Descriptor> file) throws IOException {
         try (UnixSocket.Message answer = connection.exchange(request, file, ANSWER_MAX)) {
-            return UnpackState.parse(answer.text().replaceFirst("^ok ", ""));
+            return answer.text();
         }
     }
 

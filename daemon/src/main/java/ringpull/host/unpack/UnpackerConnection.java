@@ -10,7 +10,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.concurrent.Semaphore;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -42,18 +41,18 @@ final class UnpackerConnection implements AutoCloseable {
     private final UnpackerServer.Settings settings;
     private final Staging staging;
     private final Leases leases;
-    private final Semaphore extractors;
+    private final Claims claims;
     private final List<Digest> diffIds = new ArrayList<>();
     private @Nullable Snapshotter containerd;
     private @Nullable Lease lease;
     private @Nullable Lease kept;
     private @Nullable ImageCommit image;
 
-    UnpackerConnection(UnpackerServer.Settings settings, Staging staging, Leases leases, Semaphore extractors) {
+    UnpackerConnection(UnpackerServer.Settings settings, Staging staging, Leases leases, Claims claims) {
         this.settings = settings;
         this.staging = staging;
         this.leases = leases;
-        this.extractors = extractors;
+        this.claims = claims;
     }
 
     /** Takes ownership of the request's descriptor. A malformed request gets an error, and other failures a decline. */
@@ -66,6 +65,14 @@ final class UnpackerConnection implements AutoCloseable {
             String form = words[0] + " " + (words.length - 1) + (request.file().isPresent() ? " file" : "");
             if (form.equals("extraction 1")) {
                 return image().extraction(Integer.parseInt(words[1]));
+            }
+            if (form.equals("device 0")) {
+                return new Message("ok " + image().device(), Optional.empty());
+            }
+            if (form.equals("claim 0")) {
+                return image().claim()
+                        .map(UnpackerConnection::reply)
+                        .orElse(new Message(UnpackerClient.WAIT, Optional.empty()));
             }
             UnpackState state = answer(form, words, request.file());
             isTaken = true;
@@ -116,8 +123,11 @@ final class UnpackerConnection implements AutoCloseable {
             }
             case "points 1 file" -> image().points(Integer.parseInt(words[1]), file.orElseThrow());
             case "layer 1 file" -> image().layer(Integer.parseInt(words[1]), file.orElseThrow());
+            case "reserve 1" -> {
+                return image().reserve(Long.parseLong(words[1])) ? ACCEPTED : refuse(Outcome.NO_SPACE, "not reserved");
+            }
             case "start 0" -> {
-                return image().start(extractors);
+                return image().start();
             }
             case "state 0" -> {
                 return image().awaitChange();
@@ -182,7 +192,7 @@ final class UnpackerConnection implements AutoCloseable {
         Path folder = staging.in(root());
         Lease created = leases.forConfig(containerd(), namespace, config);
         lease = created;
-        ImageCommit started = new ImageCommit(settings, containerd(), created, diffIds, folder);
+        ImageCommit started = new ImageCommit(settings, containerd(), created, diffIds, folder, claims.open(namespace));
         image = started;
         return started.retain();
     }

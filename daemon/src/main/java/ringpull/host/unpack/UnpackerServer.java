@@ -6,7 +6,6 @@ import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import java.util.Optional;
-import java.util.concurrent.Semaphore;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
@@ -24,9 +23,6 @@ public final class UnpackerServer implements AutoCloseable {
     private static final Logger log = LoggerFactory.getLogger(UnpackerServer.class);
     private static final int CONNECTIONS_MAX = 64;
 
-    /** Each has an extractor process. With two, prefetching always leaves one for a pull. */
-    private static final int IMAGES_MAX = 2;
-
     /** The daemon asks for the state several times a second. One that hangs must not keep an extractor. */
     private static final Duration SILENCE_MAX = Duration.ofSeconds(30);
 
@@ -36,7 +32,7 @@ public final class UnpackerServer implements AutoCloseable {
     private final Settings settings;
     private final Staging staging = new Staging();
     private final Leases leases = new Leases();
-    private final Semaphore extractors = new Semaphore(IMAGES_MAX);
+    private final Claims claims = new Claims();
     private final Periodic cleaning = Periodic.platform("leases");
     private final UnixServer server;
 
@@ -96,7 +92,7 @@ public final class UnpackerServer implements AutoCloseable {
 
     private void serve(UnixSocket connection) throws IOException {
         connection.timeout(SILENCE_MAX);
-        try (UnpackerConnection conversation = new UnpackerConnection(settings, staging, leases, extractors)) {
+        try (UnpackerConnection conversation = new UnpackerConnection(settings, staging, leases, claims)) {
             while (true) {
                 try (UnixSocket.Message answer = conversation.answer(connection.receive())) {
                     connection.send(answer.text(), answer.file());

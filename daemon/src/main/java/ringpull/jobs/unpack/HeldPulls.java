@@ -5,7 +5,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import ringpull.catalog.image.ManifestReader;
 import ringpull.core.blob.ContentKind;
@@ -29,12 +33,19 @@ public final class HeldPulls {
     private static final int IMAGES_MAX = 64;
     private static final int HOLDS_MAX = 16;
 
+    /** Versions before 1.6.32 and 1.7.16 do not repeat a request with a new token. */
+    private static final Pattern KEEPS_TOKEN =
+            Pattern.compile("containerd/v?1\\.(6\\.([12]?\\d|3[01])|7\\.(\\d|1[0-5]))(\\D.*)?");
+
     private final Unpacking unpacking;
     private final Unpacking.Services services;
     private final UnpackReport report;
     private final Semaphore holds = new Semaphore(HOLDS_MAX);
     private final Map<Place, Digest> indexes = Caches.map(IMAGES_MAX, CONFIG_FOLLOWS, System::nanoTime);
     private final Map<Place, ImageLayers> configs = Caches.map(IMAGES_MAX, CONFIG_FOLLOWS, System::nanoTime);
+
+    /** The holds whose responses were cut, by their configs. They continue until the client requests the rest with a new token. */
+    private final Map<Place, ConfigHold> cut = new ConcurrentHashMap<>();
 
     /** What a manifest says counts only in its own repository. */
     private record Place(Repository repository, Digest digest) {}
@@ -43,6 +54,11 @@ public final class HeldPulls {
     public interface Hold extends AutoCloseable {
         /** Returns whether the work has ended. */
         boolean await(Duration timeout) throws InterruptedException;
+
+        /** Whether the client needs a new token. After true, the caller must cut the response, and the work outlasts this hold. */
+        default boolean cutsResponse() {
+            return false;
+        }
 
         @Override
         default void close() {}
@@ -72,10 +88,49 @@ public final class HeldPulls {
             report.sawClient(!isContainerd);
             return isContainerd ? Optional.of(_ -> record(place, blobs)) : Optional.empty();
         }
+        if (isContainerd) {
+            cancelBypassed(place);
+        }
         ImageLayers image = isContainerd ? configs.get(place) : null;
         return image != null && unpacking.isOn()
-                ? Optional.of(new ConfigHold(image, authorization, blobs))
+                ? Optional.of(new ConfigHold(
+                        image,
+                        new ClientToken(
+                                authorization, !KEEPS_TOKEN.matcher(userAgent).matches()),
+                        blobs))
                 : Optional.empty();
+    }
+
+    /** Returns the hold for a request for the rest of a blob, if its response was cut for a new token. */
+    public Optional<Hold> resume(BlobRequest blob, Optional<String> authorization) {
+        ConfigHold earlier = authorization.isPresent() && blob.source().orElse(null) instanceof Repository repository
+                ? cut.remove(new Place(repository, blob.digest()))
+                : null;
+        if (earlier == null) {
+            return Optional.empty();
+        }
+        earlier.token.replace(authorization);
+        ConfigHold resumed = new ConfigHold(earlier.image, earlier.token, earlier.blobs);
+        resumed.run = earlier.run;
+        return Optional.of(resumed);
+    }
+
+    /** A client that requests a layer after a cut has received the config elsewhere. One that requests the config has started again. */
+    private void cancelBypassed(Place blob) {
+        cut.forEach((config, hold) -> {
+            if (config.equals(blob)
+                    || (config.repository.equals(blob.repository)
+                            && hold.image.layers().stream()
+                                    .anyMatch(layer -> layer.digest().equals(blob.digest)))) {
+                cancelIfCut(config, hold);
+            }
+        });
+    }
+
+    private void cancelIfCut(Place config, ConfigHold hold) {
+        if (cut.remove(config, hold)) {
+            hold.end();
+        }
     }
 
     private boolean record(Place place, Blobs blobs) throws InterruptedException {
@@ -115,13 +170,14 @@ public final class HeldPulls {
 
     private final class ConfigHold implements Hold {
         private final ImageLayers image;
-        private final Optional<String> authorization;
+        private final ClientToken token;
         private final Blobs blobs;
         private @Nullable ImageRun run;
+        private boolean isCut;
 
-        ConfigHold(ImageLayers image, Optional<String> authorization, Blobs blobs) {
+        ConfigHold(ImageLayers image, ClientToken token, Blobs blobs) {
             this.image = image;
-            this.authorization = authorization;
+            this.token = token;
             this.blobs = blobs;
         }
 
@@ -140,7 +196,7 @@ public final class HeldPulls {
                                 report,
                                 image,
                                 diffIds.get(),
-                                authorization,
+                                token,
                                 services.timeouts().of(Wait.UNPACK_HELD_STALL))
                         .start(new UnpackerClient.Purpose.Pull(config));
             }
@@ -148,7 +204,24 @@ public final class HeldPulls {
         }
 
         @Override
+        public boolean cutsResponse() {
+            isCut = token.isAwaited();
+            return isCut;
+        }
+
+        /** containerd's next request may have to wait for the downloads of other pulls. */
+        @Override
         public void close() {
+            Place config = new Place(image.repository(), image.config().digest());
+            if (isCut && cut.putIfAbsent(config, this) == null) {
+                CompletableFuture.delayedExecutor(services.timeouts().nanos(Wait.UNPACK_STALL), TimeUnit.NANOSECONDS)
+                        .execute(() -> cancelIfCut(config, this));
+            } else {
+                end();
+            }
+        }
+
+        void end() {
             if (run != null) {
                 run.close();
                 holds.release();

@@ -52,11 +52,20 @@ record ImageLayers(Repository repository, Digest root, ImagePart config, List<Im
 
     /** containerd never decompresses OCI's plain type, so it refuses such a layer. The extractor would detect the format. */
     static boolean hidesCompression(ImagePart layer, Descriptor file) throws IOException {
-        ByteBuffer start = ByteBuffer.allocateDirect(Integer.BYTES).order(ByteOrder.LITTLE_ENDIAN);
-        file.fill(start, 0);
-        int magic = start.getInt(0);
+        int magic = intAt(file, 0);
         return layer.mediaType().equals("application/vnd.oci.image.layer.v1.tar")
-                && ((magic & 0xffffff) == GZIP || magic == ZSTD || (magic & ~0xf) == ZSTD_SKIPPABLE);
+                && (isGzip(file) || magic == ZSTD || (magic & ~0xf) == ZSTD_SKIPPABLE);
+    }
+
+    static boolean isGzip(Descriptor file) throws IOException {
+        return (intAt(file, 0) & 0xffffff) == GZIP;
+    }
+
+    /** Reads a little-endian number. Bytes beyond the file's end count as 0. */
+    static int intAt(Descriptor file, long offset) throws IOException {
+        ByteBuffer bytes = ByteBuffer.allocateDirect(Integer.BYTES).order(ByteOrder.LITTLE_ENDIAN);
+        file.fill(bytes, offset);
+        return bytes.getInt(0);
     }
 
     /** Empty if the config is for another platform, or does not have one SHA-256 for each layer. */

@@ -6,18 +6,15 @@ import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableMap;
 import java.util.Optional;
-import java.util.Queue;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ConcurrentLinkedQueue;
-import java.util.concurrent.Future;
-import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import ringpull.catalog.image.ImageFailed;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.ImageName;
 import ringpull.core.limits.FoldedLog;
-import ringpull.core.limits.Pools;
 import ringpull.core.limits.Tasks;
 import ringpull.core.manifest.ImagePart;
 import ringpull.core.manifest.Platform;
@@ -32,12 +29,12 @@ import ringpull.jobs.unpack.LayerDownloads.Result.Failed;
 import ringpull.jobs.unpack.LayerDownloads.Result.Stored;
 
 /**
- * Takes one image through the unpacker, on a thread of its own. The caller's thread only waits, so nothing that hangs here or in the
- * unpacker can keep it for longer than the stall timeout.
+ * Takes one image through the unpacker, on a thread of its own. The caller's thread only waits, so an unpacker that hangs cannot keep
+ * it for longer than the stall timeout. A slow origin, disk or CPU is no stall, because containerd would wait for the same.
  */
 final class ImageRun implements AutoCloseable {
     private static final FoldedLog log = FoldedLog.of(ImageRun.class);
-    private static final int DOWNLOADS_AT_ONCE = Math.max(4, Pools.workers() / 2);
+    private static final Duration CLAIM_INTERVAL = Duration.ofMillis(200);
 
     private static final Decline SMALL = new Decline(Outcome.SMALL, "less than [unpack] min_size is missing");
 
@@ -46,18 +43,18 @@ final class ImageRun implements AutoCloseable {
     private final ImageLayers image;
     private final List<Digest> diffIds;
     private final List<Digest> chain;
-    private final Optional<String> authorization;
+    private final ClientToken token;
     private final Duration stallMax;
-    private final Queue<Map.Entry<Integer, LayerDownloads.Result>> arrived = new ConcurrentLinkedQueue<>();
     private final CompletableFuture<Result> result = new CompletableFuture<>();
 
     /** The following maps belong to the run's thread. */
     private final Map<Integer, Digest> storedNames = new HashMap<>();
 
-    private final Map<Integer, Decline> notPassed = new HashMap<>();
+    private final NavigableMap<Integer, Stored> waiting = new TreeMap<>();
+    private final NavigableMap<Integer, Decline> notPassed = new TreeMap<>();
     private final Map<Digest, Descriptor> recorded = new HashMap<>();
 
-    private volatile long progressNanos = System.nanoTime();
+    private volatile long progressNanos;
     private volatile int present;
     private volatile int snapshots;
     private @Nullable Thread thread;
@@ -74,14 +71,14 @@ final class ImageRun implements AutoCloseable {
             UnpackReport report,
             ImageLayers image,
             List<Digest> diffIds,
-            Optional<String> authorization,
+            ClientToken token,
             Duration stallMax) {
         this.services = services;
         this.report = report;
         this.image = image;
         this.diffIds = diffIds;
         this.chain = ChainIds.of(diffIds);
-        this.authorization = authorization;
+        this.token = token;
         this.stallMax = stallMax;
     }
 
@@ -95,9 +92,10 @@ final class ImageRun implements AutoCloseable {
         long dueNanos = System.nanoTime() + timeout.toNanos();
         while (!result.isDone()) {
             long now = System.nanoTime();
-            long untilStall = progressNanos + stallMax.toNanos() - now;
+            long silentNanos = client == null ? 0 : services.timeouts().clock().getAsLong() - progressNanos;
+            long untilStall = stallMax.toNanos() - silentNanos;
             if (untilStall <= 0) {
-                abort(new Decline(Outcome.STALLED, "no progress for " + stallMax.toSeconds() + " s"));
+                abort(new Decline(Outcome.STALLED, "the unpacker has not worked for " + stallMax.toSeconds() + " s"));
             } else if (dueNanos - now <= 0) {
                 return Optional.empty();
             } else {
@@ -108,20 +106,22 @@ final class ImageRun implements AutoCloseable {
     }
 
     private void advance() {
-        progressNanos = System.nanoTime();
+        progressNanos = services.timeouts().clock().getAsLong();
     }
 
     private void run(UnpackerClient.Purpose purpose) {
+        boolean mayShareLayers = report.bases.add(chain.getFirst(), 1) > 0;
         try {
-            if (isSmall(purpose)) {
+            if (isSmall(purpose) && !mayShareLayers) {
                 end(Optional.of(SMALL));
                 return;
             }
             if (services.signatures().isPresent()) {
                 ImageName name = new ImageName(image.repository(), image.root().toString());
-                services.signatures().get().admit(name, image.root(), Optional.of(Platform.host()), authorization);
+                services.signatures().get().admit(name, image.root(), Optional.of(Platform.host()), token.current());
             }
             try (UnpackerClient unpacker = UnpackerClient.connect(services.socket())) {
+                advance();
                 client = unpacker;
                 end(result.isDone() ? Optional.empty() : unpack(unpacker, purpose));
             }
@@ -135,6 +135,7 @@ final class ImageRun implements AutoCloseable {
             log.error("internal error while unpacking {}", image.root(), e);
             end(Optional.of(new Decline(Outcome.FAILED, e.toString())));
         } finally {
+            report.bases.remove(chain.getFirst());
             recorded.forEach(this::publish);
         }
     }
@@ -149,8 +150,12 @@ final class ImageRun implements AutoCloseable {
                         < services.bytesMin();
     }
 
-    private Optional<Decline> unpack(UnpackerClient unpacker, UnpackerClient.Purpose purpose) throws IOException {
+    private Optional<Decline> unpack(UnpackerClient unpacker, UnpackerClient.Purpose purpose)
+            throws IOException, InterruptedException {
         UnpackState state = unpacker.begin(purpose, diffIds);
+        if (state.declined().isEmpty()) {
+            state = awaitOtherPulls(unpacker);
+        }
         present = Math.clamp(state.snapshots(), 0, diffIds.size());
         snapshots = present;
         advance();
@@ -161,14 +166,20 @@ final class ImageRun implements AutoCloseable {
         if (end == present || isSmall(purpose)) {
             return Optional.of(notPassed.getOrDefault(present, SMALL));
         }
+        DiskBudget disk =
+                new DiskBudget(unpacker, services.store(), image.layers().subList(0, end), present);
+        if (!disk.makeSpace()) {
+            return Optional.of(disk.refusal());
+        }
         state = unpacker.start();
         if (state.declined().isPresent()) {
             return state.declined();
         }
-        Future<?> downloads = download(end);
-        try {
+        try (LayerDownloads downloads = new LayerDownloads(services, image, token)) {
+            downloads.start(present, end);
             while (snapshots < diffIds.size() && state.declined().isEmpty() && !notPassed.containsKey(snapshots)) {
-                passArrived(unpacker);
+                collect(downloads, disk);
+                passWaiting(unpacker, disk);
                 long before = state.progress();
                 state = unpacker.state();
                 if (state.progress() != before) {
@@ -176,22 +187,42 @@ final class ImageRun implements AutoCloseable {
                 }
                 for (int layer = snapshots; layer < state.snapshots(); layer++) {
                     committed(layer, unpacker.extraction(layer));
+                    downloads.release(layer);
+                    disk.committed(layer);
                     if (purpose instanceof UnpackerClient.Purpose.Pull) {
                         report.delivered(image.layers().get(layer));
                     }
                 }
             }
-        } finally {
-            downloads.cancel(true);
         }
         return state.declined().or(() -> Optional.ofNullable(notPassed.get(snapshots)));
     }
 
+    /** Returns when the layers that this image shares with earlier pulls have snapshots, or those pulls have ended. */
+    private UnpackState awaitOtherPulls(UnpackerClient unpacker) throws IOException, InterruptedException {
+        advance();
+        Optional<UnpackState> claimed = unpacker.claim();
+        if (claimed.isEmpty()) {
+            report.waits(image);
+        }
+        while (claimed.isEmpty()) {
+            Thread.sleep(CLAIM_INTERVAL);
+            advance();
+            claimed = unpacker.claim();
+        }
+        return claimed.get();
+    }
+
     /** Returns the number of layers if none is known to be declined. */
     private int firstKnownDecline() {
+        long storeBytes = services.store().capacity().bytes();
         int end = present;
         for (; end < diffIds.size(); end++) {
-            Optional<Decline> known = report.knownDecline(image.layers().get(end), chain.get(end));
+            ImagePart layer = image.layers().get(end);
+            Optional<Decline> known =
+                    layer.sizeBytes() > storeBytes && !services.blobs().isStored(layer.digest())
+                            ? Optional.of(new Decline(Outcome.NOT_DOWNLOADED, "it does not fit into the store"))
+                            : report.knownDecline(layer, chain.get(end));
             if (known.isPresent()) {
                 notPassed.put(end, known.get());
                 break;
@@ -200,27 +231,33 @@ final class ImageRun implements AutoCloseable {
         return end;
     }
 
-    private Future<?> download(int end) {
-        List<Integer> wanted = IntStream.range(present, end).boxed().toList();
-        LayerDownloads downloads = new LayerDownloads(services, image.repository(), authorization, this::advance);
-        return Tasks.start(
-                "unpack-downloads",
-                () -> Tasks.<Integer, Boolean>inParallel(
-                        "unpack-download",
-                        DOWNLOADS_AT_ONCE,
-                        wanted,
-                        layer -> () -> arrived.add(Map.entry(
-                                layer, downloads.download(image.layers().get(layer))))));
+    private void collect(LayerDownloads downloads, DiskBudget disk) throws IOException {
+        for (var next = downloads.poll(); next.isPresent(); next = downloads.poll()) {
+            switch (next.get()) {
+                case Stored stored -> {
+                    waiting.put(stored.layer(), stored);
+                    storedNames.put(stored.layer(), stored.name());
+                    disk.downloaded(stored.layer(), stored.unpackedBytes());
+                }
+                case Failed(int layer, Decline why) -> notPassed.put(layer, why);
+            }
+        }
+        if (!storedNames.containsKey(snapshots) && downloads.hasStalled()) {
+            notPassed.putIfAbsent(snapshots, new Decline(Outcome.STALLED, "the download does not advance"));
+        }
     }
 
-    private void passArrived(UnpackerClient unpacker) throws IOException {
-        for (var next = arrived.poll(); next != null; next = arrived.poll()) {
-            int layer = next.getKey();
-            switch (next.getValue()) {
-                case Stored stored -> pass(unpacker, layer, stored);
-                case Failed(String why) -> notPassed.put(layer, new Decline(Outcome.NOT_DOWNLOADED, why));
+    /** If the layers turn out too large together, they are passed one by one, so that each that is written is also committed. */
+    private void passWaiting(UnpackerClient unpacker, DiskBudget disk) throws IOException {
+        while (!waiting.isEmpty() && notPassed.floorKey(waiting.firstKey()) == null) {
+            int layer = waiting.firstKey();
+            if (disk.reserveAll() || (layer == snapshots && disk.reserveOnly(layer))) {
+                pass(unpacker, layer, waiting.pollFirstEntry().getValue());
+            } else if (layer == snapshots) {
+                notPassed.put(layer, disk.refusal());
+            } else {
+                return;
             }
-            advance();
         }
     }
 
@@ -232,15 +269,10 @@ final class ImageRun implements AutoCloseable {
         }
         Optional<Descriptor> points = stored.points().flatMap(ImageRun::open);
         try (Descriptor file = blob.get()) {
-            if (ImageLayers.hidesCompression(image.layers().get(layer), file)) {
-                notPassed.put(layer, new Decline(Outcome.MALFORMED, "it is compressed, but its type is a plain tar"));
-                return;
-            }
             if (points.isPresent()) {
                 unpacker.points(layer, points.get());
             }
             unpacker.layer(layer, file);
-            storedNames.put(layer, stored.name());
         } catch (HelperClient.Refused e) {
             // The unpacker has declined a lower layer meanwhile, and the next state says why.
             notPassed.put(layer, new Decline(Outcome.FAILED, String.valueOf(e.getMessage())));

@@ -1,10 +1,16 @@
 package ringpull.jobs.unpack;
 
+import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
-import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.atomic.AtomicLongArray;
 import ringpull.catalog.grant.AccessGrants;
 import ringpull.catalog.image.PartProgress;
 import ringpull.core.blob.ContentKind;
@@ -12,75 +18,212 @@ import ringpull.core.blob.Digest;
 import ringpull.core.blob.Grant;
 import ringpull.core.blob.Repository;
 import ringpull.core.blob.Source;
+import ringpull.core.limits.FoldedLog;
+import ringpull.core.limits.Pools;
 import ringpull.core.limits.Tasks;
 import ringpull.core.limits.Wait;
 import ringpull.core.manifest.ImagePart;
+import ringpull.host.os.Descriptor;
+import ringpull.host.unpack.Outcome;
+import ringpull.host.unpack.UnpackState.Decline;
+import ringpull.store.StoreFull;
 import ringpull.store.StoredBlob;
 
 /**
  * Downloads layers with exactly the rights that the client would have at the mirror. A layer is found only by its digest in the
  * client's repository, never by its diffID, which any config can name. Thread-safe.
- *
- * @param authorization the client's Authorization header
- * @param onProgress called when bytes have arrived
  */
-record LayerDownloads(
-        Unpacking.Services services, Repository repository, Optional<String> authorization, Runnable onProgress) {
+final class LayerDownloads implements AutoCloseable {
+    private static final FoldedLog log = FoldedLog.of(LayerDownloads.class);
+    private static final int AT_ONCE = Math.max(4, Pools.workers() / 2);
+
     /** A smaller layer has no restart points worth asking the ring for. */
     private static final long POINTS_BYTES_MIN = 2 << 20;
 
-    sealed interface Result {
-        /** @param name the layer's name in the store, which differs from its digest if it is private */
-        record Stored(Digest name, Path file, Optional<Path> points) implements Result {}
+    /** A registry that refuses one layer looks like an expired token, so renewals that bring no byte are limited. */
+    private static final int FUTILE_RENEWALS_MAX = 2;
 
-        record Failed(String why) implements Result {}
+    private final Unpacking.Services services;
+    private final ImageLayers image;
+    private final ClientToken token;
+    private final AccessGrants grants;
+    private final LayerPins pins;
+    private final ExecutorService threads = Executors.newThreadPerTaskExecutor(
+            Thread.ofVirtual().name("unpack-download-", 0).factory());
+    private final Queue<Result> results = new ConcurrentLinkedQueue<>();
+    private final AtomicLongArray receivedBytes;
+    private volatile long progressNanos;
+    private volatile boolean hasFailed;
+
+    sealed interface Result {
+        /**
+         * @param name the layer's name in the store, which differs from its digest if it is private
+         * @param unpackedBytes an estimate
+         */
+        record Stored(int layer, Digest name, Path file, Optional<Path> points, long unpackedBytes) implements Result {}
+
+        record Failed(int layer, Decline why) implements Result {}
     }
 
-    Result download(ImagePart layer) throws InterruptedException {
-        AccessGrants grants = services.privateImages().grants();
+    LayerDownloads(Unpacking.Services services, ImageLayers image, ClientToken token) {
+        this.services = services;
+        this.image = image;
+        this.token = token;
+        grants = services.privateImages().grants();
+        pins = new LayerPins(services.store());
+        receivedBytes = new AtomicLongArray(image.layers().size());
+        advance();
+    }
+
+    /** Starts the downloads in order, as far as the store has space, until one fails. */
+    void start(int from, int end) {
+        var _ = threads.submit(() -> {
+            Semaphore slots = new Semaphore(AT_ONCE);
+            for (int layer = from; layer < end; layer++) {
+                slots.acquire();
+                if (hasFailed || !startOne(layer, slots)) {
+                    return false;
+                }
+            }
+            return true;
+        });
+    }
+
+    private boolean startOne(int layer, Semaphore slots) throws InterruptedException {
+        try {
+            pins.awaitPin(layer, image.layers().get(layer));
+        } catch (StoreFull e) {
+            add(failed(layer, String.valueOf(e.getMessage())));
+            return false;
+        }
+        threads.execute(() -> {
+            try {
+                add(download(layer));
+            } catch (InterruptedException e) {
+                Thread.currentThread().interrupt();
+            } catch (RuntimeException e) {
+                log.error("internal error while downloading a layer of {}", image.root(), e);
+                add(failed(layer, e.toString()));
+            } finally {
+                slots.release();
+            }
+        });
+        return true;
+    }
+
+    private void add(Result result) {
+        if (result instanceof Result.Failed) {
+            hasFailed = true;
+        }
+        results.add(result);
+    }
+
+    /** Returns each result once. Does not block. */
+    Optional<Result> poll() {
+        return Optional.ofNullable(results.poll());
+    }
+
+    /** Lets the store evict a layer that has a snapshot. */
+    void release(int layer) {
+        advance();
+        pins.release(layer);
+    }
+
+    /** Whether no byte has arrived for so long that containerd would have given up. */
+    boolean hasStalled() {
+        return services.timeouts().clock().getAsLong() - progressNanos
+                > services.timeouts().nanos(Wait.UNPACK_STALL);
+    }
+
+    private void advance() {
+        progressNanos = services.timeouts().clock().getAsLong();
+    }
+
+    private Result download(int layer) throws InterruptedException {
+        for (int futile = 0; ; ) {
+            Optional<String> authorization = token.current();
+            long before = receivedBytes.get(layer);
+            Result result = downloadWith(layer, authorization);
+            futile = receivedBytes.get(layer) > before ? 0 : futile + 1;
+            if (result instanceof Result.Stored
+                    || futile > FUTILE_RENEWALS_MAX
+                    || !grants.hasLapsed(image.repository(), authorization)
+                    || !token.awaitOtherThan(authorization)) {
+                return result;
+            }
+        }
+    }
+
+    private Result downloadWith(int layer, Optional<String> authorization) throws InterruptedException {
+        ImagePart part = image.layers().get(layer);
+        Repository repository = image.repository();
         if (authorization.isEmpty()
                 || !grants.isPrivate(repository, authorization)
-                || services.blobs().isHeld(layer.digest())) {
-            Result open = download(layer, repository);
+                || services.blobs().isHeld(part.digest())) {
+            Result open = downloadFrom(layer, part, repository);
             if (authorization.isEmpty() || open instanceof Result.Stored) {
                 return open;
             }
         }
-        return switch (grants.ask(repository, ContentKind.BLOB, layer.digest().toString(), authorization)) {
+        return switch (grants.ask(repository, ContentKind.BLOB, part.digest().toString(), authorization)) {
             case AccessGrants.Answer.Granted(Grant grant) ->
-                download(ImagePart.file(services.privateImages().name(grant), layer.sizeBytes()), grant);
-            case AccessGrants.Answer.Refused(var _, String why) -> new Result.Failed(why);
-            case AccessGrants.Answer.Challenge _ -> new Result.Failed("the client's token has expired");
+                downloadFrom(layer, ImagePart.file(services.privateImages().name(grant), part.sizeBytes()), grant);
+            case AccessGrants.Answer.Refused(var _, String why) -> failed(layer, why);
+            case AccessGrants.Answer.Challenge _ -> failed(layer, "the client's token has expired");
         };
     }
 
-    private Result download(ImagePart layer, Source source) throws InterruptedException {
-        Digest name = layer.digest();
+    private Result downloadFrom(int layer, ImagePart blob, Source source) throws InterruptedException {
+        Digest name = blob.digest();
         Future<Optional<StoredBlob>> points = Tasks.start(
                 "unpack-points",
-                () -> layer.sizeBytes() < POINTS_BYTES_MIN
+                () -> blob.sizeBytes() < POINTS_BYTES_MIN
                         ? Optional.empty()
                         : services.points().find(name));
         try {
-            AtomicLong received = new AtomicLong();
+            pins.pin(layer, blob);
             PartProgress end = services.images()
-                    .pull(Map.of(layer, source), part -> {
-                        if (received.getAndSet(part.receivedBytes()) != part.receivedBytes()) {
-                            onProgress.run();
+                    .pull(Map.of(blob, source), part -> {
+                        if (receivedBytes.getAndAccumulate(layer, part.receivedBytes(), Math::max)
+                                < part.receivedBytes()) {
+                            advance();
                         }
                     })
                     .getFirst();
             if (end.state() == PartProgress.State.FAILED) {
-                return new Result.Failed(end.note());
+                return failed(layer, end.note());
             }
-            return new Result.Stored(
+            return inspect(
+                    layer,
                     name,
-                    services.store().fileOf(name),
                     Tasks.tryWithin(services.timeouts().of(Wait.POINTS), points)
                             .flatMap(found -> found)
-                            .map(blob -> services.store().fileOf(blob.digest())));
+                            .map(found -> services.store().fileOf(found.digest())));
+        } catch (StoreFull | IOException e) {
+            return failed(layer, String.valueOf(e.getMessage()));
         } finally {
             points.cancel(true);
         }
+    }
+
+    private Result inspect(int layer, Digest name, Optional<Path> points) throws IOException {
+        ImagePart part = image.layers().get(layer);
+        Path file = services.store().fileOf(name);
+        try (Descriptor blob = Descriptor.open(file)) {
+            return ImageLayers.hidesCompression(part, blob)
+                    ? new Result.Failed(
+                            layer, new Decline(Outcome.MALFORMED, "it is compressed, but its type is a plain tar"))
+                    : new Result.Stored(layer, name, file, points, DiskBudget.estimate(part, blob));
+        }
+    }
+
+    private static Result failed(int layer, String why) {
+        return new Result.Failed(layer, new Decline(Outcome.NOT_DOWNLOADED, why));
+    }
+
+    @Override
+    public void close() {
+        threads.shutdownNow();
+        pins.close();
     }
 }

@@ -1,5 +1,7 @@
 package ringpull.jobs.unpack;
 
+import com.google.common.collect.ConcurrentHashMultiset;
+import com.google.common.collect.Multiset;
 import java.time.Duration;
 import java.util.EnumMap;
 import java.util.EnumSet;
@@ -31,6 +33,9 @@ final class UnpackReport {
     private static final Set<Outcome> TROUBLE = Set.of(Outcome.OTHER_SETUP, Outcome.UNAVAILABLE);
     private static final int DECLINES_MAX = 1_024;
 
+    /** The bottom layers of the images in progress. */
+    final Multiset<Digest> bases = ConcurrentHashMultiset.create();
+
     private final Journal journal;
     private final Meters meters;
     private final Map<Outcome, LongAdder> layers = new EnumMap<>(Outcome.class);
@@ -53,6 +58,15 @@ final class UnpackReport {
         return ImageLayers.isPlain(layer)
                 ? Optional.ofNullable(declines.get(List.of(layer.digest(), chainId)))
                 : Optional.of(new Decline(Outcome.UNSUPPORTED, "it is foreign, or its type is " + layer.mediaType()));
+    }
+
+    void waits(ImageLayers image) {
+        journal.note(
+                image.layers().getLast().digest(),
+                "unpack",
+                "",
+                0,
+                "waits for another pull with the same lower layers");
     }
 
     void unpacked(ImagePart layer, UnpackerClient.Extraction extraction) {

@@ -213,7 +213,7 @@ public final class Unpacking implements AutoCloseable {
                         report,
                         image.layers,
                         image.diffIds,
-                        Optional.empty(),
+                        new ClientToken(Optional.empty(), false),
                         services.timeouts().of(Wait.UNPACK_STALL))
                 .start(purpose)) {
             Optional<ImageRun.Result> result = Optional.empty();

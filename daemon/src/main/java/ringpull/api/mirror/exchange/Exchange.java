@@ -9,6 +9,7 @@ import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.Callable;
+import java.util.function.BooleanSupplier;
 import ringpull.core.blob.Reason;
 import ringpull.core.limits.Tasks;
 import ringpull.fetch.BlobRequest;
@@ -69,10 +70,30 @@ public record Exchange(
         sendBlob(blob, age, head, range, headers, from, reply);
     }
 
-    /** Sends a whole small blob, but its end only when the hold is over. */
-    public void sendHeld(BlobRequest blob, Optional<Duration> age, HttpHeaders headers, ExchangeContext from, Hold hold)
+    /**
+     * Sends a small blob, but its end only when the hold is over.
+     *
+     * @param cuts whether to cut the response now, so that the client requests the rest with a new token
+     */
+    public void sendHeld(
+            BlobRequest blob,
+            Optional<Duration> age,
+            RequestedRange range,
+            HttpHeaders headers,
+            ExchangeContext from,
+            Hold hold,
+            BooleanSupplier cuts)
             throws Refusal, Abort, IOException, InterruptedException {
-        sendBlob(blob, age, false, new RequestedRange.Whole(), headers, from, new HeldBody(reply, hold));
+        HeldBody body = new HeldBody(reply, hold, cuts);
+        try {
+            sendBlob(blob, age, false, range, headers, from, body);
+        } catch (ClientGone e) {
+            if (!body.isCut()) {
+                throw e;
+            }
+            record.allowResume();
+            throw new Abort(Reason.CHALLENGE, "the client's token has expired, and it will resume with a new one");
+        }
     }
 
     /** Work that should end before a client has the whole response. */

@@ -4,6 +4,7 @@ import io.netty.handler.codec.http.HttpHeaders;
 import io.netty.handler.codec.http.HttpResponseStatus;
 import java.nio.ByteBuffer;
 import java.time.Duration;
+import java.util.function.BooleanSupplier;
 import ringpull.core.blob.BlobFile;
 import ringpull.core.blob.ByteRange;
 import ringpull.fetch.Delivery;
@@ -17,9 +18,12 @@ final class HeldBody implements ResponseSink {
 
     private final ResponseSink reply;
     private final Exchange.Hold hold;
+    private final BooleanSupplier cuts;
     private boolean released;
+    private boolean isCut;
 
-    HeldBody(ResponseSink reply, Exchange.Hold hold) {
+    HeldBody(ResponseSink reply, Exchange.Hold hold, BooleanSupplier cuts) {
+        this.cuts = cuts;
         this.reply = reply;
         this.hold = hold;
     }
@@ -29,6 +33,7 @@ final class HeldBody implements ResponseSink {
         long offset = part.offset();
         while (isHeld(part.end() - offset)) {
             reply.send(file, new ByteRange(offset++, 1));
+            cutIfNeeded();
         }
         reply.send(file, new ByteRange(offset, part.end() - offset));
     }
@@ -37,8 +42,21 @@ final class HeldBody implements ResponseSink {
     public void send(ByteBuffer bytes) throws ClientGone, InterruptedException {
         while (isHeld(bytes.remaining())) {
             reply.send(ByteBuffer.wrap(new byte[] {bytes.get()}));
+            cutIfNeeded();
         }
         reply.send(bytes);
+    }
+
+    /** Called after a byte, because containerd resumes only a few responses that had none. */
+    private void cutIfNeeded() throws ClientGone {
+        isCut = cuts.getAsBoolean();
+        if (isCut) {
+            throw new ClientGone("the response was cut", null);
+        }
+    }
+
+    boolean isCut() {
+        return isCut;
     }
 
     private boolean isHeld(long leftBytes) throws InterruptedException {

@@ -249,11 +249,13 @@ public final class RegistryProtocol implements Exchange.Protocol {
     private void send(BlobRequest blob, Optional<Duration> age, HttpHeaders headers, ExchangeContext from)
             throws Refusal, Abort, IOException, InterruptedException {
         Optional<HeldPulls.Hold> held = registry.holds()
-                .filter(_ -> !head && range instanceof RequestedRange.Whole)
-                .flatMap(pulls -> pulls.of(blob, exchange.userAgent(), credentials(), from.blobs()));
+                .filter(_ -> !head && (range instanceof RequestedRange.Whole || range.isResume()))
+                .flatMap(pulls -> range instanceof RequestedRange.Whole
+                        ? pulls.of(blob, exchange.userAgent(), credentials(), from.blobs())
+                        : pulls.resume(blob, credentials()));
         if (held.isPresent()) {
             try (HeldPulls.Hold hold = held.get()) {
-                exchange.sendHeld(blob, age, headers, from, hold::await);
+                exchange.sendHeld(blob, age, range, headers, from, hold::await, hold::cutsResponse);
             }
         } else {
             exchange.sendBlob(blob, age, head, range, headers, from);

@@ -1,0 +1,215 @@
+package ringpull.e2e;
+
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+import static org.assertj.core.api.Assertions.assertThat;
+import static ringpull.e2e.Cluster.CEILING;
+
+import java.io.IOException;
+import java.io.OutputStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Random;
+import java.util.concurrent.Future;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInstance;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+import ringpull.BesideOthers;
+import ringpull.LongRun;
+import ringpull.core.blob.ImageName;
+import ringpull.core.limits.Tasks;
+import ringpull.core.limits.Timeouts;
+import ringpull.core.limits.Wait;
+import ringpull.core.tar.TestTar;
+import ringpull.demo.NodeConfig;
+import ringpull.demo.NodeProcess;
+import ringpull.demo.Programs;
+import ringpull.e2e.GatedRegistry.Layer;
+import ringpull.host.os.TestMount;
+
+/** The unpacker downloads and writes nothing twice. The tests share one node, whose small disk has the store and the snapshots. */
+@NeedsRoot
+@NeedsPrograms({"containerd2", "ctr", "docker-registry"})
+@BesideOthers
+@TestInstance(TestInstance.Lifecycle.PER_CLASS)
+class UnpackCostTest {
+    private static final int MIB = 1 << 20;
+    private static final int DISK_MIB = 400;
+
+    private final Random random = new Random(1);
+    private Path disk;
+    private TestMount mount;
+    private Cluster cluster;
+    private GatedRegistry registry;
+    private NodeConfig config;
+    private UnpackingNode node;
+
+    @BeforeAll
+    void start(@TempDir Path directory) throws Exception {
+        disk = directory;
+        mount = TestMount.tmpfs(disk, "size=" + DISK_MIB + "m");
+        cluster = Cluster.plain(disk);
+        registry = new GatedRegistry();
+        config = cluster.config("n1", registry.url()).quota("10 MiB");
+        node = new UnpackingNode(
+                cluster, disk.resolve("u"), config, Programs.find("containerd2").orElseThrow(), "");
+        node.restartUnpacker("--min-free=25");
+        node.containerd.mirror(Cluster.REGISTRY, node.daemon.mirror(), registry.url());
+    }
+
+    @AfterEach
+    void nothingStaysBehind() throws Exception {
+        registry.release();
+        Files.deleteIfExists(disk.resolve("filler"));
+        Cluster.await("the staging folder to be empty", () -> !node.isExtracting());
+    }
+
+    @AfterAll
+    void stop() throws IOException {
+        registry.close();
+        cluster.close();
+        mount.close();
+    }
+
+    private TestTar noise(int bytes) {
+        byte[] content = new byte[bytes];
+        random.nextBytes(content);
+        return new TestTar().file("noise", new String(content, ISO_8859_1));
+    }
+
+    private Layer layer(int bytes) throws IOException {
+        return registry.layer(noise(bytes));
+    }
+
+    private Future<String> startPull(Layer... layers) throws IOException {
+        ImageName image = registry.image("team/app", layers);
+        return Tasks.start("pull", () -> node.pull(image));
+    }
+
+    private String trace(Layer layer) throws IOException, InterruptedException {
+        List<String> command =
+                NodeProcess.command(List.of("trace", layer.digest().toString(), "--socket=" + node.daemon.socket()));
+        return Programs.run(disk.resolve("trace.out"), CEILING, command).output();
+    }
+
+    private Stream<Boolean> leftToContainerd(Layer... layers) {
+        return Stream.of(layers)
+                .map(layer -> Files.exists(
+                        node.containerd.contentStore().resolve(layer.digest().hex())));
+    }
+
+    /** Fills the disk until the unpacker may use only this much. */
+    private void leaveSpare(int mib) throws IOException {
+        long excessMib = Files.getFileStore(disk).getUsableSpace() / MIB - DISK_MIB / 4 - mib;
+        try (OutputStream filler = Files.newOutputStream(disk.resolve("filler"))) {
+            for (long i = 0; i < excessMib; i++) {
+                filler.write(new byte[MIB]);
+            }
+        }
+    }
+
+    /** The first pull is left to containerd if its base is small. */
+    @ParameterizedTest
+    @ValueSource(ints = {MIB, 1_000})
+    void aPullWaitsForTheOneThatUnpacksItsBase(int baseBytes) throws Exception {
+        Layer base = registry.layer(noise(baseBytes).device("dev/null"));
+        Layer top = layer(MIB);
+        long before = node.layers("unpacked");
+        registry.hold(base);
+        Future<String> first = startPull(base);
+        Cluster.await("the first pull", () -> registry.reads(base) > 0);
+        Future<String> second = startPull(base, top);
+        Cluster.await("the second pull", () -> trace(top).contains("waits for another pull"));
+
+        registry.release();
+
+        Cluster.outcomeOf(first);
+        Cluster.outcomeOf(second);
+        assertThat(leftToContainerd(base, top)).containsExactly(baseBytes < MIB, false);
+        assertThat(node.layers("unpacked") - before).isEqualTo(baseBytes < MIB ? 1 : 2);
+    }
+
+    @Test
+    void anImageThatIsLargerThanTheStoreIsDownloadedOnce() throws Exception {
+        Layer[] layers = {layer(4 * MIB), layer(4 * MIB), layer(4 * MIB), layer(4 * MIB), layer(11 * MIB), layer(MIB)};
+
+        Cluster.outcomeOf(startPull(layers));
+
+        assertThat(leftToContainerd(layers)).containsExactly(false, false, false, false, true, true);
+        assertThat(Stream.of(layers).limit(4).map(registry::reads)).containsOnly(1);
+    }
+
+    @Test
+    void anImageThatIsUnlikelyToFitIsDeclinedBeforeItsDownload() throws Exception {
+        Layer[] layers = {layer(MIB), layer(6 * MIB)};
+        long before = node.layers("no_space");
+        leaveSpare(10);
+        registry.hold(layers[0]);
+
+        Future<String> pull = startPull(layers);
+
+        Cluster.await("the decline", () -> node.layers("no_space") == before + 2);
+        registry.release();
+        Cluster.outcomeOf(pull);
+    }
+
+    @Test
+    void aLayerThatTurnsOutTooLargeIsNotBegunAndThoseBelowItAreKept() throws Exception {
+        Layer[] layers = {layer(MIB), registry.layer(noise(1).file("zeros", "\0".repeat(60 * MIB)))};
+        leaveSpare(22);
+
+        Cluster.outcomeOf(startPull(layers));
+
+        assertThat(leftToContainerd(layers)).containsExactly(false, true);
+        assertThat(trace(layers[1])).contains("no_space: about ");
+    }
+
+    @Test
+    void aHeldPullContinuesWithANewToken() throws Exception {
+        Layer[] layers = {layer(MIB), layer(MIB)};
+        ImageName image = registry.image("private/app", layers);
+        registry.hold(layers[0]);
+        try (CriClient kubelet = new CriClient(node.containerd.socket())) {
+            Future<String> pull = Tasks.start("pull", () -> kubelet.pull(image, "user", "secret", CEILING));
+            Cluster.await("the download", () -> registry.reads(layers[0]) > 0 || pull.isDone());
+
+            registry.expireTokens();
+            registry.release();
+
+            Cluster.outcomeOf(pull);
+        }
+        assertThat(leftToContainerd(layers)).containsOnly(false);
+        assertThat(Files.readString(node.daemon.log())).contains("will resume with a new one");
+    }
+
+    @Test
+    @LongRun
+    void aSilentRegistryIsNoStallAndAStoppedExtractorIsOne() throws Exception {
+        node.daemon.stop();
+        cluster.withStandardTimeouts();
+        node.containerd.mirror(Cluster.REGISTRY, node.startDaemon(config).mirror(), registry.url());
+        Layer slow = layer(MIB);
+        registry.hold(slow);
+        Future<String> pull = startPull(slow);
+        Cluster.await("the download", () -> registry.reads(slow) > 0);
+        assertThat(Tasks.tryWithin(Timeouts.STANDARD.of(Wait.UNPACK_HELD_STALL).plusSeconds(3), pull))
+                .isEmpty();
+        assertThat(node.layers("stalled")).isZero();
+
+        long extractor = node.unpacker.children().findAny().orElseThrow().pid();
+        assertThat(new ProcessBuilder("kill", "-STOP", Long.toString(extractor))
+                        .start()
+                        .waitFor())
+                .isZero();
+        registry.release();
+
+        Cluster.outcomeOf(pull);
+        assertThat(node.layers("stalled")).isOne();
+    }
+}
