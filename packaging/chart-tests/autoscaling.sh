@@ -6,7 +6,7 @@ has drain.onCordon=true,drain.timeoutSeconds=60 'verbs: [list, watch]}' '!patch'
   'drain, --wait, --if-cordoned, --timeout=60s]' 'terminationGracePeriodSeconds: 90'
 has drain.onCordon=true,drain.enabled=true 'drain, --until-restart' '!--if-cordoned'
 has startupTaint.enabled=true --timeout=300s '--selector=app.kubernetes.io/name=ringpull,app.kubernetes.io/instance=ringpull' \
-  'serviceAccountName: ringpull-untaint' '!RINGPULL_KUBERNETES_NODE'
+  'serviceAccountName: ringpull-untaint' 'resources: [events], verbs: [create]' '!RINGPULL_KUBERNETES_NODE'
 policy='startupTaint.enabled=true,startupTaint.timeoutSeconds=60,config.policy[0].images={*}'
 has "$policy" --timeout=never
 has "$policy,startupTaint.enforcingTimeoutSeconds=900" --timeout=900s

@@ -42,6 +42,7 @@ metadata:
   labels: {{- include "ringpull.labels" . | nindent 4 }}
 rules:
   - {apiGroups: [""], resources: [nodes], verbs: [list, watch, patch]}
+  - {apiGroups: [""], resources: [events], verbs: [create]}
 ---
 {{ include "ringpull.binding" (list . "ClusterRole" (print $global "-untaint") $untaint) }}
 ---

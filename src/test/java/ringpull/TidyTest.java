@@ -50,6 +50,7 @@ class TidyTest {
     private static final Map<String, String> MAY_SLEEP = Map.ofEntries(
             Map.entry("ModelLookup", "polls another node"),
             Map.entry("RegistryRanges", "obeys Retry-After"),
+            Map.entry("ApiServer", "paces requests, and obeys Retry-After"),
             Map.entry("PublishedNames", "polls the inventories of other nodes"),
             Map.entry("NameExchange", "backs off between retries"),
             Map.entry("HomeCalls", "backs off between retries"),
@@ -62,6 +63,7 @@ class TidyTest {
             Map.entry("UrlFiles", "reports progress periodically"),
             Map.entry("FolderLock", "polls a shared file system"),
             Map.entry("StepFile", "polls a lock whose holder may be suspended"),
+            Map.entry("ImageRun", "polls another process"),
             Map.entry("Mounts", "retries a busy unmount"),
             Map.entry("LocalDaemon", "polls another process"),
             Map.entry("DockerEngine", "polls another process"),

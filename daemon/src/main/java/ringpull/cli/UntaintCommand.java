@@ -17,8 +17,8 @@ import ringpull.host.kubernetes.TaintRemover;
         name = "untaint",
         header = "Remove the startup taint of new Kubernetes nodes.",
         description = "Runs in a Pod until it receives SIGTERM. It removes one taint from each node whose Ringpull Pod"
-                + " is ready, or after a timeout. Its service account must list, watch and patch nodes, and list and"
-                + " watch Ringpull's Pods. The Helm chart runs it if startupTaint.enabled is set.",
+            + " is ready, or after a timeout. Its service account must list, watch and patch nodes, create events, and"
+            + " list and watch Ringpull's Pods. The Helm chart runs it if startupTaint.enabled is set.",
         footer = {
             "  ringpull untaint --key example.com/ringpull --namespace kube-system \\",
             "    --selector app.kubernetes.io/name=ringpull"

@@ -19,6 +19,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import ringpull.core.limits.Tasks;
 import ringpull.core.tls.TestCertificates;
 import ringpull.host.kubernetes.CordonWatch.State;
@@ -105,6 +107,44 @@ class KubernetesTest {
         startRemover(Optional.empty());
 
         awaitTaints("a", "gpu", "added");
+        assertThat(server.events()).isEmpty();
+    }
+
+    @Test
+    void aRefusedRemovalIsAnEventOfTheNode() throws Exception {
+        server.taint("a", KEY);
+        server.pod("a", true);
+        server.refuseOnce("PATCH", 403);
+
+        startRemover(Optional.empty());
+
+        Await.until("the Event exists", () -> !server.events().isEmpty());
+        assertThat(server.events().getFirst().toString()).contains("Warning", "nodes/a", "refused by the test");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"504, 2", "429, 1"})
+    void aRefusedWatchListsAgainUnlessTheServerIsOverloaded(int status, int lists) throws Exception {
+        server.refuseOnce("watch=", status);
+        try (CordonWatch _ = new CordonWatch(server.environment("a"), _ -> {})) {
+            Await.until("the watch runs", () -> server.requests("watch") > 0);
+            assertThat(server.requests("list")).isEqualTo(lists);
+        }
+    }
+
+    @Test
+    void aPostponedPageDoesNotRestartTheList() throws Exception {
+        for (int i = 0; i < 150; i++) {
+            server.taint("n" + i);
+        }
+        server.refuseOnce("continue=", 429);
+
+        startRemover(Optional.empty());
+
+        Await.until("both watches run", () -> server.requests("watch") == 2);
+        assertThat(server.requests("list"))
+                .as("two pages of nodes, and one of Pods")
+                .isEqualTo(3);
     }
 
     @Test
@@ -145,7 +185,7 @@ class KubernetesTest {
             server.rotateToken("second");
             Await.until("the new token is used", () -> state.get() == State.SCHEDULABLE);
             assertThat(watch.problems()).isEmpty();
-            assertThat(server.requests("list")).isEqualTo(2);
+            assertThat(server.requests("list")).isEqualTo(3);
 
             server.delete("a");
             Await.until("the deletion is seen", () -> state.get() == State.UNKNOWN);

@@ -42,6 +42,8 @@ public final class TestApiServer implements AutoCloseable {
     private final List<Change> changes = new ArrayList<>();
 
     private final List<String> requests = new ArrayList<>();
+    private final List<JsonNode> events = new ArrayList<>();
+    private final Map<String, Integer> refusals = new HashMap<>();
     private String token = "";
     private int oldestVersion;
     private Runnable beforePatch = () -> {};
@@ -133,6 +135,15 @@ public final class TestApiServer implements AutoCloseable {
         beforePatch = action;
     }
 
+    /** Refuses the next request whose method or address has this text. A 429 has a Retry-After of one second. */
+    synchronized void refuseOnce(String text, int status) {
+        refusals.put(text, status);
+    }
+
+    synchronized List<JsonNode> events() {
+        return List.copyOf(events);
+    }
+
     synchronized List<String> taints(String node) {
         return Objects.requireNonNull(objects.get("nodes/" + node))
                 .at("/spec/taints")
@@ -169,10 +180,24 @@ public final class TestApiServer implements AutoCloseable {
         }
         String path = exchange.getRequestURI().getPath().replaceFirst("/api/v1/(namespaces/[^/]+/)?", "");
         String selected = path + "/" + query.getOrDefault("fieldSelector", ".*").replace("metadata.name=", "");
-        if (!("Bearer " + token).equals(exchange.getRequestHeaders().getFirst("Authorization"))) {
+        String line = exchange.getRequestMethod() + " " + exchange.getRequestURI();
+        int refusal = refusals.keySet().stream()
+                .filter(line::contains)
+                .findAny()
+                .map(refusals::remove)
+                .orElse(0);
+        if (refusal != 0) {
+            if (refusal == 429) {
+                exchange.getResponseHeaders().set("Retry-After", "1");
+            }
+            send(exchange, refusal, JSON.createObjectNode().put("message", "refused by the test"));
+        } else if (!("Bearer " + token).equals(exchange.getRequestHeaders().getFirst("Authorization"))) {
             send(exchange, 401, JSON.createObjectNode().put("message", "Unauthorized"));
         } else if (exchange.getRequestMethod().equals("PATCH")) {
             patch(exchange, path);
+        } else if (path.equals("events")) {
+            events.add(JSON.readTree(exchange.getRequestBody()));
+            send(exchange, 201, events.getLast());
         } else if (query.containsKey("watch")) {
             watch(exchange, selected, Integer.parseInt(query.getOrDefault("resourceVersion", "")));
         } else {

@@ -23,6 +23,8 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Future;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.atomic.AtomicLong;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.TrustManagerFactory;
 import org.jspecify.annotations.Nullable;
@@ -31,11 +33,18 @@ import ringpull.core.tls.Pem;
 
 /**
  * The API server of the cluster that this Pod runs in. It is reached at its Service's address, so without DNS, and never through a
- * proxy. The token and the CA are read for each request, because kubelet replaces them. Thread-safe.
+ * proxy. The token and the CA are read for each request, because kubelet replaces them. Requests are paced, and a Retry-After
+ * delays all of them. Thread-safe.
  */
 public final class ApiServer implements AutoCloseable {
     private static final String ACCOUNT = "/var/run/secrets/kubernetes.io/serviceaccount";
     private static final Duration TIMEOUT = Duration.ofSeconds(20);
+    private static final Duration REQUEST_INTERVAL = Duration.ofMillis(20);
+    private static final long RETRY_AFTER_SECONDS_MAX = 600;
+
+    /** The server sends a bookmark every minute, so a longer silence may be a dead connection. */
+    private static final Duration WATCH_SILENCE_MAX = Duration.ofSeconds(100);
+
     private static final int REPLY_BYTES_MAX = 16 << 20;
     private static final int MESSAGE_CHARS_MAX = 400;
     private static final ObjectMapper JSON = new ObjectMapper();
@@ -44,21 +53,33 @@ public final class ApiServer implements AutoCloseable {
     private final Path account;
     private List<X509Certificate> authorities = List.of();
     private @Nullable HttpClient client;
+    private long nextRequestNanos = System.nanoTime();
 
     /** An error status of the API. */
     static final class Refusal extends IOException {
         private static final long serialVersionUID = 1;
 
         final int code;
+        final boolean hasRetryAfter;
 
-        Refusal(int code, JsonNode status) {
+        private Refusal(int code, JsonNode status, boolean hasRetryAfter) {
             super("the API server answered " + code + ": "
                     + cut(status.path("message").asText("no reason")));
             this.code = code;
+            this.hasRetryAfter = hasRetryAfter;
         }
 
         private static String cut(String message) {
             return message.substring(0, Math.min(message.length(), MESSAGE_CHARS_MAX));
+        }
+    }
+
+    /** An answer that arrived, but cannot be used. The same request would probably get it again. */
+    static final class Unusable extends IOException {
+        private static final long serialVersionUID = 1;
+
+        Unusable(String problem) {
+            super("the API server's answer " + problem);
         }
     }
 
@@ -85,7 +106,13 @@ public final class ApiServer implements AutoCloseable {
     }
 
     JsonNode get(String path) throws IOException, InterruptedException {
-        return send(request(path), TIMEOUT, ApiServer::document);
+        return send(request(path));
+    }
+
+    void create(String path, Map<String, ?> object) throws IOException, InterruptedException {
+        var _ = send(request(path)
+                .header("Content-Type", "application/json")
+                .POST(HttpRequest.BodyPublishers.ofByteArray(JSON.writeValueAsBytes(object))));
     }
 
     /** Applies a JSON patch (RFC 6902). The server applies all of its operations, or none. */
@@ -93,17 +120,18 @@ public final class ApiServer implements AutoCloseable {
         HttpRequest.Builder request = request(path)
                 .header("Content-Type", "application/json-patch+json")
                 .method("PATCH", HttpRequest.BodyPublishers.ofByteArray(JSON.writeValueAsBytes(operations)));
-        var _ = send(request, TIMEOUT, ApiServer::document);
+        var _ = send(request);
     }
 
     /**
-     * Passes on the events of a watch until the server ends it.
+     * Passes on the events of a watch until the server ends it, or is silent for too long.
      *
      * @param path has a query
      * @param opened runs when the server has accepted the watch
      */
     void watch(String path, Duration length, Runnable opened, Events events) throws IOException, InterruptedException {
-        var _ = send(request(path + "&watch=1&timeoutSeconds=" + length.toSeconds()), length.plus(TIMEOUT), body -> {
+        AtomicLong heardNanos = new AtomicLong();
+        Future<Boolean> call = start(request(path + "&watch=1&timeoutSeconds=" + length.toSeconds()), body -> {
             opened.run();
             InputStream in = new BufferedInputStream(body);
             ByteArrayOutputStream line = new ByteArrayOutputStream();
@@ -111,15 +139,63 @@ public final class ApiServer implements AutoCloseable {
                 line.write(next);
                 checkSize(line.size());
                 if (next == '\n') {
-                    events.accept(parse(line.toByteArray()));
+                    heardNanos.set(System.nanoTime());
+                    JsonNode event = parse(line.toByteArray());
+                    if (event.path("type").asText().equals("ERROR")) {
+                        throw refusal(event.at("/object/code").asInt(), event.path("object"), "");
+                    }
+                    events.accept(event);
                     line.reset();
                 }
             }
             return true;
         });
+        heardNanos.set(System.nanoTime());
+        try {
+            Duration left = WATCH_SILENCE_MAX;
+            while (left.isPositive()
+                    && Tasks.within(left, call, Tasks::asIOException).isEmpty()) {
+                left = WATCH_SILENCE_MAX.minusNanos(System.nanoTime() - heardNanos.get());
+            }
+        } finally {
+            call.cancel(true);
+        }
     }
 
-    private HttpRequest.Builder request(String path) throws IOException {
+    /** Returns 0 if a request may start now, or else the time to wait. */
+    private synchronized long takeTurn() {
+        long waitNanos = Math.max(0, nextRequestNanos - System.nanoTime());
+        if (waitNanos == 0) {
+            delayRequests(REQUEST_INTERVAL);
+        }
+        return waitNanos;
+    }
+
+    private synchronized void delayRequests(Duration delay) {
+        nextRequestNanos += Math.max(0, System.nanoTime() + delay.toNanos() - nextRequestNanos);
+    }
+
+    /** An error within a watch has its Retry-After in the status. */
+    private Refusal refusal(int code, JsonNode status, String retryAfter) {
+        long seconds = retryAfter.matches("\\d{1,18}")
+                ? Long.parseLong(retryAfter)
+                : status.at("/details/retryAfterSeconds").asLong();
+        if (seconds > 0) {
+            delayRequests(jittered(Duration.ofSeconds(Math.min(seconds, RETRY_AFTER_SECONDS_MAX))));
+        }
+        return new Refusal(code, status, seconds > 0);
+    }
+
+    /** Up to twice the time, so that the nodes of a cluster do not return together. */
+    static Duration jittered(Duration time) {
+        return time.plusMillis(ThreadLocalRandom.current().nextLong(time.toMillis()));
+    }
+
+    /** Waits until a request may be sent. */
+    private HttpRequest.Builder request(String path) throws IOException, InterruptedException {
+        for (long waitNanos = takeTurn(); waitNanos > 0; waitNanos = takeTurn()) {
+            Thread.sleep(Duration.ofNanos(waitNanos));
+        }
         Path file = account.resolve("token");
         String token = Files.readString(file, UTF_8).strip();
         if (!token.matches("[!-~]+")) {
@@ -133,20 +209,26 @@ public final class ApiServer implements AutoCloseable {
     }
 
     /** The client's own timeout ends with the headers, so the body is read on a thread that can be cancelled. */
-    private <T> T send(HttpRequest.Builder request, Duration timeout, Reader<T> reader)
-            throws IOException, InterruptedException {
+    private <T> Future<T> start(HttpRequest.Builder request, Reader<T> reader) throws IOException {
         HttpClient http = client();
-        Future<T> call = Tasks.start("kubernetes", () -> {
+        return Tasks.start("kubernetes", () -> {
             HttpResponse<InputStream> response = http.send(request.build(), HttpResponse.BodyHandlers.ofInputStream());
             try (InputStream body = response.body()) {
-                if (response.statusCode() != 200) {
-                    throw new Refusal(response.statusCode(), status(body));
+                if (response.statusCode() / 100 != 2) {
+                    throw refusal(
+                            response.statusCode(),
+                            status(body),
+                            response.headers().firstValue("Retry-After").orElse(""));
                 }
                 return reader.read(body);
             }
         });
+    }
+
+    private JsonNode send(HttpRequest.Builder request) throws IOException, InterruptedException {
+        Future<JsonNode> call = start(request, ApiServer::document);
         try {
-            return Tasks.within(timeout, call, Tasks::asIOException)
+            return Tasks.within(TIMEOUT, call, Tasks::asIOException)
                     .orElseThrow(() -> new IOException("the API server did not answer in time"));
         } finally {
             call.cancel(true);
@@ -172,13 +254,13 @@ public final class ApiServer implements AutoCloseable {
         try {
             return JSON.readTree(bytes);
         } catch (JacksonException e) {
-            throw new IOException("the API server's answer is not JSON", e);
+            throw new Unusable("is not JSON");
         }
     }
 
     private static void checkSize(int bytes) throws IOException {
         if (bytes > REPLY_BYTES_MAX) {
-            throw new IOException("the API server's answer is larger than " + (REPLY_BYTES_MAX >> 20) + " MiB");
+            throw new Unusable("is larger than " + (REPLY_BYTES_MAX >> 20) + " MiB");
         }
     }
 

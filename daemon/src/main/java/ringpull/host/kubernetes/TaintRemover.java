@@ -3,10 +3,13 @@ package ringpull.host.kubernetes;
 import com.fasterxml.jackson.databind.JsonNode;
 import java.io.IOException;
 import java.time.Duration;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BinaryOperator;
@@ -22,6 +25,13 @@ public final class TaintRemover {
     private static final FoldedLog failures = FoldedLog.of(TaintRemover.class);
     private static final Duration TICK = Duration.ofSeconds(1);
     private static final Duration RETRY = Duration.ofSeconds(5);
+    private static final int RETRY_DOUBLINGS_MAX = 5;
+
+    /** That is about every half hour. Kubernetes deletes an Event after an hour. */
+    private static final int REFUSALS_PER_EVENT = 12;
+
+    /** A patch that has lost a race gets one of these. An admission policy also answers 422, but does so again. */
+    private static final Set<Integer> RACES = Set.of(404, 409, 422);
 
     /** Kubernetes has deleted the Pods of an earlier node with the same name by then. */
     private static final Duration STALE_POD_MAX = Duration.ofMinutes(2);
@@ -33,7 +43,7 @@ public final class TaintRemover {
     /** When each tainted node was first seen, by UID, in {@link System#nanoTime}. */
     private final Map<String, Long> firstSeen = new HashMap<>();
 
-    private final Map<String, Attempt> attempts = new HashMap<>();
+    private final Map<Node, Attempts> attempts = new HashMap<>();
 
     /**
      * @param key of the taint
@@ -43,11 +53,16 @@ public final class TaintRemover {
     public record Settings(String key, String namespace, String selector, Optional<Duration> timeout) {}
 
     /** @param position of the taint among the node's taints; negative if it has none */
-    private record Node(String name, String uid, String version, String created, int position) {}
+    private record Node(String name, String uid, String created, int position) {}
 
     private record Pod(String node, String created, boolean isReady) {}
 
-    private record Attempt(Node node, long atNanos) {}
+    /** The attempts at a taint, while it keeps its position. */
+    private static final class Attempts {
+        int failures;
+        int refusals;
+        long dueNanos = System.nanoTime();
+    }
 
     public TaintRemover(ApiServer api, Settings settings) {
         this.api = api;
@@ -86,7 +101,6 @@ public final class TaintRemover {
         return new Node(
                 metadata.path("name").asText(),
                 metadata.path("uid").asText(),
-                metadata.path("resourceVersion").asText(),
                 metadata.path("creationTimestamp").asText(),
                 node.at("/spec/taints")
                         .valueStream()
@@ -112,7 +126,10 @@ public final class TaintRemover {
                 .filter(node -> node.position >= 0)
                 .forEach(node -> tainted.put(node.uid, node));
         firstSeen.keySet().retainAll(tainted.keySet());
-        attempts.keySet().retainAll(tainted.keySet());
+        attempts.keySet().removeIf(node -> !node.equals(tainted.get(node.uid)));
+        if (tainted.isEmpty()) {
+            return;
+        }
         // The times are in UTC and have one format, so they sort as text.
         Map<String, String> ready = pods.objects().values().stream()
                 .filter(pod -> pod.isReady && pods.failure().isEmpty())
@@ -125,32 +142,78 @@ public final class TaintRemover {
                     && (podCreated.compareTo(node.created) >= 0 || waited.compareTo(STALE_POD_MAX) >= 0);
             boolean isLate =
                     settings.timeout.filter(time -> waited.compareTo(time) >= 0).isPresent();
-            Attempt last = attempts.get(node.uid);
+            Attempts tried = attempts.computeIfAbsent(node, _ -> new Attempts());
+            // Another replica may have removed the taint during this loop.
             if ((isReady || isLate)
-                    && (last == null || !last.node.equals(node) || nowNanos - last.atNanos > RETRY.toNanos())) {
-                attempts.put(node.uid, new Attempt(node, System.nanoTime()));
-                remove(node, isReady, waited);
+                    && System.nanoTime() - tried.dueNanos >= 0
+                    && node.equals(nodes.objects().get(node.name))) {
+                long retryNanos = RETRY.toNanos() << Math.min(tried.failures, RETRY_DOUBLINGS_MAX);
+                try {
+                    remove(node, isReady, waited);
+                } catch (IOException e) {
+                    failed(node, tried, e, nodes.failure().isEmpty());
+                }
+                tried.dueNanos = System.nanoTime() + retryNanos;
             }
         }
     }
 
-    /** The tests make the patch fail if the taint has moved or the node was replaced. The watch then shows the change. */
-    private void remove(Node node, boolean isReady, Duration waited) throws InterruptedException {
-        String taint = "/spec/taints/" + node.position;
-        try {
-            api.patch(
-                    "/api/v1/nodes/" + Watch.encode(node.name),
-                    List.of(
-                            Map.of("op", "test", "path", "/metadata/uid", "value", node.uid),
-                            Map.of("op", "test", "path", taint + "/key", "value", settings.key),
-                            Map.of("op", "remove", "path", taint)));
-        } catch (IOException e) {
-            failures.info(
-                    "did not remove the taint from {}, and will retry if it is still there: {}",
-                    node.name,
-                    FileProblem.describe(e));
-            return;
+    /** @param isCurrent whether the watch would have shown a change of the node */
+    private void failed(Node node, Attempts tried, IOException failure, boolean isCurrent) throws InterruptedException {
+        tried.failures++;
+        String why = FileProblem.describe(failure);
+        if (!(failure instanceof ApiServer.Refusal refusal) || refusal.hasRetryAfter) {
+            failures.warn("cannot remove the taint from {}, retrying: {}", node.name, why);
+        } else if (RACES.contains(refusal.code) && (tried.failures == 1 || !isCurrent)) {
+            failures.info("did not remove the taint from {}, and will retry if it is still there: {}", node.name, why);
+        } else {
+            String message = "the taint " + settings.key + " stays on " + node.name + " (" + why
+                    + "): let this service account patch nodes, also in admission policies. On AKS, use a node"
+                    + " initialization taint";
+            failures.warn("{}", message);
+            if (tried.refusals++ % REFUSALS_PER_EVENT == 0) {
+                createEvent(node, message);
+            }
         }
+    }
+
+    /** The Events of a Node are in the namespace default. */
+    private void createEvent(Node node, String message) throws InterruptedException {
+        String now = Instant.now().truncatedTo(ChronoUnit.SECONDS).toString();
+        try {
+            api.create(
+                    "/api/v1/namespaces/default/events",
+                    Map.of(
+                            "metadata",
+                            Map.of("generateName", "ringpull-untaint-"),
+                            "involvedObject",
+                            Map.of("apiVersion", "v1", "kind", "Node", "name", node.name, "uid", node.uid),
+                            "type",
+                            "Warning",
+                            "reason",
+                            "TaintRemovalRefused",
+                            "message",
+                            message,
+                            "source",
+                            Map.of("component", "ringpull-untaint"),
+                            "firstTimestamp",
+                            now,
+                            "lastTimestamp",
+                            now));
+        } catch (IOException e) {
+            failures.warn("cannot create an Event for {}: {}", node.name, FileProblem.describe(e));
+        }
+    }
+
+    /** The tests make the patch fail if the taint has moved or the node was replaced. The watch then shows the change. */
+    private void remove(Node node, boolean isReady, Duration waited) throws IOException, InterruptedException {
+        String taint = "/spec/taints/" + node.position;
+        api.patch(
+                "/api/v1/nodes/" + Watch.encode(node.name),
+                List.of(
+                        Map.of("op", "test", "path", "/metadata/uid", "value", node.uid),
+                        Map.of("op", "test", "path", taint + "/key", "value", settings.key),
+                        Map.of("op", "remove", "path", taint)));
         if (isReady) {
             log.info("removed the taint from {} after {} s: its Pod is ready", node.name, waited.toSeconds());
         } else {

@@ -8,27 +8,34 @@ import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import ringpull.core.files.FileProblem;
 import ringpull.core.limits.Periodic;
 
 /**
- * Keeps a copy of a collection of the API: it lists the objects once, and then follows their changes. It lists them again only if the
- * server has discarded the changes since the last one that it sent. Thread-safe.
+ * Keeps a copy of a collection of the API: it lists the objects once, and then follows their changes. Like client-go's reflector, it lists
+ * them again after any error but overload or a broken connection, because the server may not know the version that it last sent.
+ * Thread-safe.
  *
  * @param <T> the part of an object that is kept
  */
 final class Watch<T> implements AutoCloseable {
     private static final int GONE = 410;
+    private static final int TOO_MANY_REQUESTS = 429;
+    private static final int PAGE_ATTEMPTS_MAX = 10;
     private static final int PAGE_OBJECTS = 100;
     private static final int OBJECTS_MAX = 100_000;
     private static final Duration PAUSE_MIN = Duration.ofMillis(500);
-    private static final Duration PAUSE_MAX = Duration.ofSeconds(10);
+    private static final Duration PAUSE_MAX = Duration.ofSeconds(30);
 
-    /** A connection that has died silently is noticed when its watch should have ended. */
-    private static final Duration LENGTH = Duration.ofMinutes(1);
+    /** The pauses start again from the shortest after this time without one. */
+    private static final Duration PAUSE_RESET = Duration.ofMinutes(2);
+
+    private static final Duration LENGTH = Duration.ofMinutes(5);
+
+    /** A watch that ends sooner, and without an event, has failed. */
+    private static final Duration LENGTH_MIN = Duration.ofSeconds(1);
 
     private final ApiServer api;
     private final String path;
@@ -42,6 +49,7 @@ final class Watch<T> implements AutoCloseable {
     private volatile String version = "";
 
     private volatile Duration pause = PAUSE_MIN;
+    private volatile long pausedNanos = System.nanoTime();
 
     /**
      * @param path of the collection, with a query that may be empty
@@ -77,16 +85,23 @@ final class Watch<T> implements AutoCloseable {
             if (version.isEmpty()) {
                 list();
             }
+            String before = version;
+            long startNanos = System.nanoTime();
             api.watch(
                     path + "&allowWatchBookmarks=true&resourceVersion=" + encode(version),
-                    jittered(LENGTH),
+                    ApiServer.jittered(LENGTH),
                     () -> report(Optional.empty()),
                     this::apply);
-            pause = PAUSE_MIN;
-        } catch (IOException e) {
-            if (e instanceof ApiServer.Refusal refusal && refusal.code == GONE) {
+            if (version.equals(before) && System.nanoTime() - startNanos < LENGTH_MIN.toNanos()) {
                 version = "";
-            } else if (!thread.isStopped()) {
+                backOff();
+            }
+        } catch (IOException e) {
+            int code = e instanceof ApiServer.Refusal refusal ? refusal.code : 0;
+            if (e instanceof ApiServer.Unusable || (e instanceof ApiServer.Refusal && code != TOO_MANY_REQUESTS)) {
+                version = "";
+            }
+            if (code != GONE && !thread.isStopped()) {
                 report(Optional.of(FileProblem.describe(e)));
             }
             backOff();
@@ -98,20 +113,35 @@ final class Watch<T> implements AutoCloseable {
     }
 
     private void backOff() throws InterruptedException {
-        thread.pause(jittered(pause));
+        if (System.nanoTime() - pausedNanos > PAUSE_RESET.toNanos()) {
+            pause = PAUSE_MIN;
+        }
+        thread.pause(ApiServer.jittered(pause));
+        pausedNanos = System.nanoTime();
         pause = Duration.ofMillis(Math.min(2 * pause.toMillis(), PAUSE_MAX.toMillis()));
     }
 
-    private static Duration jittered(Duration time) {
-        return time.plusMillis(ThreadLocalRandom.current().nextLong(time.toMillis()));
+    /** Repeats a page that the server has postponed, because starting the list again would add to its load. */
+    private JsonNode nextPage(String query) throws IOException, InterruptedException {
+        for (int attempt = 1; ; attempt++) {
+            try {
+                return api.get(query);
+            } catch (ApiServer.Refusal e) {
+                if (!e.hasRetryAfter || attempt == PAGE_ATTEMPTS_MAX) {
+                    throw e;
+                }
+            }
+        }
     }
 
+    /** Does not ask for the version 0: that answer has no pages, and may be so old that it undoes a cordon. */
     private void list() throws IOException, InterruptedException {
         Map<String, T> all = new ConcurrentHashMap<>();
         JsonNode page;
         String next = "";
         do {
-            page = api.get(path + "&limit=" + PAGE_OBJECTS + (next.isEmpty() ? "" : "&continue=" + encode(next)));
+            String query = path + "&limit=" + PAGE_OBJECTS;
+            page = next.isEmpty() ? api.get(query) : nextPage(query + "&continue=" + encode(next));
             for (JsonNode object : page.path("items")) {
                 put(all, object);
             }
@@ -126,7 +156,6 @@ final class Watch<T> implements AutoCloseable {
         switch (event.path("type").asText()) {
             case "ADDED", "MODIFIED" -> put(objects, object);
             case "DELETED" -> objects.remove(object.at("/metadata/name").asText());
-            case "ERROR" -> throw new ApiServer.Refusal(object.path("code").asInt(), object);
             default -> {} // a bookmark has only a version
         }
         version = version(object);
@@ -136,14 +165,14 @@ final class Watch<T> implements AutoCloseable {
     private static String version(JsonNode object) throws IOException {
         String version = object.at("/metadata/resourceVersion").asText();
         if (version.isEmpty()) {
-            throw new IOException("the API server's answer has no resource version");
+            throw new ApiServer.Unusable("has no resource version");
         }
         return version;
     }
 
     private void put(Map<String, T> all, JsonNode object) throws IOException {
         if (all.size() >= OBJECTS_MAX) {
-            throw new IOException("the API server lists more than " + OBJECTS_MAX + " objects");
+            throw new ApiServer.Unusable("lists more than " + OBJECTS_MAX + " objects");
         }
         all.put(object.at("/metadata/name").asText(), reader.apply(object));
     }
