@@ -89,6 +89,21 @@ class CordonTest extends LocalRingFixture {
     }
 
     @Test
+    void aNodeStaysReadyWhenItsOnlyPeerHasLeft() throws Exception {
+        List<LocalNode> nodes = watching("seed", "survivor");
+        LocalNode survivor = nodes.getLast();
+        assertThat(readiness(survivor)).isEqualTo(200);
+
+        nodes.getFirst().stop();
+
+        Await.until(
+                "the seed is missed",
+                () -> survivor.ring().members().stream()
+                        .anyMatch(member -> member.problemId().equals("seed-unreachable")));
+        assertThat(readiness(survivor)).isEqualTo(200);
+    }
+
+    @Test
     void aPoolHandsOverToTheNodeThatStaysAndEachUncordonReleasesItsOwnPins() throws Exception {
         List<LocalNode> nodes = watching("a", "b", "staying");
         LocalNode a = nodes.get(0);

@@ -175,7 +175,7 @@ final class Daemon implements AutoCloseable {
         mirror = parts.add("mirror", mirror());
         hubPort = hubPort();
         hubPort.ifPresent(server -> parts.add("hub port", server));
-        metrics.notReady(members::notJoined);
+        metrics.notReady(members::notReady);
         started.complete(null);
         systemd.ready("serving at " + Ports.text(mirror.address()));
         tls.ifPresent(_ -> NativeCrypto.prepare()); // needed for the first pull, but not for startup

@@ -100,6 +100,7 @@ final class MemberSide implements Place {
     private final ChunkStatements statements;
     private final HostAddress host;
     private final DataPaths paths;
+    private volatile boolean wasInRing;
     final Transport transport;
 
     MemberSide(NodeContext node, Optional<PeerTls> tls) throws IOException {
@@ -367,6 +368,15 @@ final class MemberSide implements Place {
         return self.eligible() && (!alone || self.problem().isEmpty())
                 ? Optional.empty()
                 : Optional.of(self.problem().isEmpty() ? "this node is joining its ring" : self.problem());
+    }
+
+    /** A node that has been in a ring stays ready when it is left alone. A DaemonSet deletes an unready Pod out of turn. */
+    Optional<String> notReady() {
+        Optional<String> why = notJoined();
+        if (why.isEmpty() && ring.members().size() > 1) {
+            wasInRing = true;
+        }
+        return wasInRing && !ring.isDrained() ? Optional.empty() : why;
     }
 
     @Override
