@@ -11,11 +11,16 @@ app.kubernetes.io/name: ringpull
 app.kubernetes.io/instance: {{ .Release.Name }}
 {{- end }}
 
+{{/* A version as the value of a label. Flux appends "+" and a digest to the chart's. */}}
+{{- define "ringpull.versionLabel" -}}
+{{ replace "+" "_" . | trunc 63 | trimAll "-_." | quote }}
+{{- end }}
+
 {{- define "ringpull.labels" -}}
 {{ include "ringpull.selector" . }}
-app.kubernetes.io/version: {{ .Chart.AppVersion | quote }}
+app.kubernetes.io/version: {{ include "ringpull.versionLabel" .Chart.AppVersion }}
 app.kubernetes.io/managed-by: {{ .Release.Service }}
-helm.sh/chart: {{ printf "%s-%s" .Chart.Name .Chart.Version }}
+helm.sh/chart: {{ printf "%s-%s" .Chart.Name .Chart.Version | include "ringpull.versionLabel" }}
 {{- with omit (.Values.commonLabels | default dict) "app.kubernetes.io/name" "app.kubernetes.io/instance" "app.kubernetes.io/version" "app.kubernetes.io/managed-by" "helm.sh/chart" }}
 {{ toYaml . }}
 {{- end }}
@@ -47,7 +52,7 @@ imagePullPolicy: {{ .pullPolicy }}
 {{- (.Values.csi).kubeletDir | default (eq (include "ringpull.distribution" .) "k0s" | ternary "/var/lib/k0s/kubelet" "/var/lib/kubelet") | trimSuffix "/" }}
 {{- end }}
 
-{{/* The distribution, detected from the suffix of the Kubernetes version. */}}
+{{/* The distribution, detected from the suffix of the Kubernetes version. Argo CD drops that, but passes the API groups. */}}
 {{- define "ringpull.distribution" -}}
 {{- $version := .Capabilities.KubeVersion.Version }}
 {{- if .Values.distribution }}{{ .Values.distribution }}
@@ -56,6 +61,11 @@ imagePullPolicy: {{ .pullPolicy }}
 {{- else if contains "+k0s" $version }}k0s
 {{- else if contains "-eks-" $version }}eks
 {{- else if contains "-gke." $version }}gke
+{{- else if .Capabilities.APIVersions.Has "helm.k0sproject.io/v1beta1" }}k0s
+{{- else if .Capabilities.APIVersions.Has "vpcresources.k8s.aws/v1beta1" }}eks
+{{- else if .Capabilities.APIVersions.Has "nodemanagement.gke.io/v1alpha1" }}gke
+{{- else if and (.Capabilities.APIVersions.Has "k3s.cattle.io/v1") .Values.containerd.manage (not .Values.containerd.hostsDir) }}
+{{- fail "this cluster is K3s or RKE2, and its version does not say which: set distribution to k3s or rke2" }}
 {{- else }}kubeadm
 {{- end }}
 {{- end }}
