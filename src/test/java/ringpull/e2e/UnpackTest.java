@@ -426,6 +426,9 @@ class UnpackTest {
     @Test
     @LongRun
     void thePullWaitsTenSecondsAtMostForAnUnpackerThatHangs() throws Exception {
+        node.daemon.stop();
+        cluster.withStandardTimeouts();
+        node.startDaemon(config);
         SampleImage image = push();
         Future<String> pull = heldPull(image);
 
