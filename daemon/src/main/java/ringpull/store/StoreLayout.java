@@ -56,7 +56,7 @@ final class StoreLayout {
     /** Reported as the size of a file that is a symbolic link. */
     static final long LINK_BYTES = -1;
 
-    private static final int FILES_PER_BATCH = 256;
+    private static final int FILES_PER_BATCH = 64;
 
     /** After a reboot, these threads mostly wait for the disk. */
     private static final int READERS = 8;
