@@ -25,9 +25,10 @@ class BatchDownloadsTest extends FetchFixture {
     private final byte[] second = bytes(200, 3);
     private final List<List<Digest>> requests = new ArrayList<>();
     private List<byte[]> response = List.of(first, second);
+    private final RateLimiter limit = new RateLimiter(0, System::nanoTime);
     private final Fetcher batching = TestFetchers.of(
             store,
-            new Sources(ring, Ladders.NONE, transport, RateLimiter.NONE, origin, (_, digests) -> {
+            new Sources(ring, Ladders.NONE, transport, limit, origin, (_, digests) -> {
                 requests.add(digests);
                 return response.stream().map(ByteString::copyFrom).toList();
             }),
@@ -90,5 +91,13 @@ class BatchDownloadsTest extends FetchFixture {
         assertThat(download()).hasSize(2);
 
         assertThat(stored(Digest.of(first))).isEqualTo(first);
+    }
+
+    @Test
+    void batchesDoNotBypassTheDownloadLimit() throws Exception {
+        limit.setLimit(1 << 20);
+
+        assertThat(download()).isEmpty();
+        assertThat(requests).isEmpty();
     }
 }

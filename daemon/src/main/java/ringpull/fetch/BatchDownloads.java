@@ -10,7 +10,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.Function;
-import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 import ringpull.cluster.ring.Holders.Holder;
 import ringpull.cluster.ring.Member;
@@ -20,14 +19,17 @@ import ringpull.core.blob.DigestMismatch;
 import ringpull.core.blob.Verification;
 import ringpull.core.blob.VerifiedBlob;
 import ringpull.core.limits.Caches;
+import ringpull.core.limits.RunningTime;
 import ringpull.core.limits.SingleFlight;
+import ringpull.core.limits.Timeouts;
+import ringpull.core.limits.Wait;
 
 /**
  * Reads small blobs from one holder with one request, because a download of its own costs far more than a small blob's bytes. There is no
  * retry and no blame here: ordinary downloads follow for the blobs that are left. Thread-safe.
  */
 final class BatchDownloads {
-    /** How long a holder gets no batch after one has failed. */
+    /** How long a holder gets no batch after one has failed or was slow. */
     private static final Duration SKIPPED_FOR = Duration.ofSeconds(30);
 
     private static final int SKIPPED_MAX = 1_024;
@@ -35,6 +37,7 @@ final class BatchDownloads {
     private final Sources sources;
     private final Function<BlobRequest, HolderChoice> choices;
     private final Sink sink;
+    private final Timeouts timeouts;
     private final Set<MemberId> skipped;
 
     /** Commands that pull the same list at once form the same batches. */
@@ -46,15 +49,19 @@ final class BatchDownloads {
         boolean store(BlobRequest request, VerifiedBlob verified, ByteBuffer bytes, String holder);
     }
 
-    BatchDownloads(Sources sources, Function<BlobRequest, HolderChoice> choices, Sink sink, LongSupplier nanoTime) {
+    BatchDownloads(Sources sources, Function<BlobRequest, HolderChoice> choices, Sink sink, Timeouts timeouts) {
         this.sources = sources;
         this.choices = choices;
         this.sink = sink;
-        this.skipped = Caches.set(SKIPPED_MAX, SKIPPED_FOR, nanoTime);
+        this.skipped = Caches.set(SKIPPED_MAX, SKIPPED_FOR, timeouts.clock());
+        this.timeouts = timeouts;
     }
 
     /** @param isWanted selects the blobs to request */
     Map<Digest, String> run(Map<BlobRequest, Long> sizes, Predicate<BlobRequest> isWanted) throws InterruptedException {
+        if (sources.download().isLimited()) {
+            return Map.of();
+        }
         return running.run(sizes, () -> {
             List<BlobRequest> wanted = sizes.keySet().stream().filter(isWanted).toList();
             // Lists are downloaded in order, so a holder of the last blob is likely to have them all.
@@ -82,17 +89,21 @@ final class BatchDownloads {
 
     private Map<Digest, String> read(Member holder, List<BlobRequest> wanted, Map<BlobRequest, Long> sizes)
             throws InterruptedException {
+        RunningTime.Stopwatch watch = timeouts.clock().start();
         List<ByteString> blobs = sources.batches()
                 .read(holder, wanted.stream().map(BlobRequest::digest).toList());
         if (blobs.size() != wanted.size()) {
             skipped.add(holder.id());
             return Map.of();
         }
+        if (watch.elapsed().compareTo(timeouts.of(Wait.SLOW_READ)) > 0) {
+            skipped.add(holder.id());
+        }
         Map<Digest, String> stored = new HashMap<>();
         for (int i = 0; i < blobs.size(); i++) {
             BlobRequest request = wanted.get(i);
             ByteBuffer bytes = blobs.get(i).asReadOnlyByteBuffer();
-            sources.download().take(bytes.remaining(), () -> {});
+
             try {
                 if (bytes.remaining() == sizes.getOrDefault(request, -1L)
                         && sink.store(

@@ -107,7 +107,7 @@ public final class Fetcher implements Blobs, AutoCloseable {
                 sources.download(),
                 suspects,
                 timeouts);
-        this.batches = new BatchDownloads(sources, this::choice, this::storeFromBatch, timeouts.clock());
+        this.batches = new BatchDownloads(sources, this::choice, this::storeFromBatch, timeouts);
         this.downloads = new Downloads(store, sources, cases, swarm, manifestSizes, journal, meters, timeouts);
     }
 

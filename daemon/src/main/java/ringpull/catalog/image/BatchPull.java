@@ -20,10 +20,14 @@ final class BatchPull {
     /** Fewer blobs than this are downloaded all at once anyway. */
     private static final int BLOBS_MIN = 32;
 
+    /** Each batch that brings nothing delays the ordinary downloads, so this many in a row end the attempt. */
+    private static final int FUTILE_MAX = 3;
+
     private final Map<ImagePart, Source> parts;
     private final Blobs blobs;
     private final Consumer<PartProgress> progress;
     private final Map<ImagePart, PartProgress> done = new HashMap<>();
+    private int futile;
 
     BatchPull(Map<ImagePart, Source> parts, Blobs blobs, Consumer<PartProgress> progress) {
         this.parts = parts;
@@ -54,7 +58,7 @@ final class BatchPull {
     }
 
     private void download(List<ImagePart> batch) throws InterruptedException {
-        if (batch.stream().allMatch(part -> blobs.isStored(part.digest()))) {
+        if (futile == FUTILE_MAX || batch.stream().allMatch(part -> blobs.isStored(part.digest()))) {
             return;
         }
         Map<BlobRequest, Long> sizes = new LinkedHashMap<>();
@@ -64,6 +68,7 @@ final class BatchPull {
             }
         }
         Map<Digest, String> holders = blobs.downloadBatch(sizes);
+        futile = holders.isEmpty() ? futile + 1 : 0;
         for (ImagePart part : batch) {
             String holder = holders.get(part.digest());
             if (holder != null) {

@@ -140,6 +140,10 @@ final class GossipQueue {
         news.copiesSent = 0;
     }
 
+    boolean hasRefutation() {
+        return pending > 0 && Arrays.stream(queues[REFUTATION]).anyMatch(queue -> queue.size() > 0);
+    }
+
     boolean isEmpty() {
         return pending == 0 && inventories.isEmpty();
     }

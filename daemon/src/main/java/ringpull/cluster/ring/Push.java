@@ -37,10 +37,12 @@ final class Push {
     void schedule() {
         if (news.isEmpty()) {
             dueAtNanos = Time.NEVER;
-        } else if (dueAtNanos == Time.NEVER) {
-            dueAtNanos = Math.max(
-                    time.nowNanos() + time.pushDelayNanos(),
-                    pushedAtNanos + time.timeouts().nanos(Wait.PUSH_INTERVAL));
+        } else if (dueAtNanos > time.nowNanos() + time.pushIntervalNanos(true)) {
+            dueAtNanos = Math.min(
+                    dueAtNanos,
+                    Math.max(
+                            time.nowNanos() + time.pushDelayNanos(),
+                            pushedAtNanos + time.pushIntervalNanos(news.hasRefutation())));
         }
     }
 

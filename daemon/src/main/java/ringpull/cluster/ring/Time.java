@@ -43,6 +43,11 @@ final class Time {
         return fixed.nanos(Wait.PUSH_INTERVAL) / 5;
     }
 
+    /** A refutation does not slow down under load, because other members may still have their standard timeouts. */
+    long pushIntervalNanos(boolean isRefutation) {
+        return (isRefutation ? fixed : timeouts).nanos(Wait.PUSH_INTERVAL);
+    }
+
     long nowNanos() {
         return nowNanos;
     }

@@ -24,9 +24,9 @@ import ringpull.store.TagRecords.TagRecord;
 /** Reads all records but the ladders when the store opens, and removes the unreadable ones. A second thread helps to parse a large index. */
 final class IndexLoader {
     private static final FoldedLog log = FoldedLog.of(IndexLoader.class);
-    
-/** Larger batches would outlive the small young generation, and enlarge the heap. */
-private static final int RECORDS_PER_BATCH = 256;
+
+    /** Larger batches would outlive the small young generation, and enlarge the heap. */
+    private static final int RECORDS_PER_BATCH = 256;
 
     private static final int BATCHES_WAITING = 2;
 

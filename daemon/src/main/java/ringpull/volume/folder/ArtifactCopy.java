@@ -4,6 +4,8 @@ import com.google.common.collect.Sets;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Collections;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -179,9 +181,25 @@ public final class ArtifactCopy implements AutoCloseable {
         return placed;
     }
 
-    /** Of two layers with one name, the first must be written. */
+    /** False if two files claim one path. The first must then get it. */
     private static boolean areIndependent(List<Entry> entries) {
-        return entries.stream().map(entry -> entry.layer().name()).distinct().count() == entries.size();
+        Set<RelativePath> files = new HashSet<>();
+        Set<RelativePath> folders = new HashSet<>();
+        try {
+            for (Entry entry : entries) {
+                RelativePath path = RelativePath.parse(entry.layer().name());
+                if (entry.layer().form() == ArtifactLayer.Form.FILE
+                        && (path.names().isEmpty() || !files.add(path))) {
+                    return false;
+                }
+                if (folders.add(path.parent())) {
+                    folders.addAll(path.parent().withParents());
+                }
+            }
+        } catch (IllegalArgumentException e) {
+            return false;
+        }
+        return Collections.disjoint(files, folders);
     }
 
     private static boolean isSmallFile(ArtifactLayer layer) {
