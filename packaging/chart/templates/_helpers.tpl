@@ -63,7 +63,6 @@ imagePullPolicy: {{ .pullPolicy }}
 {{- else if contains "-gke." $version }}gke
 {{- else if .Capabilities.APIVersions.Has "helm.k0sproject.io/v1beta1" }}k0s
 {{- else if .Capabilities.APIVersions.Has "vpcresources.k8s.aws/v1beta1" }}eks
-{{- else if .Capabilities.APIVersions.Has "nodemanagement.gke.io/v1alpha1" }}gke
 {{- else if and (.Capabilities.APIVersions.Has "k3s.cattle.io/v1") .Values.containerd.manage (not .Values.containerd.hostsDir) }}
 {{- fail "this cluster is K3s or RKE2, and its version does not say which: set distribution to k3s or rke2" }}
 {{- else }}kubeadm
