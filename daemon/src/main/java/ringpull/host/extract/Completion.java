@@ -136,7 +136,9 @@ final class Completion {
         long result = LIBC.syscall(
                 SystemCall.MKNODAT.number(), Kernel.CURRENT_FOLDER, c(root + path), Kernel.CHARACTER_DEVICE, number);
         if (result < 0 && Kernel.errno() == Kernel.EPERM) {
-            throw unsupported("the unpacker needs CAP_MKNOD, and a device policy that lets it create", path);
+            throw new Declined(
+                    Declined.Kind.FAILED,
+                    "the unpacker needs CAP_MKNOD, and a device policy that lets it create the standard devices");
         }
         Kernel.check(result, "create", path);
         Kernel.setOwner(root + path, pipe.getInt(UID), pipe.getInt(GID));

@@ -15,7 +15,7 @@ public record UnpackState(int snapshots, long progress, Optional<Decline> declin
 
     public record Decline(Outcome outcome, String detail) {}
 
-    static UnpackState refused(Decline why) {
+    public static UnpackState refused(Decline why) {
         return new UnpackState(0, 0, Optional.of(why));
     }
 

@@ -27,6 +27,9 @@ public final class UnpackerClient implements AutoCloseable {
 
     private final HelperClient connection;
 
+    /** The answer to {@link #begin}. */
+    private String begun = "";
+
     /** Why snapshots are made. That decides their namespace, and how long the unpacker keeps them. */
     public sealed interface Purpose {
         /** containerd is waiting for this config. */
@@ -66,23 +69,24 @@ public final class UnpackerClient implements AutoCloseable {
             case Purpose.Keep(String namespace, Digest key, Duration lifetime) ->
                 "keep " + namespace + " " + key.hex() + " " + lifetime.toSeconds();
         };
-        return ask(request, Optional.empty());
+        begun = exchange(request, Optional.empty());
+        return parse(begun);
     }
 
     /** Claims the missing snapshots. Returns empty while another pull is making the lowest of them. */
     public Optional<UnpackState> claim() throws IOException {
-        String answer = exchange("claim", Optional.empty());
+        String answer = exchangeIfKnown("claim");
         return answer.equals(WAIT) ? Optional.empty() : Optional.of(parse(answer));
     }
 
     /** Replaces this image's reservation of containerd's disk. Returns false, and changes nothing, if too little would stay free. */
     public boolean reserve(long bytes) throws IOException {
-        return ask("reserve " + bytes, Optional.empty()).declined().isEmpty();
+        return parse(exchangeIfKnown("reserve " + bytes)).declined().isEmpty();
     }
 
     /** Whether a folder is on the file system of the snapshots. */
     public boolean sharesDiskWith(Path folder) throws IOException {
-        return exchange("device", Optional.empty()).equals("ok " + Files.getAttribute(folder, "unix:dev"));
+        return exchangeIfKnown("device").equals("ok " + Files.getAttribute(folder, "unix:dev"));
     }
 
     /** Starts an extractor for the layers that have no snapshot. */
@@ -123,6 +127,15 @@ public final class UnpackerClient implements AutoCloseable {
 
     private UnpackState ask(String request, Optional<Descriptor> file) throws IOException {
         return parse(exchange(request, file));
+    }
+
+    /** An unpacker of 0.3.0, which has not been restarted yet, refuses these requests. Its first answer then stands. */
+    private String exchangeIfKnown(String request) throws IOException {
+        try {
+            return exchange(request, Optional.empty());
+        } catch (HelperClient.Refused e) {
+            return begun;
+        }
     }
 
     private static UnpackState parse(String answer) throws IOException {

@@ -80,7 +80,7 @@ public final class HeldPulls {
             return Optional.empty();
         }
         Place place = new Place(repository, blob.digest());
-        boolean isContainerd = userAgent.startsWith("containerd/");
+        boolean isContainerd = isContainerd(userAgent);
         if (blob.kind() == ContentKind.MANIFEST) {
             if (!(isContainerd || userAgent.startsWith("docker/")) || !unpacking.isOn()) {
                 return Optional.empty();
@@ -102,8 +102,10 @@ public final class HeldPulls {
     }
 
     /** Returns the hold for a request for the rest of a blob, if its response was cut for a new token. */
-    public Optional<Hold> resume(BlobRequest blob, Optional<String> authorization) {
-        ConfigHold earlier = authorization.isPresent() && blob.source().orElse(null) instanceof Repository repository
+    public Optional<Hold> resume(BlobRequest blob, String userAgent, Optional<String> authorization) {
+        ConfigHold earlier = isContainerd(userAgent)
+                        && authorization.isPresent()
+                        && blob.source().orElse(null) instanceof Repository repository
                 ? cut.remove(new Place(repository, blob.digest()))
                 : null;
         if (earlier == null) {
@@ -125,6 +127,10 @@ public final class HeldPulls {
                 cancelIfCut(config, hold);
             }
         });
+    }
+
+    private static boolean isContainerd(String userAgent) {
+        return userAgent.startsWith("containerd/");
     }
 
     private void cancelIfCut(Place config, ConfigHold hold) {

@@ -110,6 +110,7 @@ final class ImageRun implements AutoCloseable {
     }
 
     private void run(UnpackerClient.Purpose purpose) {
+        report.waiting.began(token);
         boolean mayShareLayers = report.bases.add(chain.getFirst(), 1) > 0;
         try {
             if (isSmall(purpose) && !mayShareLayers) {
@@ -136,6 +137,7 @@ final class ImageRun implements AutoCloseable {
             end(Optional.of(new Decline(Outcome.FAILED, e.toString())));
         } finally {
             report.bases.remove(chain.getFirst());
+            report.waiting.ended(token);
             recorded.forEach(this::publish);
         }
     }
@@ -154,7 +156,7 @@ final class ImageRun implements AutoCloseable {
             throws IOException, InterruptedException {
         UnpackState state = unpacker.begin(purpose, diffIds);
         if (state.declined().isEmpty()) {
-            state = awaitOtherPulls(unpacker);
+            state = awaitOtherPulls(unpacker, purpose);
         }
         present = Math.clamp(state.snapshots(), 0, diffIds.size());
         snapshots = present;
@@ -199,17 +201,23 @@ final class ImageRun implements AutoCloseable {
     }
 
     /** Returns when the layers that this image shares with earlier pulls have snapshots, or those pulls have ended. */
-    private UnpackState awaitOtherPulls(UnpackerClient unpacker) throws IOException, InterruptedException {
+    private UnpackState awaitOtherPulls(UnpackerClient unpacker, UnpackerClient.Purpose purpose)
+            throws IOException, InterruptedException {
         advance();
         Optional<UnpackState> claimed = unpacker.claim();
         if (claimed.isEmpty()) {
             report.waits(image);
         }
         while (claimed.isEmpty()) {
+            if (purpose instanceof UnpackerClient.Purpose.Pull && !report.waiting.mayWait(token)) {
+                return UnpackState.refused(new Decline(
+                        Outcome.BUSY, "another pull is unpacking its layers, and needs a download slot of containerd"));
+            }
             Thread.sleep(CLAIM_INTERVAL);
             advance();
             claimed = unpacker.claim();
         }
+        report.waiting.stoppedWaiting(token);
         return claimed.get();
     }
 

@@ -252,7 +252,7 @@ public final class RegistryProtocol implements Exchange.Protocol {
                 .filter(_ -> !head && (range instanceof RequestedRange.Whole || range.isResume()))
                 .flatMap(pulls -> range instanceof RequestedRange.Whole
                         ? pulls.of(blob, exchange.userAgent(), credentials(), from.blobs())
-                        : pulls.resume(blob, credentials()));
+                        : pulls.resume(blob, exchange.userAgent(), credentials()));
         if (held.isPresent()) {
             try (HeldPulls.Hold hold = held.get()) {
                 exchange.sendHeld(blob, age, range, headers, from, hold::await, hold::cutsResponse);
