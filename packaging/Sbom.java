@@ -12,10 +12,12 @@ import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.time.Instant;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.Properties;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.UUID;
 import java.util.regex.Matcher;
@@ -140,6 +142,7 @@ final class Sbom {
     }
 
     private void addNativeCode(ObjectNode runtime) throws IOException {
+        Set<String> owners = new HashSet<>();
         for (ElfFiles.Elf elf : ElfFiles.below(root)) {
             String name = elf.file().getFileName().toString();
             ObjectNode owner;
@@ -150,17 +153,28 @@ final class Sbom {
             } else if (name.matches("ringpull|libringpull\\.so|libdisni\\.so")) {
                 owner = program;
             } else if (name.equals("libamazonCorrettoCryptoProvider.so")) {
-                owner = jars.values().stream()
-                        .filter(jar -> jar.get("name").asText().equals("AmazonCorrettoCryptoProvider"))
-                        .findAny()
-                        .orElseThrow();
+                owner = jar("AmazonCorrettoCryptoProvider-.*");
+            } else if (name.startsWith("libjffi-")) {
+                owner = jar("jffi-.*-native\\.jar");
+            } else if (name.startsWith("libzstd-jni-")) {
+                owner = jar("zstd-jni-.*");
             } else {
                 owner = debianPackageOf(name);
             }
             addFile(owner, elf.name(root), elf.bytes());
-            new TreeMap<>(LINKED.getOrDefault(owner.get("name").asText(), Map.of()))
-                    .forEach((linked, licence) -> parts(owner).add(component("library", linked, licence)));
+            if (owners.add(owner.get("bom-ref").asText())) {
+                new TreeMap<>(LINKED.getOrDefault(owner.get("name").asText(), Map.of()))
+                        .forEach((linked, licence) -> parts(owner).add(component("library", linked, licence)));
+            }
         }
+    }
+
+    private ObjectNode jar(String pattern) {
+        return jars.entrySet().stream()
+                .filter(jar -> jar.getKey().getFileName().toString().matches(pattern))
+                .findAny()
+                .orElseThrow(() -> new IllegalStateException("no jar matches " + pattern + ": update packaging/Sbom.java"))
+                .getValue();
     }
 
     private ObjectNode debianPackageOf(String file) throws IOException {
