@@ -175,7 +175,7 @@ public final class OciOrigin
 
     /** A client without access may be sent a login page with the status 200. */
     private static boolean isPage(String mediaType) {
-        return mediaType.contains("html");
+        return mediaType.toLowerCase(Locale.ROOT).contains("html");
     }
 
     @Override
@@ -187,10 +187,14 @@ public final class OciOrigin
             throw new OriginException.Unreachable("for volumes and ordinary users, a node that reaches "
                     + repository.registry() + " needs a [[registry]] table for it");
         }
-        return client(repository.registry())
+        TagAnswer answer = client(repository.registry())
                 .forClients()
-                .confirmAnonymously(repository, subject.kind(), subject.reference())
-                .digest();
+                .confirmAnonymously(repository, subject.kind(), subject.reference());
+        if (isPage(answer.mediaType())) {
+            throw new OriginException.Denied(
+                    "the registry sent a web page instead of " + subject.name(), OriginException.Extent.REFERENCE);
+        }
+        return answer.digest();
     }
 
     @Override

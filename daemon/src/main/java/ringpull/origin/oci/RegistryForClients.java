@@ -237,7 +237,7 @@ final class RegistryForClients {
                 get(registry, repository, ContentKind.BLOB, digest.toString(), authorization),
                 new ByteRange(0, 1),
                 OptionalLong.empty())) {
-            return new TagAnswer(digest, OCTETS, stream.sizeBytes());
+            return new TagAnswer(digest, stream.mediaType(), stream.sizeBytes());
         }
     }
 
