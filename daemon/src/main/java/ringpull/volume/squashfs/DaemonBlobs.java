@@ -33,10 +33,17 @@ final class DaemonBlobs {
     private int released;
     private final Object turns = new Object();
 
+    private volatile boolean hasPrivateBlob;
+
     DaemonBlobs(ControlClient daemon, Contents contents, SquashfsImage.Progress progress) {
         this.daemon = daemon;
         this.contents = contents;
         this.progress = progress;
+    }
+
+    /** Whether a fetch has reported a private name. It does so before the blob's first byte. */
+    boolean hasPrivateBlob() {
+        return hasPrivateBlob;
     }
 
     /** Uses a blob while it is pinned, or while the daemon sends it. */
@@ -120,6 +127,8 @@ final class DaemonBlobs {
             progress.event(event.toBuilder()
                     .setBlob(event.getBlob().toBuilder().setRole(part.role().toString()))
                     .build());
+        } else if (event.hasPrivateFile()) {
+            hasPrivateBlob = true;
         } else if (event.hasQueued()) {
             progress.event(event);
         }

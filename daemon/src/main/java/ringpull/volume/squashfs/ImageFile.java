@@ -10,6 +10,7 @@ import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BooleanSupplier;
 import ringpull.api.client.CommandFailed;
 import ringpull.api.client.ExitCode;
 import ringpull.core.files.FileProblem;
@@ -32,27 +33,34 @@ final class ImageFile implements Tables.Output, AutoCloseable {
     private final NewFile file;
     private final FileChannel channel;
     private final SquashfsImage.Progress progress;
+    private final BooleanSupplier isTooOpen;
     private final AtomicLong writtenBytes = new AtomicLong();
     private long sizeBytes = Tables.SUPERBLOCK_BYTES;
     private long allowedBytes;
 
-    private ImageFile(Path path, Descriptor folder, NewFile file, SquashfsImage.Progress progress) {
+    private ImageFile(
+            Path path, Descriptor folder, NewFile file, BooleanSupplier isTooOpen, SquashfsImage.Progress progress) {
         this.path = path;
         this.folder = folder;
         this.file = file;
+        this.isTooOpen = isTooOpen;
         this.progress = progress;
         channel = file.channel();
     }
 
-    /** @param mode the permissions, before the umask */
-    static ImageFile create(Path path, int mode, SquashfsImage.Progress progress) throws CommandFailed {
+    /**
+     * @param mode the permissions, before the umask
+     * @param isTooOpen whether the content has become too private for that mode. Every write then fails
+     */
+    static ImageFile create(Path path, int mode, BooleanSupplier isTooOpen, SquashfsImage.Progress progress)
+            throws CommandFailed {
         if (Files.exists(path, LinkOption.NOFOLLOW_LINKS) && !Files.isRegularFile(path, LinkOption.NOFOLLOW_LINKS)) {
             throw new CommandFailed(ExitCode.FAILED, path + " exists, and is not a regular file: choose another name");
         }
         Descriptor folder = null;
         try {
             folder = Descriptor.openFolder(path.toAbsolutePath().resolveSibling("."));
-            return new ImageFile(path, folder, NewFile.in(folder, mode), progress);
+            return new ImageFile(path, folder, NewFile.in(folder, mode), isTooOpen, progress);
         } catch (IOException e) {
             if (folder != null) {
                 folder.close();
@@ -98,6 +106,9 @@ final class ImageFile implements Tables.Output, AutoCloseable {
 
     @Override
     public void write(ByteBuffer bytes, long offset) throws CommandFailed {
+        if (isTooOpen.getAsBoolean()) {
+            throw new CommandFailed(ExitCode.FAILED, "other users could read a private layer in " + path);
+        }
         writtenBytes.addAndGet(bytes.remaining());
         write(channel, bytes, offset);
         progress.advanced();

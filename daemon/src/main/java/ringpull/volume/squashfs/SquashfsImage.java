@@ -8,6 +8,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.SequencedMap;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.regex.Pattern;
 import ringpull.api.client.CommandFailed;
@@ -107,8 +108,8 @@ public final class SquashfsImage {
         return digest;
     }
 
-    /** Whether the daemon has the image under private names. Only its owner can then read the file. */
-    public boolean isPrivate() {
+    /** Whether the daemon has the whole image under private names. */
+    private boolean hasPrivateManifest() {
         return !digest.hex().equals(contents.getManifestsMap().get(digest.toString()));
     }
 
@@ -138,8 +139,11 @@ public final class SquashfsImage {
         try (LayerReader reader = new LayerReader(Pools.workers())) {
             ImageConfig config = config(blobs, isForApptainer);
             List<Build.Layer> layers = layers(config);
-            for (boolean mayUsePoints = true; ; mayUsePoints = false) {
-                try (ImageFile out = ImageFile.create(file, isPrivate() ? 0600 : 0644, progress)) {
+            boolean mayUsePoints = true;
+            while (true) {
+                boolean isPrivate = hasPrivateManifest() || blobs.hasPrivateBlob();
+                BooleanSupplier isTooOpen = () -> !isPrivate && blobs.hasPrivateBlob();
+                try (ImageFile out = ImageFile.create(file, isPrivate ? 0600 : 0644, isTooOpen, progress)) {
                     Written written =
                             new Build(blobs, reader, out, mayUsePoints).run(layers, config, contents.getName());
                     out.place();
@@ -147,11 +151,15 @@ public final class SquashfsImage {
                 } catch (Build.WrongPoints e) {
                     // The second attempt uses none, and shares its own.
                 } catch (CommandFailed e) {
+                    if (isTooOpen.getAsBoolean()) {
+                        continue; // with a new file, because another user may have opened this one
+                    }
                     // A stored layer that does not fit into the user's share is not pinned, and can be evicted.
                     if (!mayUsePoints || !e.is(Reason.NOT_HELD)) {
                         throw e;
                     }
                 }
+                mayUsePoints = false;
             }
         } catch (Declined e) {
             throw declined(contents.getName(), reason(e.kind()), String.valueOf(e.getMessage()));
