@@ -136,7 +136,7 @@ final class Registries {
                         .containsAll(route.settings.headers().keySet());
     }
 
-    /** Whether this node's own requests go to the registry alone, and carry no credential. A cache may have credentials of its own. */
+    /** Whether this node's own requests carry no credential, and go only to the last endpoint, which counts as the registry. */
     boolean isAnonymous(String registry, RegistryClient client) {
         return client.hasOneEndpoint()
                 && table(registry).stream().allMatch(table -> table.equals(table.withoutCredentials()));
