@@ -44,8 +44,8 @@ public final class AttestClient {
     private final Semaphore reports = new Semaphore(REPORTS_MAX);
 
     /** See {@link AttestReply}. */
-    record Reply(Optional<Answer> last, boolean isCurrent, boolean isLimited) {
-        static final Reply NONE = new Reply(Optional.empty(), false, false);
+    record Reply(Optional<Answer> last, boolean isCurrent) {
+        static final Reply NONE = new Reply(Optional.empty(), false);
     }
 
     /** @param hasPeers whether there are other members, and they are authenticated */
@@ -95,7 +95,7 @@ public final class AttestClient {
             Optional<Answer> last = reply.hasLast()
                     ? Optional.of(AttestCodec.decode(subject, reply.getLast(), delay))
                     : Optional.empty();
-            return new Reply(last, reply.getCurrent(), reply.getLimited());
+            return new Reply(last, reply.getCurrent());
         });
     }
 

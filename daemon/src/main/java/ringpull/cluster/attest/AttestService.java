@@ -73,7 +73,7 @@ public final class AttestService extends AttestGrpc.AttestImplBase {
             }
             reply.setCurrent(true);
         } catch (OriginException e) {
-            reply.setLimited(e instanceof OriginException.Busy);
+            // The caller asks the registry by itself.
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         } finally {

@@ -43,16 +43,11 @@ public final class Attestations implements PublicContent.Observer {
         return confirm(subject, homes.hasPeers() ? CURRENT : Duration.ZERO);
     }
 
-    /** Returns the digest that the registry has served within this time. A home's refusal is verified: its network may be the cause. */
+    /** Returns the digest that the registry has served within this time. A home's refusal or rate limit is verified: its network may be the cause. */
     public Digest confirm(Subject subject, Duration ageMax) throws OriginException, InterruptedException {
         Optional<Answer> known = findServed(subject, ageMax);
         if (known.isEmpty()) {
             AttestClient.Reply reply = askHome(subject, ageMax);
-            if (reply.isLimited()) {
-                throw new OriginException.Busy(
-                        subject.repository().registry() + " is limiting the anonymous requests of another node",
-                        Duration.ZERO);
-            }
             if (reply.isCurrent() && reply.last().filter(Answer::isServed).isPresent()) {
                 known = findServed(subject, Answer.ANY_AGE); // this node may know a later refusal
             }
