@@ -1,6 +1,7 @@
 package ringpull.cluster.gateway;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.grpc.CallOptions;
 import io.grpc.Channel;
@@ -8,6 +9,7 @@ import io.grpc.ClientCall;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.Status;
+import java.io.IOException;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -22,15 +24,21 @@ import org.junit.jupiter.api.Test;
 import ringpull.cluster.ring.Member;
 import ringpull.cluster.ring.MemberId;
 import ringpull.cluster.swarm.wire.SwarmEncoder;
+import ringpull.core.blob.ContentKind;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.Repository;
-import ringpull.core.blob.Source;
+import ringpull.core.config.RegistryHosts;
 import ringpull.core.limits.Timeouts;
+import ringpull.origin.OriginException;
+import ringpull.origin.PublicContent;
+import ringpull.origin.http.HttpEnvironment;
+import ringpull.origin.oci.OciOrigin;
+import ringpull.v1.GatewayGrpc;
 import ringpull.v1.GatewayOffers;
 
 /** The cost of a search in a ring of 1,000, in which this node is the home. */
 class GatewaySearchTest implements GatewayRing {
-    private static final Source SOURCE = new Repository("registry.test", "team/app");
+    private static final Repository SOURCE = new Repository("registry.test", "team/app");
 
     private final List<Member> members = IntStream.range(0, 1_000)
             .mapToObj(n -> new Member(
@@ -83,16 +91,21 @@ class GatewaySearchTest implements GatewayRing {
 
             @Override
             public <Q, A> ClientCall<Q, A> newCall(MethodDescriptor<Q, A> method, CallOptions options) {
-                return offer(member);
+                return call(member, method.equals(GatewayGrpc.getFetchMethod()));
             }
         };
     }
 
-    private <Q, A> ClientCall<Q, A> offer(Member member) {
+    /** Members make offers, and know no operation. */
+    private <Q, A> ClientCall<Q, A> call(Member member, boolean isFetch) {
         return new ClientCall<>() {
             @Override
             @SuppressWarnings("unchecked")
             public void start(Listener<A> listener, Metadata headers) {
+                if (isFetch) {
+                    listener.onClose(Status.INVALID_ARGUMENT, new Metadata());
+                    return;
+                }
                 asked.incrementAndGet();
                 GatewayOffers.Builder offer = GatewayOffers.newBuilder();
                 if (hasRoute.test(member)) {
@@ -131,6 +144,24 @@ class GatewaySearchTest implements GatewayRing {
 
         hasRoute = members.get(500)::equals;
         assertThat(findAfter(30)).containsExactly(members.get(500));
+    }
+
+    @Test
+    void aGatewayThatLacksAnOperationStaysInUse() throws IOException {
+        hasRoute = members.get(1)::equals;
+        OciOrigin noRoute = new OciOrigin(
+                List.of(), new OciOrigin.Site(false, _ -> true, _ -> RegistryHosts.NONE), HttpEnvironment.real());
+        try (RoutedOrigin origin = new RoutedOrigin(
+                noRoute, this, search, new RoutedOrigin.Settings(_ -> true, _ -> "", true), nowNanos::get)) {
+            PublicContent routed = origin.routed(_ -> {
+                throw new OriginException.Unreachable("no route");
+            });
+
+            assertThatThrownBy(() -> routed.findPublic(new PublicContent.Subject(SOURCE, ContentKind.MANIFEST, "v1")))
+                    .hasMessageContaining("earlier release");
+
+            assertThat(origin.hasLostRoute(SOURCE)).as("it still has a gateway").isTrue();
+        }
     }
 
     @Test

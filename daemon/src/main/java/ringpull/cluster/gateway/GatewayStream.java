@@ -48,6 +48,16 @@ final class GatewayStream implements OriginStream {
         Unavailable(Member gateway, String why) {
             super("the gateway " + gateway.name() + " " + why);
         }
+
+        Unavailable(Member gateway, StatusException cause) {
+            this(gateway, "failed: " + GatewayCodec.text(String.valueOf(cause.getMessage())));
+            initCause(cause);
+        }
+
+        /** Whether the gateway rejects only this request, as an earlier release does with an operation that it lacks. */
+        boolean isOfRequest() {
+            return Status.fromThrowable(this).getCode() == Status.Code.INVALID_ARGUMENT;
+        }
     }
 
     private GatewayStream(GatewayRing ring, Member gateway, boolean trusted, GatewayRequest request) {
@@ -124,7 +134,7 @@ final class GatewayStream implements OriginStream {
                 if (e.getStatus().getCode() == Status.Code.UNAVAILABLE) {
                     ring.discard(channel);
                 }
-                throw new Unavailable(gateway, "failed: " + GatewayCodec.text(String.valueOf(e.getMessage())));
+                throw new Unavailable(gateway, e);
             }
         }
         ring.discard(channel);

@@ -305,8 +305,12 @@ public final class RoutedOrigin implements Origin {
                                     ? ring.timeouts().of(Wait.GATEWAY_CONTENT)
                                     : ring.timeouts().of(Wait.GATEWAY_ANSWER))));
                 } catch (GatewayStream.Unavailable e) {
-                    route.drop(gateway);
-                    failures.add(String.valueOf(e.getMessage()));
+                    if (e.isOfRequest()) {
+                        failures.add(e.getMessage() + "; update it if it runs an earlier release");
+                    } else {
+                        route.drop(gateway);
+                        failures.add(String.valueOf(e.getMessage()));
+                    }
                     return Optional.empty();
                 } finally {
                     asking.remove(gateway);
