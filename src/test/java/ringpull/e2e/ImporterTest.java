@@ -389,6 +389,26 @@ class ImporterTest {
     }
 
     @Test
+    void theTemporaryFoldersMayBelongToTheJob() throws IOException, InterruptedException {
+        start();
+        sh(0, "unshare -m sh -exc \"$1\" sh $2", """
+            rm -r var/cache/ringpull
+            install -d -m 700 -o $1 job
+            mkdir -p "job/${PWD#/tmp/}"
+            mount --bind . "job/${PWD#/tmp/}"
+            mount --rbind job /tmp
+            importer="setpriv --reuid=$1 --regid=$1 --clear-groups env SLURM_STEP_ID=0 usr/local/libexec/ringpull-importer"
+            for owner_and_place in $1:/var/tmp 0:/tmp; do
+              mount -t tmpfs -o mode=700,uid=${owner_and_place%:*} tmpfs /var/tmp
+              file=$($importer get 'URI')
+              case $file in "${owner_and_place#*:}"/ringpull-importer.*/image.sqsh) ;; *) exit 1; esac
+              $importer release
+              test ! -e "${file%/*/*}"
+            done
+            """.replace("URI", URI), ADA);
+    }
+
+    @Test
     void theFallbackUsesARuntimePathWithMoreSpace() throws IOException, InterruptedException {
         start();
         sh(0, "mkdir runtime; mount -t tmpfs -o size=1p,mode=755 tmpfs runtime");

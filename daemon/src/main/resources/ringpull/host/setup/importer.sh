@@ -48,6 +48,13 @@ safe_part() {
   echo "$path"
 } 2> /dev/null
 
+# Prints the safe path of /tmp or /var/tmp, or fails. With Slurm's job_container/tmpfs they belong to the job's user.
+temporary_place() {
+  local place
+  place=$(safe_part "$1")
+  if [[ $place == "${1%/*}" ]] && is_own "$1"; then echo "$1"; else [[ -k $place ]] && echo "$place"; fi
+}
+
 # Prints the user's folder whose path is $1 and a number, and creates it if it is missing. Names that another user has taken are skipped.
 own_folder() {
   local number=0 own
@@ -70,8 +77,7 @@ create_folder() {
   [[ -n $program ]] || return
   [[ -k $place ]] && own=$(own_folder "$place/ringpull-user-$EUID") && use_cache "$own" && return
   for place in /var/tmp /tmp; do
-    place=$(safe_part "$place")
-    [[ -k $place ]] && own=$(mktemp -d "$place/$spare.XXXXXX") && use_cache "$own" && return
+    place=$(temporary_place "$place") && own=$(mktemp -d "$place/$spare.XXXXXX") && use_cache "$own" && return
   done
 } 2> /dev/null
 
@@ -163,7 +169,7 @@ get() {
 }
 
 release() {
-  local cache place own folder surplus folders=({/var/tmp,"$(safe_part /tmp)","$runtime"}/"$spare".*)
+  local cache place own folder surplus folders=({/var/tmp,"$(temporary_place /tmp)","$runtime"}/"$spare".*)
   for cache in $caches; do
     # Root may have created the cache since the step began.
     place=$(safe_part "$cache/pyxis-private")
