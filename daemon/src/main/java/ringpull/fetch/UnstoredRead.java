@@ -49,6 +49,7 @@ final class UnstoredRead {
     private long offset;
     private volatile int originRetries;
     private volatile String failure = "no node in the ring has it";
+    private volatile @Nullable OriginException originFailure;
 
     private sealed interface Answer {}
 
@@ -73,7 +74,7 @@ final class UnstoredRead {
         Map<String, Long> bytesByHolder = new LinkedHashMap<>();
         try {
             while (offset < sizeBytes) {
-                switch (next(first, last).orElseThrow(() -> new IOException(failure))) {
+                switch (next(first, last).orElseThrow(() -> new IOException(failure, originFailure))) {
                     case FromHolder(Member holder, ByteBuffer chunk) -> {
                         last.remove(holder);
                         first.remove(holder);
@@ -151,6 +152,7 @@ final class UnstoredRead {
             stream.close();
             failure = stream.endpoint() + " has " + stream.sizeBytes() + " bytes instead of " + sizeBytes;
         } catch (OriginException e) {
+            originFailure = e;
             failure = String.valueOf(e.getMessage());
         }
         originRetries = RETRIES_MAX;
