@@ -3,19 +3,24 @@ package ringpull.inprocess;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.sun.net.httpserver.HttpExchange;
 import java.io.IOException;
+import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
+import ringpull.api.client.ControlClient;
 import ringpull.cli.Ran;
 import ringpull.core.blob.Digest;
 import ringpull.core.config.Config;
@@ -27,6 +32,8 @@ import ringpull.v1.AttestQuestion;
 import ringpull.v1.AttestReport;
 import ringpull.v1.AttestSubject;
 import ringpull.v1.Attestation;
+import ringpull.v1.ResolveRequest;
+import ringpull.volume.squashfs.SquashfsImage;
 
 /** What ordinary users get because a registry serves it anonymously, and what they do not. */
 class PublicImagesTest extends GatewayFixture {
@@ -247,6 +254,107 @@ class PublicImagesTest extends GatewayFixture {
         assertThat(node.storedFile(layer))
                 .as("what a login has downloaded is private")
                 .doesNotExist();
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void aLoginPageAttestsNothing(boolean answersHead) throws Exception {
+        LocalNode node = ring.join(node("a", LOGIN));
+        node.ringpull("pull", SECRET);
+        registry.pages.put(layer.toString(), answersHead);
+
+        assertThat(isRefused(node, PUBLIC)).contains("a web page");
+        logIn();
+        gets(node, PUBLIC);
+    }
+
+    /** With the small share the layer bypasses the store. */
+    @ParameterizedTest
+    @ValueSource(strings = {"100 %", "1 MiB"})
+    void oneLayerThatNeedsTheLoginMakesTheFilePrivate(String share) throws Exception {
+        LocalNode node = ring.join(
+                ring.config("a").more(SquashfsFixture.USERS.replace("100 %", share) + table(HOST, registry.url())));
+        registry.limited.add("/blobs/" + layer);
+        logIn();
+
+        gets(node, PUBLIC);
+
+        assertThat(Files.getPosixFilePermissions(temp.resolve("image.sqsh")))
+                .isEqualTo(PosixFilePermissions.fromString("rw-------"));
+    }
+
+    @Test
+    void theRateLimitOfAHomeDoesNotApplyToOtherNodes() throws Exception {
+        try (TenantRegistry limited = new TenantRegistry()) {
+            limited.outage = 429;
+            LocalNode node = start(node("a"), ring.config("home").more(table(HOST, limited.url())))
+                    .getFirst();
+            String repository = Stream.iterate(0, i -> i + 1)
+                    .map(i -> HOST + "/public/app" + i)
+                    .filter(name -> node.ring()
+                            .orderOfEquals(Digest.of(name.getBytes(StandardCharsets.UTF_8)), 1)
+                            .getFirst()
+                            .name()
+                            .equals("home"))
+                    .findFirst()
+                    .orElseThrow();
+
+            gets(node, repository + ":v1");
+
+            assertThat(limited.requests("v1")).isNotEmpty();
+        }
+    }
+
+    private NodeConfig withoutTable(String name, URI server, String more) throws IOException {
+        Path certs = temp.resolve("certs-" + name);
+        Files.writeString(
+                Files.createDirectories(certs.resolve(HOST)).resolve("hosts.toml"), "server = '" + server + "'");
+        return ring.config(name).more("mirror.certs_dirs = ['" + certs + "']\n" + more);
+    }
+
+    @Test
+    void aNodeAsksByItselfIfItsGatewayCannotAttest() throws Exception {
+        try (BlobRegistry missesProbes = new BlobRegistry() {
+            @Override
+            protected void answer(HttpExchange exchange) throws IOException {
+                if (exchange.getRequestURI().getPath().contains("/public/")) {
+                    super.answer(exchange);
+                }
+            }
+        }) {
+            TestImage.push(missesProbes, "v1", new TestTar().file("f", ""));
+            List<LocalNode> nodes = start(
+                    withoutTable("a", missesProbes.url(), SquashfsFixture.USERS),
+                    withoutTable("gate", registry.url(), "[gateway]\nserve = 'any'\n"));
+
+            gets(nodes.getFirst(), PUBLIC);
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {401, 503})
+    void onlyARefusedLoginIsNotRepeated(int status) throws Exception {
+        LocalNode node = ring.join(node("a"));
+        registry.limited.add("/blobs/" + layer);
+        registry.loginStatus = status;
+        logIn();
+        ResolveRequest request = ResolveRequest.newBuilder()
+                .setName(PUBLIC)
+                .setTenantDockerConfig(Files.readString(temp.resolve(".docker/config.json")))
+                .build();
+        SquashfsImage.Progress quiet = new SquashfsImage.Progress() {};
+        try (ControlClient user = ControlClient.open(Config.Users.socket(node.socket()))) {
+            SquashfsImage resolved = SquashfsImage.resolve(user, request, _ -> {});
+            assertThatThrownBy(() -> resolved.write(temp.resolve("f"), quiet)).hasMessageContaining("" + status);
+            registry.loginStatus = 0;
+
+            if (status == 401) {
+                assertThatThrownBy(() -> resolved.write(temp.resolve("f"), quiet))
+                        .hasMessageContaining("401");
+            } else {
+                assertThat(resolved.write(temp.resolve("f"), quiet).layers()).isEqualTo(2);
+            }
+        }
     }
 
     @Test

@@ -4,6 +4,7 @@ import com.sun.net.httpserver.HttpExchange;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.Base64;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -22,13 +23,32 @@ final class TenantRegistry extends BlobRegistry {
     /** If not 0, the status of every response. Its Retry-After is too long for a retry. */
     volatile int outage;
 
+    /** If not 0, the status of every login. */
+    volatile int loginStatus;
+
+    /** An anonymous request for one of these digests gets a login page, whose length a HEAD tells only if the value is true. */
+    final Map<String, Boolean> pages = new ConcurrentHashMap<>();
+
     final AtomicInteger logins = new AtomicInteger();
 
     TenantRegistry() throws IOException {}
 
+    private static void sendPage(HttpExchange exchange, boolean answersHead) throws IOException {
+        byte[] page = "<p>Log in".getBytes(StandardCharsets.UTF_8);
+        exchange.getResponseHeaders().set("Content-Type", "text/html");
+        if (exchange.getRequestMethod().equals("HEAD")) {
+            exchange.getResponseHeaders().set("Content-Length", Integer.toString(page.length));
+            exchange.sendResponseHeaders(answersHead ? 200 : 405, -1);
+        } else {
+            exchange.sendResponseHeaders(200, page.length);
+            exchange.getResponseBody().write(page);
+        }
+    }
+
     @Override
     protected void answer(HttpExchange exchange) throws IOException {
         String path = exchange.getRequestURI().getPath();
+        String reference = path.substring(path.lastIndexOf('/') + 1);
         String presented = String.valueOf(exchange.getRequestHeaders().getFirst("Authorization"));
         boolean isPublic = path.startsWith("/v2/public/") && !isClosed;
         boolean isLimited = presented.equals("Bearer anonymous")
@@ -37,6 +57,12 @@ final class TenantRegistry extends BlobRegistry {
         if (outage != 0 || isLimited) {
             exchange.getResponseHeaders().set("Retry-After", "3600");
             exchange.sendResponseHeaders(isLimited ? 429 : outage, -1);
+        } else if (loginStatus != 0 && presented.startsWith("Basic ")) {
+            logins.incrementAndGet();
+            exchange.getResponseHeaders().set("Retry-After", "3600");
+            exchange.sendResponseHeaders(loginStatus, -1);
+        } else if (pages.containsKey(reference) && !presented.equals("Bearer user")) {
+            sendPage(exchange, pages.get(reference));
         } else if (path.equals("/token")) {
             logins.addAndGet(presented.startsWith("Basic ") ? 1 : 0);
             boolean isUser = presented.startsWith("Basic ")
@@ -49,7 +75,7 @@ final class TenantRegistry extends BlobRegistry {
             exchange.getResponseHeaders()
                     .set("WWW-Authenticate", "Bearer realm=\"" + url() + "/token\",service=\"own\"");
             exchange.sendResponseHeaders(401, -1);
-        } else if (isPublic && privateBlobs.contains(path.substring(path.lastIndexOf('/') + 1))) {
+        } else if (isPublic && privateBlobs.contains(reference)) {
             exchange.sendResponseHeaders(404, -1);
         } else {
             super.answer(exchange);

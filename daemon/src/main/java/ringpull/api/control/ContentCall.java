@@ -12,6 +12,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 import ringpull.catalog.grant.TenantPull;
@@ -313,8 +314,17 @@ final class ContentCall {
     }
 
     private void sendGranted(Resolved.Artifact one) throws ImageFailed, InterruptedException {
-        Map.Entry<ImagePart, Source> blob = one.grantOnly();
-        finish(unstored(blob.getValue(), blob.getKey()));
+        AtomicBoolean isAnnounced = new AtomicBoolean();
+        Consumer<ImagePart> announce = part -> {
+            call.privateFile(part);
+            if (!isAnnounced.getAndSet(true)) {
+                call.unstored(part);
+            }
+        };
+        Images.Pulled pulled =
+                one.tenant().orElseThrow().stream(one.image().parts().getFirst(), announce, call::data);
+        pulled.parts().forEach(call);
+        finish(pulled);
     }
 
     /** Sends a stored file, and ends the call. */

@@ -8,6 +8,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import ringpull.catalog.image.Image;
 import ringpull.catalog.image.ImageFailed;
@@ -58,7 +59,7 @@ public final class TenantPull implements AutoCloseable {
     private volatile boolean usesSecret;
     private boolean isPrivate;
     private boolean tokenHasSecret;
-    private Optional<OriginException> failedLogin = Optional.empty();
+    private Optional<OriginException> refusedLogin = Optional.empty();
 
     /** Whether the registry has failed to answer, so that its last answers count. */
     private volatile boolean isOutage;
@@ -97,6 +98,23 @@ public final class TenantPull implements AutoCloseable {
         isPrivate = !services.blobs.isTrusted(repository.registry()) && !services.routes.usesGateway(repository);
         Walk walk = (root, earlier) -> services.images.pullManifestsFrom(
                 request -> deliver(request, opened), name, root, earlier, platform, progress);
+        boolean mayAskDirectly = !isPrivate && !services.blobs.isTrusted(repository.registry());
+        try {
+            return manifests(walk);
+        } catch (OriginException.Unreachable ofGateway) {
+            if (!mayAskDirectly || usesSecret) {
+                throw ofGateway;
+            }
+            isPrivate = true; // this node's own route may only be slow
+            try {
+                return manifests(walk);
+            } catch (OriginException.Unreachable | OriginException.Forbidden own) {
+                throw ofGateway.withMessage(ofGateway.getMessage() + "; " + own.getMessage());
+            }
+        }
+    }
+
+    private Images.Pulled manifests(Walk walk) throws OriginException, ImageFailed, InterruptedException {
         try {
             Digest root = isPrivate
                     ? logIn()
@@ -192,8 +210,11 @@ public final class TenantPull implements AutoCloseable {
         String advice = dockerConfig.isEmpty()
                 ? ". If the artifact is private, " + remedy
                 : ". Check the name, and " + credential;
-        boolean isRefusal = failure instanceof OriginException.Denied || failure instanceof OriginException.NotFound;
-        return new ImageFailed(failure.reason(), failure.getMessage() + (isRefusal ? advice : ""));
+        return new ImageFailed(failure.reason(), failure.getMessage() + (isRefusal(failure) ? advice : ""));
+    }
+
+    private static boolean isRefusal(OriginException failure) {
+        return failure instanceof OriginException.Denied || failure instanceof OriginException.NotFound;
     }
 
     /** The header that the registry has accepted, if the artifact is private. */
@@ -306,9 +327,32 @@ public final class TenantPull implements AutoCloseable {
         return true;
     }
 
-    /** Requests one blob that will not be stored. Returns its name in the store, and its source. */
-    public Map.Entry<ImagePart, Source> grant(ImagePart layer) throws OriginException, InterruptedException {
-        return granted(List.of(layer)).entrySet().iterator().next();
+    /**
+     * Like {@link Images#stream}. Tries the login if the download is refused before its first byte.
+     *
+     * @param granted receives the blob's {@link #stored} name before each attempt
+     */
+    public Images.Pulled stream(ImagePart layer, Consumer<ImagePart> granted, Images.Data sink)
+            throws ImageFailed, InterruptedException {
+        AtomicBoolean hasBegun = new AtomicBoolean();
+        Images.Data watched = bytes -> {
+            hasBegun.set(true);
+            sink.accept(bytes);
+        };
+        try {
+            while (true) {
+                boolean hadSecret = usesSecret;
+                Map.Entry<ImagePart, Source> blob =
+                        granted(List.of(layer)).entrySet().iterator().next();
+                granted.accept(blob.getKey());
+                Images.Pulled pulled = services.images.stream(blob.getValue(), blob.getKey(), watched, _ -> {});
+                if (hasBegun.get() || !switchesToLogin(pulled.parts().getFirst(), hadSecret)) {
+                    return pulled;
+                }
+            }
+        } catch (OriginException e) {
+            throw explain(e);
+        }
     }
 
     private boolean isTokenOld() {
@@ -347,10 +391,10 @@ public final class TenantPull implements AutoCloseable {
         }
     }
 
-    /** A failed login is not repeated for each layer, which could lock the account. */
+    /** A refused login is not repeated for each layer, which could lock the account. */
     private synchronized void renewToken() throws OriginException, InterruptedException {
-        if (failedLogin.isPresent()) {
-            throw failedLogin.get();
+        if (refusedLogin.isPresent()) {
+            throw refusedLogin.get();
         }
         boolean withSecret = usesSecret;
         try {
@@ -358,7 +402,7 @@ public final class TenantPull implements AutoCloseable {
                 var _ = logIn();
             }
         } catch (OriginException e) {
-            failedLogin = Optional.of(e).filter(_ -> withSecret || !loginMayHelp(e.reason()));
+            refusedLogin = Optional.of(e).filter(_ -> withSecret && isRefusal(e));
             throw e;
         }
     }

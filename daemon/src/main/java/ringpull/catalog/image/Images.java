@@ -26,6 +26,7 @@ import ringpull.core.manifest.ManifestJson;
 import ringpull.core.manifest.Platform;
 import ringpull.core.trace.Journal;
 import ringpull.fetch.Blobs;
+import ringpull.origin.OriginException;
 
 /** Lists the blobs of images and downloads them. Thread-safe. Calls block, so use virtual threads. */
 public final class Images {
@@ -195,7 +196,8 @@ public final class Images {
                     sizeBytes - peerBytes.get(),
                     "not cached: it does not fit into the store");
         } catch (IOException e) {
-            end = PartProgress.failed(file, Reason.UNREACHABLE, String.valueOf(e.getMessage()));
+            Reason reason = e.getCause() instanceof OriginException cause ? cause.reason() : Reason.UNREACHABLE;
+            end = PartProgress.failed(file, reason, String.valueOf(e.getMessage()));
         }
         progress.accept(end);
         return pulledFile(end);

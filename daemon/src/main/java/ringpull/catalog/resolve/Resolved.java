@@ -116,15 +116,6 @@ public sealed interface Resolved extends AutoCloseable {
             return new Artifact(new Images.Pulled(some, List.of()), tenant, List::of);
         }
 
-        /** Asks the registry for a tenant's {@link #only} blob, and returns its name in the store with its source. */
-        public Map.Entry<ImagePart, Source> grantOnly() throws ImageFailed, InterruptedException {
-            try {
-                return tenant.orElseThrow().grant(image().parts().getFirst());
-            } catch (OriginException e) {
-                throw tenant.orElseThrow().explain(e);
-            }
-        }
-
         @Override
         public List<PartProgress> pull(Images images, Consumer<PartProgress> progress)
                 throws ImageFailed, InterruptedException {
