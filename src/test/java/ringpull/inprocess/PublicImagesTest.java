@@ -323,11 +323,12 @@ class PublicImagesTest extends GatewayFixture {
             }
         }) {
             TestImage.push(missesProbes, "v1", new TestTar().file("f", ""));
-            List<LocalNode> nodes = start(
-                    withoutTable("a", missesProbes.url(), SquashfsFixture.USERS),
-                    withoutTable("gate", registry.url(), "[gateway]\nserve = 'any'\n"));
+            registry.outage = 503;
+            NodeConfig slow = withoutTable("a", missesProbes.url(), SquashfsFixture.USERS);
 
-            gets(nodes.getFirst(), PUBLIC);
+            gets(start(slow, node("gate")).getFirst(), PUBLIC);
+
+            assertThat(registry.requests("v1")).as("the gateway's lookup").isNotEmpty();
         }
     }
 
