@@ -5,12 +5,18 @@ import java.nio.ByteBuffer;
 import java.util.Map;
 import java.util.Optional;
 import ringpull.cluster.home.HomeAnswers.Piece;
+import ringpull.cluster.ring.BatchReader;
 import ringpull.core.blob.ByteRange;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.Source;
 
 /** The fetcher's interface for the mirror and the control service. */
 public interface Blobs {
+    /** The limits of {@link #downloadBatch}. */
+    int BATCH_BLOBS_MAX = BatchReader.BLOBS_MAX;
+
+    int BATCH_BYTES_MAX = BatchReader.BYTES_MAX;
+
     /**
      * Returns the blob from the store, or its shared download, which this call starts if none is running. Blocks only on the
      * local disk, except for {@link Delivery.PassThrough} and the search for a blob without a source. Call it on a virtual thread.
@@ -20,7 +26,7 @@ public interface Blobs {
     /**
      * Downloads as many of these small blobs as one holder sends in one response. The caller gets the others from {@link #deliver}.
      *
-     * @param sizes of each blob, within the limits of a {@link ringpull.cluster.peer.BatchReader}
+     * @param sizes of each blob
      * @return the blobs that were downloaded and stored, with the holder's name
      */
     default Map<Digest, String> downloadBatch(Map<BlobRequest, Long> sizes) throws InterruptedException {

@@ -1,6 +1,6 @@
 package ringpull.fetch;
 
-import ringpull.cluster.peer.BatchReader;
+import ringpull.cluster.ring.BatchReader;
 import ringpull.cluster.ring.Holders;
 import ringpull.cluster.ring.Ladders;
 import ringpull.core.limits.RateLimiter;

@@ -33,7 +33,7 @@ import ringpull.catalog.url.UrlFiles;
 import ringpull.cluster.attest.Attestations;
 import ringpull.cluster.blame.PendingEvidence;
 import ringpull.cluster.home.SmallBlobs;
-import ringpull.cluster.peer.BatchReader;
+import ringpull.cluster.peer.BatchClient;
 import ringpull.cluster.peer.ChunkRereads;
 import ringpull.cluster.records.SharedRecords;
 import ringpull.core.blob.ImageName;
@@ -135,7 +135,7 @@ final class FetchSide {
                 members.transport,
                 members.limiters.download(),
                 origin,
-                BatchReader.of(members.ring));
+                new BatchClient(members.ring));
         fetcher = parts.add(
                 "fetcher",
                 new Fetcher(

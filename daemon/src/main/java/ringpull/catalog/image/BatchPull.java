@@ -6,7 +6,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.function.Consumer;
-import ringpull.cluster.peer.BatchReader;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.Source;
 import ringpull.core.manifest.ImagePart;
@@ -15,7 +14,7 @@ import ringpull.fetch.Blobs;
 
 /** Downloads the small blobs of a long list in batches, as far as other members have them. Used by one thread. */
 final class BatchPull {
-    private static final int BLOB_BYTES_MAX = BatchReader.BYTES_MAX / 4;
+    private static final int BLOB_BYTES_MAX = Blobs.BATCH_BYTES_MAX / 4;
 
     /** Fewer blobs than this are downloaded all at once anyway. */
     private static final int BLOBS_MIN = 32;
@@ -46,7 +45,7 @@ final class BatchPull {
         int first = 0;
         long bytes = 0;
         for (int i = 0; i < small.size(); i++) {
-            if (i - first == BatchReader.BLOBS_MAX || bytes + small.get(i).sizeBytes() > BatchReader.BYTES_MAX) {
+            if (i - first == Blobs.BATCH_BLOBS_MAX || bytes + small.get(i).sizeBytes() > Blobs.BATCH_BYTES_MAX) {
                 download(small.subList(first, i));
                 first = i;
                 bytes = 0;
