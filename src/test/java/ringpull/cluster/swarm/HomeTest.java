@@ -73,6 +73,23 @@ class HomeTest {
         assertThat(grant.reportIntervalNanos()).isEqualTo(intervalMillis * SwarmLimits.MILLIS);
     }
 
+    /** A node that joins the ring can become the home of a running swarm, and report before all others. */
+    @Test
+    void aNewHomeRevokesWhatItLeasedBeforeItHeardOfTheSwarm() {
+        TestReport newcomer = TestReport.of(digest, member(0)).wants(SOURCE, 4);
+        List<RunLease> early = leased(hears(0, newcomer));
+        assertThat(early).isNotEmpty();
+
+        List<SwarmEffect> takeover =
+                hears(1, of(1).wants(SOURCE, 4).have(new ChunkRun(0, 24)).reregisters());
+
+        assertThat(recipients(takeover, PullMessage.Grant.class)).contains(member(0));
+        assertThat(leased(takeover)).isEmpty();
+        assertThat(leased(hears(0, newcomer.nonce(2).holds(early))))
+                .as("after a report that has crossed the revocation")
+                .isEmpty();
+    }
+
     @Test
     void lateReportIsIgnoredButANewRegistrationIsNot() {
         hears(0, of(0).nonce(1L << 50));

@@ -20,6 +20,7 @@ final class TestReport {
     private StreamDemand demand = StreamDemand.NONE;
     private PullMessage.Trouble trouble = PullMessage.Trouble.NONE;
     private long pauseNanos;
+    private boolean isReregistering;
     private List<MemberId> silent = List.of();
 
     private TestReport(Digest digest, MemberId puller) {
@@ -81,6 +82,12 @@ final class TestReport {
         return this;
     }
 
+    /** It has been registered with another home. */
+    TestReport reregisters() {
+        isReregistering = true;
+        return this;
+    }
+
     TestReport silent(MemberId member) {
         silent = List.of(member);
         return this;
@@ -102,7 +109,7 @@ final class TestReport {
                 ended,
                 slots,
                 0,
-                false,
+                isReregistering,
                 trouble,
                 pauseNanos,
                 List.of(puller),

@@ -161,11 +161,11 @@ final class LeaseBook {
 
     /**
      * Adopts a lease that is not in this book, such as one granted by a previous home. Returns false if it has no
-     * chunks left or overlaps another lease.
+     * chunks left that the swarm lacks, or overlaps another lease.
      */
     boolean adopt(PullerRecord puller, RunLease reported, long nowNanos) {
         int end = Math.min(reported.end(), chunks());
-        if (reported.next() >= end) {
+        if (reported.next() >= end || covered.nextClear(reported.next()) >= end) {
             return false;
         }
         for (GrantedLease other : leases.values()) {

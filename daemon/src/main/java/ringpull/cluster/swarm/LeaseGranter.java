@@ -67,9 +67,21 @@ final class LeaseGranter {
         this.createdAtNanos = context.nowNanos();
     }
 
-    /** Notes that pullers are arriving from a previous home, possibly with leases that it granted. */
+    /**
+     * Notes that pullers are arriving from a previous home, possibly with leases that it granted. If a new puller has reported before them, its
+     * leases are revoked, because the swarm may have those chunks.
+     */
     void takeOver() {
+        boolean wasKnown = takesOver;
         takesOver = true;
+        if (!wasKnown && isGathering()) {
+            for (PullerRecord puller : blob.pullers()) {
+                if (!puller.leases.isEmpty()) {
+                    gone(puller);
+                    grants.send(puller);
+                }
+            }
+        }
     }
 
     private boolean isGathering() {
@@ -337,7 +349,7 @@ final class LeaseGranter {
     /** Ends all leases of a puller that has left or is retired. */
     void gone(PullerRecord puller) {
         if (firstLease != null && firstLease.puller == puller) {
-            firstLease = null;
+            endFirstLease(firstLease);
         }
         LeaseBook book = blob.book();
         if (book != null) {
