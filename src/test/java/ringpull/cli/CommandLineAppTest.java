@@ -59,10 +59,18 @@ class CommandLineAppTest {
         assertThat(lines).noneMatch(line -> line.contains(" io.grpc.") || line.contains(" io.netty."));
     }
 
-    @Test
-    void versionIsOneLine() {
-        assertThat(Ran.of("--version"))
+    @ParameterizedTest
+    @ValueSource(strings = {"--version", "-V", "version"})
+    void versionIsOneLine(String argument) {
+        assertThat(Ran.of(argument))
                 .isEqualTo(new Ran(0, "ringpull " + CommandLineApp.version() + System.lineSeparator(), ""));
+    }
+
+    @Test
+    void listIsAnotherNameForLs() {
+        assertThat(Ran.of("list", "--help")).isEqualTo(Ran.of("ls", "--help"));
+        assertThat(Ran.against(directory.resolve("none.sock"), "list").exitCode())
+                .isEqualTo(4);
     }
 
     @ParameterizedTest

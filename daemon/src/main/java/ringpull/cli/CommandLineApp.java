@@ -24,6 +24,9 @@ import ringpull.core.text.Remedy;
 
 /** Runs the command line. Results go to standard output, and errors to standard error. */
 public final class CommandLineApp {
+    /** What other tools have taught people to type. */
+    private static final Map<String, String> ALIASES = Map.of("list", "ls", "version", "--version");
+
     private CommandLineApp() {}
 
     /**
@@ -41,7 +44,7 @@ public final class CommandLineApp {
 
     /** As above, with other streams. */
     static int run(String[] arguments, DaemonStarter starter, Streams streams, Object... more) {
-        int exitCode = execute(arguments, starter, streams, more);
+        int exitCode = execute(withoutAlias(arguments), starter, streams, more);
         if (streams.out().checkError() && !isPipe()) {
             streams.err()
                     .println("ringpull: cannot write to standard output; check the file or device that it goes to");
@@ -49,6 +52,14 @@ public final class CommandLineApp {
         }
         streams.err().flush();
         return exitCode;
+    }
+
+    private static String[] withoutAlias(String[] arguments) {
+        String[] plain = arguments.clone();
+        if (plain.length > 0) {
+            plain[0] = ALIASES.getOrDefault(plain[0], plain[0]);
+        }
+        return plain;
     }
 
     private static int execute(String[] arguments, DaemonStarter starter, Streams streams, Object... more) {

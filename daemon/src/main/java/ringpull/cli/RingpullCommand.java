@@ -19,6 +19,7 @@ import picocli.CommandLine.Command;
             "  ringpull holders registry.example/team/image:tag",
             "  ringpull pull registry.example/team/image:tag",
             "",
-            "Each command has its own manual: ringpull COMMAND --help"
+            "Each command has its own manual: ringpull COMMAND --help",
+            "\"list\" is another name for ls, and \"version\" for --version."
         })
 final class RingpullCommand extends CommandGroup {}
