@@ -107,8 +107,27 @@ class JoinTest {
                 second,
                 Stream.concat(join.stream(), Stream.of("--address", "e0")).toList());
         assertThat(second.directory.resolve("ringpull.toml")).content().contains("address = \"e0\"");
+        restartsOnlyForKeysThatNeedIt(second, join);
         namesAClosedPort(second, join);
         leaves(second);
+    }
+
+    private static void restartsOnlyForKeysThatNeedIt(Node node, List<String> join)
+            throws IOException, InterruptedException {
+        Path file = node.directory.resolve("ringpull.toml");
+        String joined = Files.readString(file);
+
+        Files.writeString(file, joined + "[limits]\nupload = \"500 MiB\"\n");
+        Programs.Outcome edited = node.ringpull(join);
+        assertThat(edited.exit()).as(edited.output()).isZero();
+        assertThat(edited.output()).contains("reloaded: [limits] upload").doesNotContain("restarted: ");
+        assertThat(node.ringpull(join).output())
+                .contains("nothing to change")
+                .doesNotContain("reloaded: ", "restarted: ");
+
+        Files.writeString(file, joined + "[handoff]\nmode = \"verified\"\n");
+        assertThat(node.ringpull(join).output()).contains("restarted: ringpull");
+        Files.writeString(file, joined);
     }
 
     private void namesAClosedPort(Node node, List<String> join) throws IOException, InterruptedException {

@@ -46,7 +46,8 @@ import ringpull.host.setup.SetupFailed;
             "",
             "Exits with code 3 if the node stays alone, or if other nodes cannot connect to one of its ports.",
             "",
-            "The command is safe to repeat, and completes an interrupted run. \"ringpull leave\" undoes it."
+            "The command is safe to repeat: it completes an interrupted run, and restarts the daemon only for settings"
+                    + " that a reload cannot apply. \"ringpull leave\" undoes it."
         },
         footer = {
             "  ringpull secret --file ring.secret",
@@ -152,7 +153,7 @@ final class JoinCommand implements Callable<Integer> {
         }
         files.write(plan).forEach(out::println);
 
-        if (!daemon.follow(files.file())) {
+        if (!daemon.follow(files.file(), plan)) {
             return ExitCode.ACTION_NEEDED;
         }
         // Only the first seed may be alone after joining. If no seed responded, this node may already be a member.

@@ -12,8 +12,10 @@ import ringpull.api.client.CommandFailed;
 import ringpull.api.client.ControlClient;
 import ringpull.api.client.ExitCode;
 import ringpull.cli.join.ManualEditRequired;
+import ringpull.cli.join.NodeFiles;
 import ringpull.cli.join.Service;
 import ringpull.host.setup.SetupFinding;
+import ringpull.v1.ReloadReply;
 import ringpull.v1.StatusReply;
 
 /**
@@ -26,14 +28,17 @@ record LocalDaemon(Path socket, PrintWriter out) {
     private static final long CHECK_MILLIS = 1_000;
 
     /**
-     * Restarts the daemon, unless it started after the configuration was written. A new secret needs no restart.
+     * Restarts the daemon, unless it has the configuration or can reload it. A new secret needs no restart.
      *
+     * @param plan what was written. New seeds need a restart, because a reload keeps the members of the previous ring
      * @return false if the operator must restart it
      */
-    boolean follow(Path config) throws IOException, InterruptedException {
+    boolean follow(Path config, NodeFiles.Plan plan) throws IOException, InterruptedException {
         Optional<StatusReply> status = status();
         long writtenMillis = Files.getLastModifiedTime(config).toMillis();
-        if (status.isPresent() && status.get().getReadySinceMs() > writtenMillis) {
+        if (status.isPresent()
+                && (status.get().getReadySinceMs() > writtenMillis
+                        || (plan.toml().isEmpty() && reloads(config)))) {
             return true;
         }
         if (!Service.RINGPULL.isKnown()) {
@@ -46,6 +51,20 @@ record LocalDaemon(Path socket, PrintWriter out) {
         out.println("restarted: ringpull"
                 + (status.isPresent() ? ", because " + config + " has changed since its start" : ""));
         return true;
+    }
+
+    /** Returns whether a reload gives the daemon all settings of this file. */
+    private boolean reloads(Path config) {
+        try (ControlClient client = ControlClient.open(socket)) {
+            ReloadReply reply = client.reload();
+            if (reply.getAppliedCount() > 0) {
+                out.println("reloaded: " + String.join(", ", reply.getAppliedList()));
+            }
+            reply.getWarningsList().forEach(out::println);
+            return reply.getNeedRestartCount() == 0 && Files.isSameFile(Path.of(reply.getFile()), config);
+        } catch (IOException e) {
+            return false; // the daemon is of a release without reloads, or was started without this file
+        }
     }
 
     private Optional<StatusReply> status() throws CommandFailed {
