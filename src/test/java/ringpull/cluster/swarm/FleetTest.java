@@ -50,6 +50,39 @@ class FleetTest {
         assertThat(result.copies() + result.holderCopies()).isLessThan(1.1);
     }
 
+    /** The slow node is the first to ask. It needs 0.7 s for each chunk itself. */
+    @ParameterizedTest
+    @CsvSource({"4, 0, 8", "4, 2, 8", "4, 2, 20", "4, 2, 40", "12, 3, 8"})
+    void slowPullerDoesNotHoldUpASmallBlob(int pullers, int racks, int mib) {
+        SwarmSimulation swarm = new SwarmSimulation(Scenario.of(pullers, mib * MIB)
+                        .link(50_000_000)
+                        .origin(50_000_000)
+                        .racks(racks))
+                .startAll();
+        swarm.nodes().getFirst().slower(33);
+
+        assertThat(swarm.runUntilHealthyAreDone(3.5)).as(swarm.describe()).isTrue();
+    }
+
+    @Test
+    void theSwarmDoesNotWaitForAFinishedPullerThatItHasFoundSlow() {
+        SwarmSimulation swarm = new SwarmSimulation(Scenario.of(4, 8 * MIB));
+        SimulatedNode first = swarm.nodes().getFirst();
+        first.slowerUpload(500);
+        swarm.start(first);
+        swarm.inSeconds(0.04, () -> swarm.nodes().stream().skip(1).forEach(swarm::start));
+
+        assertThat(swarm.runUntil(15, () -> swarm.doneCount() == 4))
+                .as(swarm.describe())
+                .isTrue();
+    }
+
+    @Test
+    void leasesOnFastLinksDoNotWaitForATick() {
+        assertThat(new Fleet(20, 1, 0, 1, 100_000, 6, 128 * MIB, 0, 1).run().seconds())
+                .isLessThan(0.4);
+    }
+
     @ParameterizedTest
     @CsvSource({"0, 24, 4, 1.7", "0, 6, 16, 1.7", "1, 24, 4, 1.5"})
     void smallShardsAreRelayedOnSlowLinks(int holders, int shards, int mib, double overIdeal) {
@@ -73,7 +106,7 @@ class FleetTest {
     }
 
     @ParameterizedTest
-    @ValueSource(longs = {3, 5, 7, 55, 59, 69, 72, 74, 346})
+    @ValueSource(longs = {3, 5, 7, 55, 59, 69, 72, 74, 207, 346})
     void seededShapeMeetsTheGoal(long seed) {
         assertThat(Fleet.random(seed).run()).as("%s", Fleet.random(seed)).matches(Fleet.Result::isGood);
     }

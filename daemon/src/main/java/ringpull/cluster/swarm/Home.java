@@ -18,6 +18,9 @@ final class Home {
     /** The wait for reports of lost chunks is this short if holders can send them again. */
     private static final long HOLDER_ORPHANS_NANOS = 100 * SwarmLimits.MILLIS;
 
+    /** A puller that has held up the others gets no lease for so many times {@link Wait#SLOW_READ}. */
+    private static final int SLOW_FOR_READS = 4;
+
     private final SwarmContext context;
     private final PulledBlob blob;
     private final StreamBudget budget;
@@ -77,6 +80,7 @@ final class Home {
         boolean hasLost = report.heldChunks() < puller.report.heldChunks();
         boolean hasGained = report.heldChunks() > puller.report.heldChunks();
         boolean isReopened = puller.report.isFinished() && !report.isFinished();
+        boolean hadSlowHolders = blob.hasSlowHolders();
         blob.update(puller, report);
         isNeeded |= !puller.readsDirectly();
         puller.askedAtNanos = SwarmLimits.NEVER;
@@ -91,7 +95,7 @@ final class Home {
         isRecountDue |= hasLost; // for example, a rack lost the only members that had some chunks
         LeaseBook book = blob.book();
         isAnyWaiting |= !hasGained && book != null && report.heldChunks() < book.chunks();
-        if ((isNew || isReopened) && book != null) {
+        if (book != null && (blob.usesHolders() ? isNew || isReopened : blob.hasSlowHolders() && !hadSlowHolders)) {
             retireFinished(book, isReopened);
         }
         leases.lease(puller);
@@ -104,9 +108,13 @@ final class Home {
 
     private void updateLagging(PullerRecord puller) {
         boolean wasLagging = puller.isLagging;
-        puller.isLagging = context.nowNanos() - puller.leasedSinceNanos
-                        > context.timeouts().nanos(Wait.SLOW_READ) / 2
-                && blob.isLagging(puller);
+        long nowNanos = context.nowNanos();
+        long slowNanos = context.timeouts().nanos(Wait.SLOW_READ);
+        if (holdsUpOthers(puller)) {
+            puller.slowUntilNanos = nowNanos + SLOW_FOR_READS * slowNanos;
+        }
+        puller.isLagging = nowNanos < puller.slowUntilNanos
+                || (nowNanos - puller.leasedSinceNanos > slowNanos / 2 && blob.isLagging(puller));
         if (puller.isLagging && (!wasLagging || !puller.leases.isEmpty())) {
             leases.gone(puller);
             isRecountDue = true;
@@ -114,14 +122,31 @@ final class Home {
     }
 
     /**
+     * Returns whether a lease is much slower than earlier ones, while nothing is left for the others. A small blob has too few chunks for its
+     * owner to fall behind. If the source is what has slowed down, all leases are slow, so only one puller at a time counts as the cause.
+     */
+    private boolean holdsUpOthers(PullerRecord puller) {
+        LeaseBook book = blob.book();
+        return book != null
+                && book.nanosPerChunk() > 0
+                && !puller.isRack()
+                && puller.leases.values().stream()
+                        .anyMatch(lease -> context.isMuchSlower(
+                                lease.grantedAtNanos, lease.next - lease.first, book.nanosPerChunk()))
+                && book.leases().size() == puller.leases.size()
+                && blob.pullers().stream().noneMatch(other -> other.isLagging)
+                && blob.pullers().stream().anyMatch(other -> other != puller && other.takesOriginLease(1));
+    }
+
+    /**
      * Stops counting the chunks of finished pullers, when a new puller arrives and all the others know holders too. The
      * finished ones are holders by then, and must be read under leases: otherwise all new pullers would read the same
-     * chunks from them.
+     * chunks from them. The same applies when the swarm leaves slow holders for the origin, which needs leases too.
      *
      * @param isReopened whether the new puller is a rack that had finished
      */
     private void retireFinished(LeaseBook book, boolean isReopened) {
-        if (!blob.usesHolders() || (blob.finished() == 0 && !isReopened)) {
+        if (blob.finished() == 0 && !isReopened) {
             return;
         }
         boolean isChanged = isReopened;

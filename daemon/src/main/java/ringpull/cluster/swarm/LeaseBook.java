@@ -250,7 +250,11 @@ final class LeaseBook {
             long chunkNanos = chunkNanos(g, nowNanos, timeouts);
             int left = g.end - g.next;
 
-            boolean slow = (nanosPerChunk > 0 && chunkNanos > 3 * nanosPerChunk && left >= DIVIDED_CHUNKS_MIN)
+            // Before any lease has ended, only a second reader can show whether the first is slow.
+            boolean isSlower = nanosPerChunk > 0
+                    ? chunkNanos > 3 * nanosPerChunk
+                    : left * chunkNanos > longNanos(timeouts) / 4 && puller.leases.isEmpty();
+            boolean slow = (isSlower && left >= DIVIDED_CHUNKS_MIN)
                     || (left * chunkNanos > longNanos(timeouts) && left > 1 && puller.leases.isEmpty());
             if (g.kind == kind
                     && g.puller != puller

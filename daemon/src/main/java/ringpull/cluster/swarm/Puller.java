@@ -291,6 +291,7 @@ final class Puller {
             leases.allReceived(exchange);
             context.emit(new SwarmEffect.Present(digest));
         }
+        reportIfDue(); // on a fast link, a lease takes much less time than a tick
         readMore();
     }
 
@@ -299,9 +300,7 @@ final class Puller {
             leases.ended(read, outcome, pauseNanos, null);
         } else {
             transfers.ended(read, outcome, pauseNanos);
-            if (!registration.scope().isEmpty()) {
-                reportIfDue(); // the next lease comes through two homes, so do not wait for a tick
-            }
+            reportIfDue();
         }
     }
 

@@ -31,6 +31,9 @@ final class PullerRecord {
     /** Whether it has fallen so far behind that the swarm does not count on its chunks. */
     boolean isLagging;
 
+    /** Until this time it counts as lagging, whatever it has. */
+    long slowUntilNanos = -SwarmLimits.NEVER;
+
     /** Whether it has finished and now counts as a holder, whose chunks are leased like those of any other. */
     boolean isRetired;
 
