@@ -31,6 +31,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import ringpull.BesideOthers;
 import ringpull.EndToEnd;
+import ringpull.GeneratedPage;
 import ringpull.api.client.ControlClient;
 import ringpull.core.config.Config;
 import ringpull.core.tls.TestCertificates;
@@ -38,7 +39,7 @@ import ringpull.demo.NodeConfig;
 import ringpull.demo.NodeProcess;
 import ringpull.v1.StatusReply;
 
-/** What a daemon exports, the table in the code, and the one in docs/metrics.md are the same. */
+/** What a daemon exports, the table in the code, and the one in docs/metric-list.md are the same. */
 @BesideOthers
 class MetricTest {
     private static final Path ROOT = Path.of(System.getProperty("ringpull.root", "."));
@@ -50,14 +51,19 @@ class MetricTest {
     private static final Pattern CALL = Pattern.compile("\\.(gauge|counter)\\(\\s*\"(ringpull\\.[^\"]*)\"");
 
     @Test
-    void theManualHasEveryMetricAndNoOther() throws IOException {
-        List<String> written = Files.readAllLines(ROOT.resolve("docs/metrics.md")).stream()
-                .filter(line -> line.matches("\\| `ringpull_\\w+` \\|.*"))
-                .toList();
+    void theListOfMetricsIsCurrent() throws IOException {
+        GeneratedPage.check("docs/metric-list.md", """
+            # List of metrics
 
-        assertThat(written)
-                .containsExactlyElementsOf(
-                        Arrays.stream(Metric.values()).map(MetricTest::row).toList());
+            %s
+            [metrics.md](metrics.md) describes how to collect them.
+
+            | metric | type | unit | labels | meaning |
+            |---|---|---|---|---|
+            %s
+            """.formatted(
+                        GeneratedPage.NOTICE,
+                        Arrays.stream(Metric.values()).map(MetricTest::row).collect(Collectors.joining("\n"))));
     }
 
     private static String row(Metric metric) {
