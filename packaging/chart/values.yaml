@@ -1,4 +1,4 @@
-# The image; docs/kubernetes.md explains how to build it. An empty tag means the chart's appVersion, which is the same for all
+# The image; docs/guide/kubernetes.md explains how to build it. An empty tag means the chart's appVersion, which is the same for all
 # builds of a release. Set a tag for each build, or "helm upgrade" restarts no Pod.
 image:
   repository: localhost/ringpull
@@ -160,7 +160,7 @@ config:
     data_port: 7747
   hub:
     # The Pod networks, such as 10.42.0.0/16, that may load models through their node. Pods set HF_ENDPOINT to status.hostIP and
-    # this port; see docs/kubernetes.md. The port serves only models.
+    # this port; see docs/guide/kubernetes.md. The port serves only models.
     networks: []
     port: 331
   prefetch:

@@ -30,7 +30,6 @@ class ManualTest {
     private static final Pattern CODE_SPAN = Pattern.compile("`[^`\n]*`");
     private static final Pattern RELATIVE_LINK = Pattern.compile("]\\((?![a-z]+:)([^)\\s]+)\\)");
     private static final Pattern HEADING = Pattern.compile("(?m)^#+ (.+)$");
-    private static final Pattern HTML_ANCHOR = Pattern.compile("<a id=\"([^\"]+)\">");
     private static final Pattern PAGE_NAME = Pattern.compile("\\b(docs/[\\w/-]+\\.md(?:#[\\w-]+)?)");
 
     /** Does not match the bars and rules of a table. */
@@ -78,9 +77,18 @@ class ManualTest {
         assertResolve(links);
     }
 
+    /** Nodes of earlier releases print these names, and their alerts link to them. */
+    @Test
+    void everyPageThatAReleaseNamesExists() throws IOException {
+        Path list = ROOT.resolve("src/test/resources/released-pages.txt");
+        assertResolve(matches(PAGE_NAME, Files.readString(list)).stream()
+                .map(name -> Link.parse(list, ROOT, name))
+                .toList());
+    }
+
     @Test
     void noPageIsTooLong() throws IOException {
-        assertThat(pages(ROOT.resolve("docs")))
+        assertThat(writtenPages())
                 .isNotEmpty()
                 .allSatisfy(page -> assertThat(
                                 WORD.matcher(Files.readString(page)).results().count())
@@ -102,6 +110,16 @@ class ManualTest {
                 .filteredOn(page -> page.startsWith(ROOT.resolve("docs")))
                 .as("pages that no link leads to")
                 .isEmpty();
+    }
+
+    private static List<Path> writtenPages() throws IOException {
+        List<Path> written = new ArrayList<>();
+        for (Path page : pages(ROOT.resolve("docs"))) {
+            if (!Files.readString(page).contains(GeneratedPage.NOTICE)) {
+                written.add(page);
+            }
+        }
+        return written;
     }
 
     private static void assertResolve(List<Link> links) throws IOException {
@@ -134,7 +152,6 @@ class ManualTest {
                 anchor = first + "-" + repeat;
             }
         }
-        anchors.addAll(matches(HTML_ANCHOR, prose));
         return anchors;
     }
 

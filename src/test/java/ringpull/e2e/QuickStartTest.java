@@ -10,32 +10,68 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import ringpull.BesideOthers;
 import ringpull.EndToEnd;
+import ringpull.demo.CountingRegistry;
+import ringpull.demo.SampleImage;
+import ringpull.inprocess.KnownBlob;
+import ringpull.origin.hub.ModelHub;
 
-/** The {@code sh} blocks of docs/quickstart.md succeed in one shell, and print what its {@code text} blocks show. */
+/**
+ * The {@code sh} blocks of the quick start succeed in one shell, and print what its {@code text} blocks show. The test's own servers stand in for
+ * Docker Hub and the model hub.
+ */
 @BesideOthers
 @EndToEnd
 class QuickStartTest {
     private static final Path ROOT = Path.of(System.getProperty("ringpull.root", "."));
 
-    /** What differs between runs: digests and ids, the version, times, the health, and how the file system copies. */
-    private static final Pattern VARYING =
-            Pattern.compile("\\b[0-9a-f]{8,64}\\b|\\d+\\.\\d+\\.\\d+\\S*(?= +-$)|[\\d.]+ (s|min)\\b|(?<=alive) +\\d|is"
-                    + " (copied|shared)");
+    private static final String MODEL = "sentence-transformers/all-MiniLM-L6-v2";
+
+    /** What differs between runs: digests and ids, the version, times, sizes, the health, and how the file system copies. */
+    private static final Pattern VARYING = Pattern.compile(String.join(
+            "|",
+            "^[\\d-]{10} [\\d:.]{12}",
+            "\\b[0-9a-f]{8,64}\\b",
+            "\\d+\\.\\d+\\.\\d+\\S*(?= +-$)",
+            "[\\d.]+ (s|min|B|[KMG]iB)\\b",
+            "(?<=alive) +\\d",
+            "linux/\\w+",
+            "is (copied|shared)"));
+
+    @AutoClose
+    private final CountingRegistry registry = CountingRegistry.start();
+
+    @AutoClose
+    private final ModelHub hub = new ModelHub();
 
     @TempDir
     Path directory;
 
+    QuickStartTest() throws IOException {}
+
     @Test
     void commandsPrintWhatThePageShows() throws IOException, InterruptedException {
-        String page = Files.readString(ROOT.resolve("docs/quickstart.md"));
+        List<SampleImage.Layer> layers = List.of(new SampleImage.Layer(8 << 20, SampleImage.Compression.GZIP));
+        registry.add("library/debian", "13", SampleImage.write(directory.resolve("image"), "13", 1, layers));
+        hub.with("model.safetensors", KnownBlob.random(1, 16 << 20).bytes());
+        String page = Files.readString(ROOT.resolve("docs/guide/quickstart.md"))
+                .replace(MODEL, ModelHub.MODEL)
+                .replace("from huggingface.co", "from " + hub.url())
+                .replace("\nEND\n", """
+
+                    hub = { endpoints = ["%s"] }
+                    registry = [{ name = "docker.io", endpoints = ["%s"] }]
+                    END
+                    """.formatted(hub.url(), registry.endpoint()));
+        assertThat(page).as("no daemon may reach the real servers").contains(hub.url() + "\"]");
         Path output = directory.resolve("output");
         // After a failed command, the trap stops the daemons.
         String script = "trap 'kill $(jobs -p) 2> /dev/null || true; wait' EXIT\n" + blocks(page, "sh");
-        ProcessBuilder builder = new ProcessBuilder("bash", "-e", "-c", script)
+        ProcessBuilder builder = new ProcessBuilder("bash", "-e", "-o", "pipefail", "-c", script)
                 .redirectErrorStream(true)
                 .redirectOutput(output.toFile());
         builder.environment().remove("JAVA_TOOL_OPTIONS");
@@ -57,7 +93,7 @@ class QuickStartTest {
 
         String printed = Files.readString(output);
         assertThat(shell.exitValue()).as(printed).isZero();
-        assertThat(printed).contains("64.0 MiB from other nodes");
+        assertThat(printed).contains("8.0 MiB from other nodes", "16.0 MiB from other nodes, 0 B from the hub");
         assertThat(shape(printed)).as(printed).containsExactlyInAnyOrderElementsOf(shape(blocks(page, "text")));
     }
 
