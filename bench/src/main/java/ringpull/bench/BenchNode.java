@@ -23,7 +23,7 @@ import ringpull.demo.NodeProcess;
 import ringpull.v1.HoldersReply;
 
 /** A daemon, in this or another network namespace, and a client that requests blobs from it as containerd does. */
-final class BenchNode implements MirrorNode, AutoCloseable {
+final class BenchNode implements AutoCloseable {
     /** The origin's registry name. */
     static final String REGISTRY = "bench.test";
 
@@ -66,8 +66,7 @@ final class BenchNode implements MirrorNode, AutoCloseable {
                 run, NodeProcess.start(config, enter, List.of("-XX:ActiveProcessorCount=" + cores)), enter);
     }
 
-    @Override
-    public URI mirror() {
+    URI mirror() {
         return process.mirror();
     }
 
@@ -80,9 +79,17 @@ final class BenchNode implements MirrorNode, AutoCloseable {
         return process.control();
     }
 
-    @Override
-    public long pid() {
+    long pid() {
         return process.pid();
+    }
+
+    /** Returns the CPU time used so far. */
+    double cpuSeconds() throws IOException {
+        return Measure.cpuSeconds(pid());
+    }
+
+    double residentMib() throws IOException {
+        return Measure.mib(pid(), "VmRSS");
     }
 
     /** Returns the peak resident memory. */

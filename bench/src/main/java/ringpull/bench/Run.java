@@ -7,6 +7,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Optional;
 
 /** One run of a scenario: its directory, its options and its start time. */
 final class Run {
@@ -38,12 +39,9 @@ final class Run {
         return options.contains(option);
     }
 
-    /** Returns the argument that follows the scenario's name. */
-    String argument(String what) throws IOException {
-        if (options.size() < 2 || options.get(1).startsWith("--")) {
-            throw new IOException("bench/run " + options.getFirst() + " takes " + what);
-        }
-        return options.get(1);
+    /** Returns the argument that follows the scenario's name, unless it is an option. */
+    Optional<String> argument() {
+        return options.stream().skip(1).findFirst().filter(word -> !word.startsWith("--"));
     }
 
     /** Returns the value of a numeric option, or the default. */
