@@ -45,10 +45,7 @@ public final class Bench {
                 case "holders" -> new HoldersBench(run).measure();
                 case "cache-sim" -> new CacheSim(run).measure();
                 case "soak" -> new SoakBench(run).measure();
-                default ->
-                    throw new IOException("usage: bench/run"
-                        + " pair|floor|fan-in|io|clients|start|squashfs|rivals|dead|startup|handoff|verify|footprint|bare|delta|files|cold-start|crowd|rollout|share|hf|volume|swarm-sim|ring-sim|cache-sim|holders|soak|rdma|nvmeof"
-                        + " [--json] [--rounds N]");
+                default -> throw new IOException("no such scenario: " + scenario);
             };
             System.out.println(
                     "load " + Files.readString(Path.of("/proc/loadavg")).strip() + ", steal " + Measure.stealTicks()

@@ -91,10 +91,6 @@ final class Clients {
     }
 
     private String pulls() throws IOException, InterruptedException {
-        Optional<String> unavailable = Containerd.unavailable();
-        if (unavailable.isPresent()) {
-            throw new IOException(unavailable.get());
-        }
         BenchCertificates certificates = BenchCertificates.make(run);
         // Makes all clients trust the registry. The mount is visible only in the run's namespace.
         run.seconds("mount", "--bind", run.file("ca.pem").toString(), "/etc/ssl/certs/ca-certificates.crt");

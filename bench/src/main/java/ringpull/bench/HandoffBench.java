@@ -56,10 +56,6 @@ final class HandoffBench {
     }
 
     String measure() throws IOException, InterruptedException {
-        Optional<String> unavailable = Containerd.unavailable();
-        if (unavailable.isPresent()) {
-            throw new IOException(unavailable.get());
-        }
         // Members with the same address count as one host. The addresses exist only in the run's namespace.
         for (String address : List.of("127.0.0.2/8", "127.0.0.3/8")) {
             run.seconds("ip", "address", "add", address, "dev", "lo");

@@ -65,8 +65,7 @@ record HubLoader(Lab.Host host, String endpoint, boolean xet) {
     }
 
     private Process start(Run run, String model, Path caFile) throws IOException {
-        Path program = Programs.find("hf")
-                .orElseThrow(() -> new IOException("hf is not on the PATH: pip install huggingface_hub"));
+        Path program = Programs.find("hf").orElseThrow();
         Path home = run.file("loader-" + host.name());
         return new ProcessBuilder(host.command(
                         "env",

@@ -57,7 +57,6 @@ final class SmallFiles {
     }
 
     private void start(Started started) throws IOException, InterruptedException {
-        run.seconds("rsync", "--fsync", "--version");
         Lab lab = Lab.open(run);
         BenchCertificates certificates = BenchCertificates.make(run);
         for (int i = 0; i < 2; i++) {

@@ -10,7 +10,6 @@ import java.util.List;
 import java.util.Set;
 import java.util.function.ToDoubleFunction;
 import java.util.stream.IntStream;
-import ringpull.demo.Programs;
 
 /** An image becomes a squashfs file for a Slurm job: with {@code enroot import}, and with Ringpull's importer for pyxis. */
 final class SquashfsBench {
@@ -59,11 +58,6 @@ final class SquashfsBench {
     }
 
     String measure() throws IOException, InterruptedException {
-        for (String program : List.of("mksquashfs", "squashfuse", "zstd")) {
-            if (Programs.find(program).isEmpty()) {
-                throw new IOException(program + " is missing: install squashfs-tools, squashfuse and zstd");
-            }
-        }
         if (run.number("--rounds", 1) < 1) {
             throw new IOException("--rounds takes at least 1");
         }

@@ -8,7 +8,6 @@ import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
 import java.util.function.ToDoubleFunction;
 import java.util.stream.Collectors;
@@ -16,8 +15,6 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import ringpull.bench.SerialStages.Stage;
 import ringpull.bench.StartNode.Way;
-import ringpull.demo.Containerd;
-import ringpull.demo.Programs;
 
 /** containerd pulls one image as it does for kubelet: from a registry on loopback, through a mirror, and with Ringpull's unpacker. */
 final class StartBench {
@@ -64,7 +61,7 @@ final class StartBench {
     }
 
     String measure() throws IOException, InterruptedException {
-        String version = checkContainerd();
+        String version = run.measured(List.of("containerd", "--version")).split(" +")[2];
         BenchCertificates certificates = BenchCertificates.make(run);
         try (Nginx registry = Nginx.start(run, certificates.of("origin"))) {
             StartImage image = StartImage.serve(run, registry.www());
@@ -89,21 +86,6 @@ final class StartBench {
                     rounds.measured(),
                     rounds.cutShort() || Measure.spread(baseline) > Measure.NOISE);
         }
-    }
-
-    /** Returns its version. */
-    private String checkContainerd() throws IOException, InterruptedException {
-        Optional<String> unavailable = Containerd.unavailable();
-        if (unavailable.isPresent()) {
-            throw new IOException(unavailable.get());
-        }
-        String version = run.measured(List.of("containerd", "--version")).split(" +")[2];
-        if (rows.stream().anyMatch(row -> row.way == Way.TUNED)
-                && (version.matches("v?1\\..*") || Programs.find("igzip").isEmpty())) {
-            throw new IOException("the way tuned needs igzip and containerd 2.0 or newer: install igzip and set"
-                    + " PATH=$(.ci/containerd):$PATH, or use --ways mirror,unpack,unpack-first");
-        }
-        return version;
     }
 
     /** The warm-up is for the JIT compiler, and so leaves out the ways without Ringpull. */
