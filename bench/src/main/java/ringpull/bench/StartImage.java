@@ -14,7 +14,7 @@ import ringpull.demo.SampleImage;
 import ringpull.host.unpack.ChainIds;
 
 /**
- * The image of {@link StartBench}. It comes from a folder with the manifest {@code gzip}, and with {@code blobs/sha256:HEX}.
+ * The image of {@link StartBench}. It comes from a folder that {@code bench/pack-image} has written.
  *
  * @param layers the largest first
  * @param snapshot the name of the top layer's snapshot
@@ -26,20 +26,10 @@ record StartImage(ImageName name, List<Digest> layers, long bytes, Digest snapsh
     /** Writes a folder with two layers of the JDK's files. Its arguments are the folder, the JDK and the architecture. */
     private static final String SAMPLE = """
         set -euo pipefail
-        mkdir -p "$1/blobs" && cd "$1"
-        digest() { echo "sha256:$(openssl dgst -sha256 -r "$1" | cut -c1-64)"; }
-        blob() {
-          name=$(digest "$1")
-          printf '{"mediaType":"application/vnd.oci.image.%s","digest":"%s","size":%s}' "$2" "$name" "$(stat -c %s "$1")"
-          mv "$1" "blobs/$name"
-        }
-        tar -C "$2" --exclude=./lib --exclude=./jmods -cf 1 .
-        tar -C "$2" --exclude=src.zip --exclude='*.jsa' -cf 2 lib
-        printf '{"architecture":"%s","os":"linux","rootfs":{"type":"layers","diff_ids":["%s","%s"]}}' \\
-          "$3" "$(digest 1)" "$(digest 2)" > config
-        gzip -1 1 2
-        printf '{"schemaVersion":2,"mediaType":"application/vnd.oci.image.manifest.v1+json","config":%s,"layers":[%s,%s]}' \\
-          "$(blob config config.v1+json)" "$(blob 1.gz layer.v1.tar+gzip)" "$(blob 2.gz layer.v1.tar+gzip)" > gzip
+        mkdir "$1"
+        tar -C "$2" --exclude=./lib --exclude=./jmods -cf "$1/1" .
+        tar -C "$2" --exclude=src.zip --exclude='*.jsa' -cf "$1/2" lib
+        bench/pack-image "$1" "$3" 1 "$1/1" "$1/2"
         """;
 
     /** Puts the image of {@code --image}, or a small one, into nginx's document root. */
@@ -48,9 +38,6 @@ record StartImage(ImageName name, List<Digest> layers, long bytes, Digest snapsh
         if (!run.has("--image")) {
             String jdk = System.getProperty("java.home");
             run.seconds("bash", "-c", SAMPLE, "sample", folder.toString(), jdk, SampleImage.hostArchitecture());
-        }
-        if (!Files.isRegularFile(folder.resolve("gzip"))) {
-            throw new IOException("--image takes a folder with the manifest gzip, and with blobs/sha256:HEX");
         }
         byte[] json = Files.readAllBytes(folder.resolve("gzip"));
         Path repository = Files.createDirectories(www.resolve("v2").resolve(REPOSITORY));
