@@ -78,6 +78,16 @@ class FleetTest {
     }
 
     @Test
+    void aLeaseDoesNotMoveFromPullerToPullerWhenTheOriginSlowsDown() {
+        SwarmSimulation swarm = new SwarmSimulation(Scenario.of(20, 8 * MIB)).startAll();
+        assertThat(swarm.runUntil(5, () -> swarm.origin().egress() >= 7 * MIB)).isTrue();
+        swarm.origin().slower(2_000);
+
+        assertThat(swarm.runUntilHealthyAreDone(40)).as(swarm.describe()).isTrue();
+        assertThat(swarm.egress()).isLessThan(1.15);
+    }
+
+    @Test
     void leasesOnFastLinksDoNotWaitForATick() {
         assertThat(new Fleet(20, 1, 0, 1, 100_000, 6, 128 * MIB, 0, 1).run().seconds())
                 .isLessThan(0.4);

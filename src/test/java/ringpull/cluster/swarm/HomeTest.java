@@ -74,14 +74,15 @@ class HomeTest {
     }
 
     /** A node that joins the ring can become the home of a running swarm, and report before all others. */
-    @Test
-    void aNewHomeRevokesWhatItLeasedBeforeItHeardOfTheSwarm() {
-        TestReport newcomer = TestReport.of(digest, member(0)).wants(SOURCE, 4);
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aNewHomeRevokesWhatItLeasedBeforeItHeardOfTheSwarm(boolean knowsSize) {
+        TestReport newcomer = (knowsSize ? of(0) : TestReport.of(digest, member(0))).wants(SOURCE, 4);
         List<RunLease> early = leased(hears(0, newcomer));
-        assertThat(early).isNotEmpty();
+        assertThat(leased(hears(0, newcomer.holds(early)))).isNotEmpty();
 
-        List<SwarmEffect> takeover =
-                hears(1, of(1).wants(SOURCE, 4).have(new ChunkRun(0, 24)).reregisters());
+        List<SwarmEffect> takeover = hears(
+                1, of(1).wants(SOURCE, 4).have(new ChunkRun(0, CHUNKS - 1)).reregisters());
 
         assertThat(recipients(takeover, PullMessage.Grant.class)).contains(member(0));
         assertThat(leased(takeover)).isEmpty();

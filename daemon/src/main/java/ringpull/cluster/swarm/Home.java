@@ -21,6 +21,8 @@ final class Home {
     /** A puller that has held up the others gets no lease for so many times {@link Wait#SLOW_READ}. */
     private static final int SLOW_FOR_READS = 4;
 
+    private static final int SMALL_BLOB_CHUNKS = 64;
+
     private final SwarmContext context;
     private final PulledBlob blob;
     private final StreamBudget budget;
@@ -34,6 +36,7 @@ final class Home {
     /** Whether an unfinished puller has reported no progress since the last tick. */
     private boolean isAnyWaiting;
 
+    private boolean hasMovedLeases;
     private long orphansUntilNanos = SwarmLimits.NEVER;
     private long usedAtNanos;
 
@@ -95,7 +98,8 @@ final class Home {
         isRecountDue |= hasLost; // for example, a rack lost the only members that had some chunks
         LeaseBook book = blob.book();
         isAnyWaiting |= !hasGained && book != null && report.heldChunks() < book.chunks();
-        if (book != null && (blob.usesHolders() ? isNew || isReopened : blob.hasSlowHolders() && !hadSlowHolders)) {
+        boolean hasLeftHolders = blob.hasSlowHolders() && (!hadSlowHolders || (isNew && report.isReregistering()));
+        if (book != null && (blob.usesHolders() ? isNew || isReopened : hasLeftHolders)) {
             retireFinished(book, isReopened);
         }
         leases.lease(puller);
@@ -111,6 +115,7 @@ final class Home {
         long nowNanos = context.nowNanos();
         long slowNanos = context.timeouts().nanos(Wait.SLOW_READ);
         if (holdsUpOthers(puller)) {
+            hasMovedLeases = true;
             puller.slowUntilNanos = nowNanos + SLOW_FOR_READS * slowNanos;
         }
         puller.isLagging = nowNanos < puller.slowUntilNanos
@@ -122,20 +127,22 @@ final class Home {
     }
 
     /**
-     * Returns whether a lease is much slower than earlier ones, while nothing is left for the others. A small blob has too few chunks for its
-     * owner to fall behind. If the source is what has slowed down, all leases are slow, so only one puller at a time counts as the cause.
+     * Returns whether the only running leases are much slower than earlier ones, in a blob that has too few chunks for their owner to fall
+     * behind. The source may be what has slowed down, so this is assumed only once for a blob.
      */
     private boolean holdsUpOthers(PullerRecord puller) {
         LeaseBook book = blob.book();
         return book != null
+                && !hasMovedLeases
+                && book.chunks() <= SMALL_BLOB_CHUNKS
                 && book.nanosPerChunk() > 0
                 && !puller.isRack()
+                && book.leases().size() == puller.leases.size()
                 && puller.leases.values().stream()
                         .anyMatch(lease -> context.isMuchSlower(
                                 lease.grantedAtNanos, lease.next - lease.first, book.nanosPerChunk()))
-                && book.leases().size() == puller.leases.size()
-                && blob.pullers().stream().noneMatch(other -> other.isLagging)
-                && blob.pullers().stream().anyMatch(other -> other != puller && other.takesOriginLease(1));
+                && blob.pullers().stream()
+                        .anyMatch(other -> other != puller && other.takesOriginLease(1) && !blob.isBehind(other));
     }
 
     /**
@@ -171,7 +178,9 @@ final class Home {
         if (blob.sizeBytes() >= 0 || !blob.digest().canHave(bytes)) {
             return;
         }
-        leases.sizeKnown(blob.sizeKnown(bytes, context.nowNanos()));
+        LeaseBook book = blob.sizeKnown(bytes, context.nowNanos());
+        leases.sizeKnown(book);
+        book.recount(blob.pullers()); // before any reported lease is adopted
         blob.pullers().forEach(puller -> learn(puller, puller.report));
         for (PullerRecord puller : List.copyOf(blob.pullers())) {
             leases.lease(puller);

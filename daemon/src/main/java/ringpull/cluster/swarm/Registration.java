@@ -105,7 +105,8 @@ final class Registration {
     }
 
     private void reportAfter(long spacingNanos) {
-        reportDueAtNanos = Math.min(reportDueAtNanos, Math.max(context.nowNanos(), reportedAtNanos + spacingNanos));
+        reportDueAtNanos =
+                Math.min(reportDueAtNanos, Math.max(context.nowNanos(), reportedAtNanos + context.paced(spacingNanos)));
     }
 
     /** Returns the home to report to now, or empty if no report is due or there is no home. */

@@ -11,6 +11,7 @@ public final class SimulatedOrigin {
     private final SwarmSimulation simulation;
     private final Deque<Stream> streams = new ArrayDeque<>();
     private boolean sending;
+    private long bytesPerSecond;
     private long egress;
     private long requests;
     private int open;
@@ -40,6 +41,12 @@ public final class SimulatedOrigin {
 
     SimulatedOrigin(SwarmSimulation simulation) {
         this.simulation = simulation;
+        bytesPerSecond = simulation.scenario().originBytes();
+    }
+
+    /** From now on it sends at this fraction of its rate. */
+    public void slower(int times) {
+        bytesPerSecond /= times;
     }
 
     /** From now on it answers this share of requests with 503 or 429. */
@@ -113,16 +120,14 @@ public final class SimulatedOrigin {
         sending = true;
         Stream next = stream;
         int pieceBytes = Math.min(
-                PIECE_BYTES,
-                SwarmSimulation.pieceBytes(
-                        Math.min(simulation.scenario().originBytes(), next.reader.node.linkBytesPerSecond)));
+                PIECE_BYTES, SwarmSimulation.pieceBytes(Math.min(bytesPerSecond, next.reader.node.linkBytesPerSecond)));
         int length = (int) Math.min(pieceBytes - next.offset % pieceBytes, next.reader.endOf(next.read) - next.offset);
         if (cutBytes > 0) {
             length = (int) Math.min(length, cutBytes - next.sent);
         }
         int piece = Math.max(0, length);
         egress += piece;
-        long took = simulation.nanos(piece, simulation.scenario().originBytes());
+        long took = simulation.nanos(piece, bytesPerSecond);
         long begun = simulation.now() + simulation.rtt() / 2;
         simulation.after(took, () -> {
             sending = false;
