@@ -125,6 +125,11 @@ class JoinTest {
                 .contains("nothing to change")
                 .doesNotContain("reloaded: ", "restarted: ");
 
+        Files.writeString(file, joined.replace("seeds = [", "seeds = [\"" + node.host.address() + "\", "));
+        List<String> twoSeeds = new ArrayList<>(join);
+        twoSeeds.add(1, node.host.address());
+        assertThat(node.ringpull(twoSeeds).output()).contains("nothing to change", "restarted: ringpull");
+
         Files.writeString(file, joined + "[handoff]\nmode = \"verified\"\n");
         assertThat(node.ringpull(join).output()).contains("restarted: ringpull");
         Files.writeString(file, joined);

@@ -153,7 +153,7 @@ final class JoinCommand implements Callable<Integer> {
         }
         files.write(plan).forEach(out::println);
 
-        if (!daemon.follow(files.file(), plan)) {
+        if (!daemon.follow(files.file(), plan.toml().isEmpty())) {
             return ExitCode.ACTION_NEEDED;
         }
         // Only the first seed may be alone after joining. If no seed responded, this node may already be a member.

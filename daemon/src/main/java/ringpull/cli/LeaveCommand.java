@@ -60,7 +60,7 @@ final class LeaveCommand implements Callable<Integer> {
         }
         boolean released = LocalRuntimes.of(containerd, files.config(), out).leave();
         files.write(plan).forEach(out::println);
-        boolean alone = daemon.follow(files.file(), plan);
+        boolean alone = daemon.follow(files.file(), false);
         files.deleteSecret().forEach(out::println);
         if (!alone) {
             return ExitCode.ACTION_NEEDED;

@@ -12,7 +12,6 @@ import ringpull.api.client.CommandFailed;
 import ringpull.api.client.ControlClient;
 import ringpull.api.client.ExitCode;
 import ringpull.cli.join.ManualEditRequired;
-import ringpull.cli.join.NodeFiles;
 import ringpull.cli.join.Service;
 import ringpull.host.setup.SetupFinding;
 import ringpull.v1.ReloadReply;
@@ -30,15 +29,13 @@ record LocalDaemon(Path socket, PrintWriter out) {
     /**
      * Restarts the daemon, unless it has the configuration or can reload it. A new secret needs no restart.
      *
-     * @param plan what was written. New seeds need a restart, because a reload keeps the members of the previous ring
+     * @param mayReload false if only a restart will do
      * @return false if the operator must restart it
      */
-    boolean follow(Path config, NodeFiles.Plan plan) throws IOException, InterruptedException {
+    boolean follow(Path config, boolean mayReload) throws IOException, InterruptedException {
         Optional<StatusReply> status = status();
         long writtenMillis = Files.getLastModifiedTime(config).toMillis();
-        if (status.isPresent()
-                && (status.get().getReadySinceMs() > writtenMillis
-                        || (plan.toml().isEmpty() && reloads(config)))) {
+        if (status.isPresent() && (status.get().getReadySinceMs() > writtenMillis || (mayReload && reloads(config)))) {
             return true;
         }
         if (!Service.RINGPULL.isKnown()) {
@@ -53,7 +50,7 @@ record LocalDaemon(Path socket, PrintWriter out) {
         return true;
     }
 
-    /** Returns whether a reload gives the daemon all settings of this file. */
+    /** Returns whether a reload gives the daemon all settings of this file. With new seeds, it would keep the members of its previous ring. */
     private boolean reloads(Path config) {
         try (ControlClient client = ControlClient.open(socket)) {
             ReloadReply reply = client.reload();
@@ -61,7 +58,9 @@ record LocalDaemon(Path socket, PrintWriter out) {
                 out.println("reloaded: " + String.join(", ", reply.getAppliedList()));
             }
             reply.getWarningsList().forEach(out::println);
-            return reply.getNeedRestartCount() == 0 && Files.isSameFile(Path.of(reply.getFile()), config);
+            return reply.getNeedRestartCount() == 0
+                    && !reply.getAppliedList().contains("[ring] seeds")
+                    && Files.isSameFile(Path.of(reply.getFile()), config);
         } catch (IOException e) {
             return false; // the daemon is of a release without reloads, or was started without this file
         }

@@ -29,8 +29,9 @@ import ringpull.v1.MembersReply;
             "",
             "A node is \"quarantined\" if it signed a statement about a blob that failed verification. Until the time"
                 + " shown, this node neither downloads from it nor trusts it. A node is \"lowered\" if it sent wrong"
-                + " or damaged data, or was much slower than the registry. This node then prefers other nodes. The"
-                + " evidence is in audit.log in the state directory. Each node decides independently.",
+                + " or damaged data, or sent nearly nothing while the registry was faster. This node then prefers"
+                + " other nodes. The evidence is in audit.log in the state directory. Each node decides"
+                + " independently.",
             "",
             "Other nodes avoid reading from a node that is marked \"paused\" (see ringpull pause) or \"pressure\" (its"
                 + " host is short of CPU, memory or I/O). A \"cordoned\" node is read as usual, but gets no copies.",
