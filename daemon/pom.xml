@@ -67,7 +67,7 @@
     <!-- The classes are the same for all processors; the native code of each is unpacked below. -->
     <dependency><groupId>software.amazon.cryptools</groupId><artifactId>AmazonCorrettoCryptoProvider</artifactId><version>${accp.version}</version><classifier>linux-x86_64</classifier></dependency>
     <dependency><groupId>com.fasterxml.jackson.core</groupId><artifactId>jackson-databind</artifactId></dependency>
-    <!-- For the command line alone: s3:// (sts: the credentials of roles and of Pods), and archives in artifacts. -->
+    <!-- For s3:// (sts: the credentials of roles and of Pods), and for archives in artifacts. -->
     <dependency>
       <groupId>software.amazon.awssdk</groupId><artifactId>s3</artifactId><version>${aws.version}</version>
       <exclusions>
