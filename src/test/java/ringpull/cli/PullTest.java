@@ -289,6 +289,15 @@ class PullTest extends DaemonFixture {
     }
 
     @Test
+    void aLinkThatCompletesAChunkNowAndThenIsNotStalled() {
+        TransferRate rate = new TransferRate(0, 0);
+        for (int second = 1; second <= 120; second++) {
+            rate.add(Duration.ofSeconds(second).toNanos(), (1 + second / 15L) << 20);
+            assertThat(rate.text(100 << 20)).as("after %d s", second).endsWith(" left");
+        }
+    }
+
+    @Test
     void elsewhereALongTransferGetsALineNowAndThen() {
         StringWriter written = new StringWriter();
         AtomicLong nanos = new AtomicLong();

@@ -120,6 +120,7 @@ class RingQuestionsTest extends LocalRingFixture {
                     .as(command)
                     .isNotZero();
         }
+        assertThat(node.run("pull", refused).err()).containsOnlyOnce("If you trust this");
 
         ring.awaitIdle();
         for (LocalNode each : nodes) {

@@ -9,6 +9,9 @@ final class TransferRate {
     /** The rate is averaged over one to two windows. */
     private static final long WINDOW_NANOS = TimeUnit.SECONDS.toNanos(5);
 
+    /** A window without progress lasts this long, because a slow link completes a chunk only now and then. */
+    private static final long STALL_NANOS = TimeUnit.SECONDS.toNanos(20);
+
     /** No rate is shown before this time, because it would be unreliable. */
     private static final long LEAST_NANOS = TimeUnit.SECONDS.toNanos(1);
 
@@ -28,7 +31,7 @@ final class TransferRate {
     /** Records the total number of bytes received. */
     void add(long nanos, long bytes) {
         last = new Sample(nanos, bytes);
-        if (nanos - next.nanos >= WINDOW_NANOS) {
+        if (nanos - next.nanos >= (bytes == next.bytes ? STALL_NANOS : WINDOW_NANOS)) {
             from = next;
             next = last;
         }

@@ -27,7 +27,9 @@ final class SpeedLimit {
         Comparator<SpeedReply.Stage> byRate = Comparator.comparingLong(SpeedReply.Stage::getBytesPerSecond);
         Optional<SpeedReply.Stage> transport = measured(stages, TRANSPORTS).max(byRate);
         if (transport.isEmpty()) {
-            return reply.setAdvice("no transport works: see ringpull status on both nodes")
+            return reply.setAdvice(
+                            "no transport works: see ringpull status on both nodes. After a timeout, the link may be"
+                                    + " slow or full: repeat when their downloads have ended")
                     .build();
         }
         SpeedReply.Stage slowest = Stream.concat(transport.stream(), measured(stages, LOCAL))

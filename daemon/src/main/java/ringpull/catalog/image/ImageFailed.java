@@ -29,6 +29,9 @@ public final class ImageFailed extends Exception {
 
     /** Builds the message from the subject, the cause, and the advice for this reason, if any. */
     static ImageFailed of(String what, Reason reason, String detail) {
+        if (reason == Reason.FORBIDDEN && !detail.isEmpty()) {
+            return withoutAdvice(what, reason, detail); // each refusal names its own rule or fix
+        }
         return new ImageFailed(reason, what, detail.isEmpty() ? reason.toString() : detail, advice(reason), false);
     }
 
