@@ -13,6 +13,8 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.atomic.AtomicLong;
+import ringpull.cluster.swarm.sim.Scenario;
+import ringpull.cluster.swarm.sim.SwarmSimulation;
 import ringpull.core.pki.RingSecret;
 import ringpull.demo.NodeConfig;
 
@@ -20,6 +22,8 @@ import ringpull.demo.NodeConfig;
 final class Crowd {
     /** Bytes on the wire for each byte of content. */
     private static final double WIRE_OVERHEAD = 1.045;
+
+    private static final int LAYERS_AT_ONCE = 3;
 
     private final Run run;
     private final List<Node> ring = new ArrayList<>();
@@ -51,11 +55,7 @@ final class Crowd {
             String[] shapes = run.text("--shapes", "one").split(",", -1);
             List<CrowdImage> images = new ArrayList<>();
             for (String shape : shapes) {
-                images.add(CrowdImage.write(
-                        origin.www(),
-                        images.size(),
-                        CrowdImage.layerSizes(
-                                shape.replace(":warm", ""), run.size("--size", "96MiB"), run.number("--seed", 1))));
+                images.add(CrowdImage.write(origin.www(), images.size(), layerSizes(shape)));
             }
             startRing(lab, origin, started);
             List<String> rows = new ArrayList<>();
@@ -64,6 +64,10 @@ final class Crowd {
             }
             return "{\"rows\":[" + String.join(",", rows) + "]}";
         }
+    }
+
+    private List<Long> layerSizes(String shape) throws IOException {
+        return CrowdImage.layerSizes(shape.replace(":warm", ""), run.size("--size", "96MiB"), run.number("--seed", 1));
     }
 
     private void startRing(Lab lab, CountedOrigin origin, Started started) throws IOException, InterruptedException {
@@ -114,7 +118,7 @@ final class Crowd {
                 shape, seconds, seconds / ideal, copies, failed.get());
         return Bench.format(
                 "{\"shape\":\"%s\",\"pullers\":%d,\"failed\":%d,\"ideal_s\":%.1f,\"last_s\":%.1f,\"last_over_ideal\":%.2f,"
-                    + "\"registry_copies\":%.2f,\"registry_requests\":%d,\"layers\":%d,%s}",
+                    + "\"registry_copies\":%.2f,\"registry_requests\":%d,\"layers\":%d,%s,%s}",
                 shape,
                 pullers.size(),
                 failed.get(),
@@ -124,7 +128,29 @@ final class Crowd {
                 copies,
                 origin.sent("").requests(),
                 image.layers().size(),
-                costs(before, pullers.size(), image.bytes(), seconds));
+                costs(before, pullers.size(), image.bytes(), seconds),
+                simulate(shape, image.bytes(), isWarm, ideal));
+    }
+
+    /** Returns the figures of {@code swarm-sim} for the same pull, which show how far the simulation can be trusted. */
+    private String simulate(String shape, long bytes, boolean isWarm, double idealSeconds) throws IOException {
+        SwarmSimulation simulation = new SwarmSimulation(Scenario.of(ring.size(), bytes)
+                        .link(contentBytesPerSecond(mbit))
+                        .origin(contentBytesPerSecond(originMbit)))
+                .withBlobs(layerSizes(shape), LAYERS_AT_ONCE)
+                .withHolders(isWarm ? 1 : 0)
+                .startAll();
+        if (!simulation.runUntilHealthyAreDone(100 * idealSeconds + 60)) {
+            throw new IOException("the simulation of " + shape + " did not finish: " + simulation.describe());
+        }
+        double overIdeal = simulation.slowestSeconds() / idealSeconds;
+        double copies = simulation.egress() * WIRE_OVERHEAD;
+        Bench.print("  simulated: %.2f x ideal, %.2f copies from the registry", overIdeal, copies);
+        return Bench.format("\"simulated_over_ideal\":%.2f,\"simulated_copies\":%.2f", overIdeal, copies);
+    }
+
+    private static long contentBytesPerSecond(long mbit) {
+        return Math.round(mbit * 1e6 / 8 / WIRE_OVERHEAD);
     }
 
     private void warm(CrowdImage image, List<Node> pullers) throws IOException, InterruptedException {
@@ -187,7 +213,7 @@ final class Crowd {
                 "--parallel",
                 "--parallel-immediate",
                 "--parallel-max",
-                "3");
+                String.valueOf(LAYERS_AT_ONCE));
         return Measure.secondsSince(start);
     }
 
