@@ -30,6 +30,7 @@ final class BenchNode implements AutoCloseable {
     private static final long WAIT_NANOS_MAX = 900_000_000_000L;
     private static final long POLL_MILLIS = 10;
     private static final long RETRY_MILLIS = 1_000;
+    private static final int LAST_LOG_LINES = 5;
 
     private final Run run;
     private final NodeProcess process;
@@ -131,6 +132,11 @@ final class BenchNode implements AutoCloseable {
     /** Returns the total time that completely received blobs have waited for verification. */
     double verificationSeconds() throws IOException, InterruptedException {
         return process.metric("ringpull_proof_wait_seconds_total", Map.of());
+    }
+
+    String lastLogLines() throws IOException {
+        List<String> lines = Files.readAllLines(process.log());
+        return String.join("\n", lines.subList(Math.max(0, lines.size() - LAST_LOG_LINES), lines.size()));
     }
 
     /** Waits until the daemon sees this many members that are alive and eligible for swarms. */

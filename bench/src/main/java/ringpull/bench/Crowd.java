@@ -230,7 +230,7 @@ final class Crowd {
                 "-H",
                 "Accept: " + CrowdImage.MEDIA_TYPE,
                 "-w",
-                "%{http_code} %{exitcode}\n"));
+                "%{http_code} %{exitcode} after %{time_total} s and %{size_download} bytes: %{url}\n"));
         command.addAll(List.of(options));
         paths.forEach(path -> command.addAll(
                 List.of("-o", "/dev/null", node.daemon.mirror().resolve("/" + path) + "?ns=" + BenchNode.REGISTRY)));
@@ -238,7 +238,15 @@ final class Crowd {
                 .redirectError(ProcessBuilder.Redirect.DISCARD)
                 .start();
         try (var out = curl.inputReader()) {
-            failed.addAndGet(paths.size() - out.lines().filter("200 0"::equals).count());
+            List<String> answers = out.lines().toList();
+            List<String> failures =
+                    answers.stream().filter(line -> !line.startsWith("200 0 ")).toList();
+            failed.addAndGet(paths.size() - answers.size() + failures.size());
+            if (!failures.isEmpty()) {
+                Bench.print(
+                        "%s: HTTP status and curl's exit code %s%n%s",
+                        node.host.name(), failures.getFirst(), node.daemon.lastLogLines());
+            }
         }
         curl.waitFor();
     }
