@@ -87,6 +87,26 @@ class FleetTest {
         assertThat(swarm.egress()).isLessThan(1.15);
     }
 
+    @ParameterizedTest
+    @CsvSource({"1, 1.1, 1", "3, 1.5, 0.4"})
+    void aRackReadsFromOtherRacksOnlyWhileItsOwnHolderIsBusy(int slowdown, double overIdeal, double ownCopies) {
+        Scenario scenario = Scenario.of(15, 1024 * MIB).racks(3);
+        SwarmSimulation swarm = new SwarmSimulation(scenario).withHolders(3);
+        SimulatedNode own = swarm.nodes().getFirst();
+        swarm.nodes().stream()
+                .skip(3)
+                .filter(node -> node.rack().equals(own.rack()))
+                .forEach(swarm::start);
+        swarm.inSeconds(2, () -> own.slowerUpload(slowdown));
+
+        assertThat(swarm.runUntil(100, () -> swarm.doneCount() == 4))
+                .as(swarm.describe())
+                .isTrue();
+        assertThat(swarm.slowestSeconds() / scenario.idealSeconds()).isLessThan(overIdeal);
+        assertThat((double) own.uploadedBytes() / scenario.bytes()).isGreaterThanOrEqualTo(ownCopies);
+        assertThat(swarm.egress()).isLessThan(0.01);
+    }
+
     @Test
     void leasesOnFastLinksDoNotWaitForATick() {
         assertThat(new Fleet(20, 1, 0, 1, 100_000, 6, 128 * MIB, 0, 1).run().seconds())

@@ -57,6 +57,18 @@ final class HolderPool {
     private int failedInVain;
     private long ladder;
 
+    enum Reach {
+        RACK(0),
+        ZONE(1),
+        RING(2);
+
+        final int distance;
+
+        Reach(int distance) {
+            this.distance = distance;
+        }
+    }
+
     /** The state of one holder. */
     static final class Holder {
         final MemberId id;
@@ -225,14 +237,14 @@ final class HolderPool {
     /**
      * Returns the holder with the fewest reads, or null if each has its {@code readsMax} or is paused.
      *
-     * @param nearestOnly whether to ignore holders that are farther away than the nearest
+     * @param reach how far away a holder may be, unless it is one of the nearest
      */
     @Nullable
-    Holder leastUsed(ToIntFunction<Holder> readsMax, boolean nearestOnly) {
+    Holder leastUsed(ToIntFunction<Holder> readsMax, Reach reach) {
         Holder best = null;
         for (int i = 0; i < Math.min(WIDTH_MAX, usable.size()); i++) {
             Holder holder = usable.get(i);
-            if (holder.distance > usable.getFirst().distance && (nearestOnly || i >= WIDTH_MIN)) {
+            if (holder.distance > usable.getFirst().distance && (holder.distance > reach.distance || i >= WIDTH_MIN)) {
                 break;
             }
             if ((best == null || holder.reads < best.reads)

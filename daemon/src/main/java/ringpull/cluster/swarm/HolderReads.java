@@ -60,6 +60,7 @@ final class HolderReads {
     private final HolderPool holders;
     private final int runChunks;
     private final double starvedShare;
+    private final long createdAtNanos;
     private final Map<Long, Read> reads = new LinkedHashMap<>();
 
     private final ChunkRate rate = new ChunkRate();
@@ -93,8 +94,9 @@ final class HolderReads {
         this.holders = holders;
         runChunks = exchange.chunks() < LARGE_BLOB_CHUNKS ? RUN_CHUNKS : 2 * RUN_CHUNKS;
         starvedShare = context.random().nextDouble();
-        fedAtNanos = context.nowNanos();
-        dataAtNanos = fedAtNanos;
+        createdAtNanos = context.nowNanos();
+        fedAtNanos = createdAtNanos;
+        dataAtNanos = createdAtNanos;
     }
 
     boolean has(long read) {
@@ -137,7 +139,7 @@ final class HolderReads {
         int readsMax = Math.clamp(
                 exchange.rate().chunksIn(DIRECT_READ_NANOS, context.nowNanos()), DIRECT_READS_MIN, DIRECT_READS_MAX);
         while (!exchange.hereOrComing().full()) {
-            HolderPool.Holder from = holders.leastUsed(this::directReadsMax, false);
+            HolderPool.Holder from = holders.leastUsed(this::directReadsMax, HolderPool.Reach.RING);
             if (from == null || expected().count() >= readsMax) {
                 return;
             }
@@ -174,7 +176,7 @@ final class HolderReads {
             for (int first = exchange.hereOrComing().nextClear(run.first());
                     first < run.end();
                     first = exchange.hereOrComing().nextClear(first)) {
-                HolderPool.Holder from = holders.leastUsed(_ -> READS_PER_HOLDER_MAX, true);
+                HolderPool.Holder from = holders.leastUsed(_ -> READS_PER_HOLDER_MAX, reachOfLeases());
                 if (from == null || readsOf(run) >= readsPerLease(leased.size())) {
                     break;
                 }
@@ -185,6 +187,18 @@ final class HolderReads {
             }
         }
         return false;
+    }
+
+    /**
+     * The only holder in a rack may be a node that is ahead of the others, and uses most of its link to pass later blobs on to other racks.
+     * If the rack read from it alone, it would fall further behind with each blob.
+     */
+    private HolderPool.Reach reachOfLeases() {
+        boolean isMeasured =
+                context.nowNanos() - createdAtNanos > context.timeouts().nanos(Wait.SLOW_READ);
+        return isMeasured && context.link().isUnderused(context.nowNanos())
+                ? HolderPool.Reach.ZONE
+                : HolderPool.Reach.RACK;
     }
 
     private int readsOf(ChunkRun run) {
@@ -238,7 +252,7 @@ final class HolderReads {
         // At the end, the last chunks may all be on their way from a slow neighbour.
         ChunkBits skipped = exchange.hereOrComing().full() ? exchange.here() : exchange.hereOrComing();
         int first = nextNotIn(skipped, anywhere);
-        HolderPool.Holder from = holders.leastUsed(_ -> 1, true);
+        HolderPool.Holder from = holders.leastUsed(_ -> 1, HolderPool.Reach.RACK);
         if (first < exchange.chunks() && from != null && mayDisplaceReadsOf(first)) {
             read(from, first, first + starvedChunks, Purpose.STARVED);
             hasStarved = true;

@@ -22,9 +22,12 @@ final class LinkWindow {
 
     private static final long FAST_NANOS = 4 * SwarmLimits.MILLIS;
 
+    private static final double UNDERUSED_SHARE = 0.7;
+
     private final ChunkRate rate = new ChunkRate();
     private final Map<MemberId, Integer> byMember = new HashMap<>();
     private int reads;
+    private double bestPerSecond;
 
     /** The mean time from a request to its first chunk; 0 until it is measured. */
     private long delayNanos;
@@ -45,6 +48,12 @@ final class LinkWindow {
     /** Records chunks from any source. */
     void received(int chunks, long nowNanos) {
         rate.received(chunks, nowNanos);
+        bestPerSecond = Math.max(bestPerSecond, rate.perSecond(nowNanos));
+    }
+
+    /** Returns whether the link has carried much more than it does now. */
+    boolean isUnderused(long nowNanos) {
+        return rate.perSecond(nowNanos) < UNDERUSED_SHARE * bestPerSecond;
     }
 
     void delayed(long nanos) {
