@@ -1,5 +1,6 @@
 package ringpull.cluster.swarm.sim;
 
+import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import ringpull.core.blob.Chunk;
@@ -8,10 +9,8 @@ import ringpull.core.blob.Digest;
 /** @param announced the holders that the ring knows */
 record SimulatedBlob(Digest digest, long bytes, List<SimulatedNode> announced) {
     static SimulatedBlob of(long bytes, long number) {
-        return new SimulatedBlob(
-                bytes == 0 ? Digest.of(new byte[0]) : Digest.parse(String.format("sha256:%064x", number)),
-                bytes,
-                new ArrayList<>());
+        String content = bytes == 0 ? "" : Long.toString(number);
+        return new SimulatedBlob(Digest.of(content.getBytes(StandardCharsets.UTF_8)), bytes, new ArrayList<>());
     }
 
     int chunks() {
