@@ -23,6 +23,7 @@ import ringpull.v1.StatusReply;
  * @param socket the daemon's control socket
  */
 record LocalDaemon(Path socket, PrintWriter out) {
+    private static final String SEEDS = "[ring] seeds";
     private static final long POLL_MILLIS = 200;
     private static final long CHECK_MILLIS = 1_000;
 
@@ -59,7 +60,8 @@ record LocalDaemon(Path socket, PrintWriter out) {
             }
             reply.getWarningsList().forEach(out::println);
             return reply.getNeedRestartCount() == 0
-                    && !reply.getAppliedList().contains("[ring] seeds")
+                    && !reply.getChangedSinceStartList().contains(SEEDS)
+                    && !reply.getAppliedList().contains(SEEDS) // a daemon of 0.3.0 has only this list
                     && Files.isSameFile(Path.of(reply.getFile()), config);
         } catch (IOException e) {
             return false; // the daemon is of a release without reloads, or was started without this file

@@ -188,6 +188,7 @@ final class LiveConfig {
                 .addAllApplied(applied)
                 .addAllNeedRestart(needRestart(next))
                 .addAllWarnings(warnings)
+                .addAllChangedSinceStart(started.differences(next))
                 .build();
     }
 
