@@ -7,6 +7,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import ringpull.cluster.ring.MemberId;
 import ringpull.core.limits.Wait;
@@ -113,7 +114,7 @@ final class Mesh {
                 && !banned.contains(id)
                 && context.isOutside(rack, id)
                 && neighbours.size() - inRack >= CROSS_RACK_NEIGHBOURS_WANTED
-                && !isFirstOfRackInZone(id)) {
+                && !isOfWantedRack(id)) {
             Optional<Neighbour> idle = neighbours.stream()
                     .filter(other -> other.crossRack && other.chunksInFlight == 0 && !other.has.full())
                     .filter(other -> context.nowNanos() - other.activeAtNanos
@@ -127,10 +128,12 @@ final class Mesh {
         return takes(id);
     }
 
-    private boolean isFirstOfRackInZone(MemberId id) {
+    /** Returns whether a member would be the first neighbour in its rack. Those that have contacted this node may all be in a few racks. */
+    private boolean isOfWantedRack(MemberId id) {
         String other = context.ranking().rackOf(id);
-        return Ranking.areInOneZone(rack, other)
-                && neighbours.stream().noneMatch(neighbour -> neighbour.rack.equals(other));
+        Set<String> known = neighbours.stream().map(neighbour -> neighbour.rack).collect(Collectors.toSet());
+        return !known.contains(other)
+                && (known.size() <= CROSS_RACK_NEIGHBOURS_WANTED || Ranking.areInOneZone(rack, other));
     }
 
     /** Records additional chunks that a neighbour has announced. */

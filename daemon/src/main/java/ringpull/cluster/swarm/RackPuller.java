@@ -20,7 +20,8 @@ import ringpull.cluster.ring.MemberId;
  */
 final class RackPuller {
     private static final int CONTACTS_PER_REPORT = 8;
-    private static final int CONTACTS_PER_GRANT = 4;
+    private static final int CONTACTS_PER_GRANT = 12;
+    private static final int IN_ZONE_PER_GRANT = 4;
     private static final int CONTACTS_MAX = 16;
 
     private final SwarmContext context;
@@ -115,15 +116,16 @@ final class RackPuller {
         return new ChunkBits(book == null ? 0 : book.chunks());
     }
 
-    /** Returns a small random sample of members of other racks, and one of those in this zone. */
+    /** Returns a random sample of members of other racks, which begins with some in this zone. */
     List<MemberId> contacts() {
         List<MemberId> some = new ArrayList<>(contacts);
         Collections.shuffle(some, Random.from(context.random()));
         Stream<MemberId> inZone = some.stream()
                 .filter(member ->
                         Ranking.areInOneZone(blob.scope(), context.ranking().rackOf(member)));
-        return Stream.concat(inZone.limit(CONTACTS_PER_GRANT), some.stream().limit(CONTACTS_PER_GRANT))
+        return Stream.concat(inZone.limit(IN_ZONE_PER_GRANT), some.stream())
                 .distinct()
+                .limit(CONTACTS_PER_GRANT)
                 .toList();
     }
 
