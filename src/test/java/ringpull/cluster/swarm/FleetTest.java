@@ -64,6 +64,25 @@ class FleetTest {
         assertThat(swarm.runUntilHealthyAreDone(3.5)).as(swarm.describe()).isTrue();
     }
 
+    @ParameterizedTest
+    @ValueSource(ints = {2, 8})
+    void slowPullerThatIsFirstInItsRackDoesNotKeepItsLeases(int perRack) {
+        SwarmSimulation swarm = new SwarmSimulation(Scenario.of(2 * perRack, 256 * MIB)
+                .link(10 * Scenario.GIGABIT)
+                .origin(10 * Scenario.GIGABIT)
+                .racks(2)
+                .seed(2));
+        SimulatedNode slow = swarm.nodes().getLast();
+        slow.slower(200);
+        for (SimulatedNode node : swarm.nodes()) {
+            boolean isLate = node != slow && node.rack().equals(slow.rack());
+            swarm.inSeconds(isLate ? 0.4 : 0, () -> swarm.start(node));
+        }
+
+        assertThat(swarm.runUntilHealthyAreDone(4)).as(swarm.describe()).isTrue();
+        assertThat(swarm.egress()).isLessThan(1.15);
+    }
+
     @Test
     void theSwarmDoesNotWaitForAFinishedPullerThatItHasFoundSlow() {
         SwarmSimulation swarm = new SwarmSimulation(Scenario.of(4, 8 * MIB));

@@ -2,6 +2,7 @@ package ringpull.cluster.swarm;
 
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -16,7 +17,7 @@ import ringpull.core.limits.Wait;
  * large at first and shrink towards the end, so that all pullers finish together regardless of their speed.
  */
 final class LeaseBook {
-    /** Minimum number of remaining chunks for a lease to be worth splitting. */
+    /** Minimum number of remaining chunks for a lease to be worth splitting or moving. The chunks that are in flight cross the link twice. */
     private static final int DIVIDED_CHUNKS_MIN = 4;
 
     private static final int OVER_SHARE_FACTOR = 2;
@@ -294,6 +295,20 @@ final class LeaseBook {
             }
         }
         return owners;
+    }
+
+    /**
+     * Returns a cross-rack lease to take away for a puller, from one that has at least two more. The first member of a rack gets all its
+     * leases. It would have to upload all those chunks, and if it is slow, the others never get far enough ahead for that to show.
+     */
+    @Nullable
+    GrantedLease surplusAcrossRacks(PullerRecord puller) {
+        return leases.values().stream()
+                .filter(lease -> lease.kind == RunLease.Kind.CROSS_RACK
+                        && lease.end - lease.next >= DIVIDED_CHUNKS_MIN
+                        && lease.puller.leases.size() > puller.leases.size() + 1)
+                .max(Comparator.comparingInt(lease -> lease.next))
+                .orElse(null);
     }
 
     /** The reported progress can be one interval old, or more under load. Chunks that were read since then would be read twice. */

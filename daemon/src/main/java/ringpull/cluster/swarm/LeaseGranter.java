@@ -244,11 +244,18 @@ final class LeaseGranter {
     }
 
     private boolean leaseFromOtherRacks(LeaseBook book, PullerRecord puller, long id) {
-        if (rackPuller == null
-                || book.count(RunLease.Kind.CROSS_RACK) >= CROSS_RACK_LEASES_MAX
-                || book.nextFree(rackPuller.inOtherRacks(), 0) < 0
-                || !isNextAcrossRacks(book, puller)) {
+        if (rackPuller == null) {
             return false;
+        }
+        boolean isFree = book.count(RunLease.Kind.CROSS_RACK) < CROSS_RACK_LEASES_MAX
+                && book.nextFree(rackPuller.inOtherRacks(), 0) >= 0;
+        GrantedLease surplus = isFree ? null : book.surplusAcrossRacks(puller);
+        if ((!isFree && surplus == null) || !isNextAcrossRacks(book, puller)) {
+            return false;
+        }
+        if (surplus != null) {
+            book.end(surplus, context.nowNanos());
+            grants.send(surplus.puller);
         }
         int missing = book.chunks() - book.covered().count();
         int sharers = Math.min(CROSS_RACK_SHARERS, blob.pullers().size());
