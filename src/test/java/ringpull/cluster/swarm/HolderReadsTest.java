@@ -154,6 +154,21 @@ class HolderReadsTest {
         assertThat(context.takeEffects()).hasSize(2).allMatch(SwarmEffect.ReadHolder.class::isInstance);
     }
 
+    @Test
+    void aLeaseDoesNotWaitUntilOtherBlobsAreComplete() {
+        List<ChunkRun> leases = List.of(new ChunkRun(0, 1));
+        HolderReads waiting = readsInMeshOfSix(digest(3));
+        readsInMeshOfSix(digest(2)).readLeases(leases);
+        assertThat(waiting.readLeases(leases)).isTrue();
+
+        context.link().received(31, context.nowNanos());
+        assertThat(waiting.readLeases(leases)).isTrue();
+        context.takeEffects();
+        context.link().received(1, context.nowNanos());
+        assertThat(waiting.readLeases(leases)).isFalse();
+        assertThat(context.takeEffects()).singleElement().isInstanceOf(SwarmEffect.ReadHolder.class);
+    }
+
     private HolderReads readsInMeshOfSix(Digest blob) {
         ChunkExchange chunks = new ChunkExchange(context, blob, 2, new Mesh(context, "", 2));
         IntStream.range(10, 16).forEach(i -> chunks.connect(member(i)));

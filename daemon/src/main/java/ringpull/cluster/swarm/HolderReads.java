@@ -41,6 +41,9 @@ final class HolderReads {
     /** Number of reads, from all pullers together, that keep a holder's link busy. */
     private static final int READS_TO_FILL_LINK = 6;
 
+    /** A read waits for other blobs until so many chunks have arrived. They could otherwise keep the holder busy until they are complete. */
+    private static final int TURN_CHUNKS = 32;
+
     /** A random part of this time is added per puller, so that the pullers of a large swarm do not all read at once. */
     private static final long STARVED_PER_PULLER_NANOS = 250 * SwarmLimits.MILLIS;
 
@@ -70,6 +73,9 @@ final class HolderReads {
     private long fedAtNanos;
     private int starvedChunks = 1;
     private boolean hasStarved;
+
+    /** The link's total at which a waiting read starts. */
+    private long turnAtChunks = Long.MAX_VALUE;
 
     private enum Purpose {
         DIRECT,
@@ -181,8 +187,10 @@ final class HolderReads {
                     break;
                 }
                 if (isBusyWithOtherBlobs(from)) {
+                    turnAtChunks = Math.min(turnAtChunks, context.link().total() + TURN_CHUNKS);
                     return true;
                 }
+                turnAtChunks = Long.MAX_VALUE;
                 read(from, first, Math.min(run.end(), first + runChunks), Purpose.LEASE);
             }
         }
@@ -226,7 +234,9 @@ final class HolderReads {
     private boolean isBusyWithOtherBlobs(HolderPool.Holder holder) {
         int readsMax =
                 Math.max(1, READS_TO_FILL_LINK / (exchange.mesh().neighbours().size() + 1));
-        return holder.reads == 0 && context.readsFrom(holder.id) >= readsMax;
+        return holder.reads == 0
+                && context.readsFrom(holder.id) >= readsMax
+                && context.link().total() < turnAtChunks;
     }
 
     /** Returns the time at which the latest read was started. */

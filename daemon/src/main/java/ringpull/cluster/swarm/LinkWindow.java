@@ -24,9 +24,13 @@ final class LinkWindow {
 
     private static final double UNDERUSED_SHARE = 0.7;
 
+    /** The rate falls to this share after about seven idle seconds. The best rate of an earlier job says little about the next. */
+    private static final double IDLE_SHARE = 0.001;
+
     private final ChunkRate rate = new ChunkRate();
     private final Map<MemberId, Integer> byMember = new HashMap<>();
     private int reads;
+    private long total;
     private double bestPerSecond;
 
     /** The mean time from a request to its first chunk; 0 until it is measured. */
@@ -47,11 +51,18 @@ final class LinkWindow {
 
     /** Records chunks from any source. */
     void received(int chunks, long nowNanos) {
+        boolean isResumed = rate.perSecond(nowNanos) < IDLE_SHARE * bestPerSecond;
         rate.received(chunks, nowNanos);
-        bestPerSecond = Math.max(bestPerSecond, rate.perSecond(nowNanos));
+        total += chunks;
+        bestPerSecond = Math.max(isResumed ? 0 : bestPerSecond, rate.perSecond(nowNanos));
     }
 
-    /** Returns whether the link has carried much more than it does now. */
+    /** Returns the number of chunks that have arrived so far. */
+    long total() {
+        return total;
+    }
+
+    /** Returns whether the link has carried much more during this job than it does now. */
     boolean isUnderused(long nowNanos) {
         return rate.perSecond(nowNanos) < UNDERUSED_SHARE * bestPerSecond;
     }
