@@ -2,6 +2,7 @@ package ringpull.cluster.swarm;
 
 import com.google.common.collect.Comparators;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -202,9 +203,11 @@ final class GrantSender {
         Set<MemberId> chosen = new LinkedHashSet<>();
         if (rackPuller != null
                 && (puller.report.neighbourCount() < SwarmLimits.NEIGHBOURS_WANTED || !puller.leases.isEmpty())) {
-            chosen.addAll(rackPuller.contacts());
+            chosen.addAll(rackPuller.contacts(puller));
         }
         boolean takesAll = wanted > 0 && pullers.size() <= most + 1;
+        // Beside the contacts, a grant may not have room for all.
+        int first = takesAll && !chosen.isEmpty() ? context.random().nextInt(pullers.size()) : 0;
         if (wanted > 0 && !takesAll && !puller.hasUsualNeighbours) {
             puller.hasUsualNeighbours = true;
             pullers = usualNeighbours(puller, pullers, wanted);
@@ -212,7 +215,8 @@ final class GrantSender {
         }
         int draws = takesAll ? pullers.size() : 2 * wanted;
         for (int i = 0; i < draws && chosen.size() < SwarmLimits.MEMBERS_PER_MESSAGE; i++) {
-            PullerRecord other = pullers.get(takesAll ? i : context.random().nextInt(pullers.size()));
+            PullerRecord other = pullers.get(
+                    takesAll ? (first + i) % draws : context.random().nextInt(pullers.size()));
             List<MemberId> contacts = other.report.contacts();
             if (other != puller && !contacts.isEmpty()) {
                 chosen.add(contacts.get(context.random().nextInt(contacts.size())));
@@ -242,9 +246,11 @@ final class GrantSender {
                         Comparator.comparingLong(other -> Ranking.mix(other.id.hashCode() ^ puller.id.hashCode(), 0))));
     }
 
-    /** Picks a random contact in each other rack, for a rack's home. */
+    /** Picks a random contact in each other rack, or in as many as a grant holds, for a rack's home. */
     private List<MemberId> oneOfEachRack(PullerRecord puller) {
-        return blob.pullers().stream()
+        List<PullerRecord> racks = new ArrayList<>(blob.pullers());
+        Collections.shuffle(racks, context.random());
+        return racks.stream()
                 .filter(other -> other != puller
                         && !other.isRetired
                         && !other.report.contacts().isEmpty())

@@ -194,6 +194,7 @@ final class HolderReads {
                 read(from, first, Math.min(run.end(), first + runChunks), Purpose.LEASE);
             }
         }
+        turnAtChunks = Long.MAX_VALUE;
         return false;
     }
 

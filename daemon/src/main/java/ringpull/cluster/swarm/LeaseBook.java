@@ -302,10 +302,11 @@ final class LeaseBook {
      * leases. It would have to upload all those chunks, and if it is slow, the others never get far enough ahead for that to show.
      */
     @Nullable
-    GrantedLease surplusAcrossRacks(PullerRecord puller) {
+    GrantedLease surplusAcrossRacks(PullerRecord puller, ChunkBits inOtherRacks) {
         return leases.values().stream()
                 .filter(lease -> lease.kind == RunLease.Kind.CROSS_RACK
                         && lease.end - lease.next >= DIVIDED_CHUNKS_MIN
+                        && inOtherRacks.get(lease.next)
                         && lease.puller.leases.size() > puller.leases.size() + 1)
                 .max(Comparator.comparingInt(lease -> lease.next))
                 .orElse(null);

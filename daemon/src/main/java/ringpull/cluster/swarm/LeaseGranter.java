@@ -249,7 +249,7 @@ final class LeaseGranter {
         }
         boolean isFree = book.count(RunLease.Kind.CROSS_RACK) < CROSS_RACK_LEASES_MAX
                 && book.nextFree(rackPuller.inOtherRacks(), 0) >= 0;
-        GrantedLease surplus = isFree ? null : book.surplusAcrossRacks(puller);
+        GrantedLease surplus = isFree ? null : book.surplusAcrossRacks(puller, rackPuller.inOtherRacks());
         if ((!isFree && surplus == null) || !isNextAcrossRacks(book, puller)) {
             return false;
         }

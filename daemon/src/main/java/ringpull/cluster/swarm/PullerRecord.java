@@ -1,8 +1,10 @@
 package ringpull.cluster.swarm;
 
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import ringpull.cluster.ring.MemberId;
 
 /** A home's record of one puller, or of a rack that acts as one: its latest report and its leases. */
@@ -20,6 +22,10 @@ final class PullerRecord {
 
     final MemberId id;
     final Map<Long, GrantedLease> leases = new LinkedHashMap<>();
+
+    /** The other racks of which it has been sent a member. */
+    final Set<String> namedRacks = new HashSet<>();
+
     PullMessage.Report report;
     long reportedAtNanos;
     boolean isRefusedByOrigin;

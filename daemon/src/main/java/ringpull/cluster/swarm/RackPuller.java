@@ -1,5 +1,6 @@
 package ringpull.cluster.swarm;
 
+import com.google.common.collect.Iterables;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.LinkedHashMap;
@@ -10,7 +11,6 @@ import java.util.OptionalInt;
 import java.util.Random;
 import java.util.Set;
 import java.util.stream.IntStream;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import ringpull.cluster.ring.MemberId;
 
@@ -20,8 +20,7 @@ import ringpull.cluster.ring.MemberId;
  */
 final class RackPuller {
     private static final int CONTACTS_PER_REPORT = 8;
-    private static final int CONTACTS_PER_GRANT = 12;
-    private static final int IN_ZONE_PER_GRANT = 4;
+    private static final int CONTACTS_PER_GRANT = 4;
     private static final int CONTACTS_MAX = 16;
 
     private final SwarmContext context;
@@ -116,17 +115,27 @@ final class RackPuller {
         return new ChunkBits(book == null ? 0 : book.chunks());
     }
 
-    /** Returns a random sample of members of other racks, which begins with some in this zone. */
-    List<MemberId> contacts() {
+    /**
+     * Returns members of other racks for a puller: a small random sample, one of those in this zone, and one member of each rack that is new
+     * to it. Larger samples would cause many hellos, and make pullers of 0.3.0 replace their neighbours.
+     */
+    List<MemberId> contacts(PullerRecord puller) {
         List<MemberId> some = new ArrayList<>(contacts);
         Collections.shuffle(some, Random.from(context.random()));
-        Stream<MemberId> inZone = some.stream()
+        Set<MemberId> chosen = new LinkedHashSet<>();
+        some.stream()
                 .filter(member ->
-                        Ranking.areInOneZone(blob.scope(), context.ranking().rackOf(member)));
-        return Stream.concat(inZone.limit(IN_ZONE_PER_GRANT), some.stream())
-                .distinct()
+                        Ranking.areInOneZone(blob.scope(), context.ranking().rackOf(member)))
                 .limit(CONTACTS_PER_GRANT)
-                .toList();
+                .forEach(chosen::add);
+        some.stream().limit(CONTACTS_PER_GRANT).forEach(chosen::add);
+        for (MemberId member : Iterables.concat(List.copyOf(chosen), some)) {
+            if (puller.namedRacks.size() < CONTACTS_MAX
+                    && puller.namedRacks.add(context.ranking().rackOf(member))) {
+                chosen.add(member);
+            }
+        }
+        return List.copyOf(chosen);
     }
 
     /** Schedules an early report, because a puller is waiting for a lease and none is available. */
