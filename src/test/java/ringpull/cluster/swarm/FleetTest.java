@@ -24,6 +24,15 @@ class FleetTest {
         assertThat(result.overIdeal()).isLessThan(1.6);
     }
 
+    @ParameterizedTest
+    @CsvSource({"14, 0", "13, 1"})
+    void aSmallMeshOnSlowLinksPassesChunksOn(int pullers, int holders) {
+        assertThat(new Fleet(pullers, holders, 0, 1, 20, 1, 96 * MIB, 0, 1)
+                        .run()
+                        .overIdeal())
+                .isLessThan(1.21);
+    }
+
     @Test
     void pullersWaitForAnOriginThatNeedsHalfAMinuteForEachChunk() {
         SwarmSimulation swarm = new SwarmSimulation(Scenario.of(20, 8 * MIB).origin(100_000)).startAll();
@@ -133,7 +142,7 @@ class FleetTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"0, 24, 4, 1.7", "0, 6, 16, 1.7", "1, 24, 4, 1.5"})
+    @CsvSource({"0, 24, 4, 1.7", "0, 6, 16, 1.7", "1, 24, 4, 1.35"})
     void smallShardsAreRelayedOnSlowLinks(int holders, int shards, int mib, double overIdeal) {
         assertThat(new Fleet(8, holders, 0, 1, 80, shards, mib * MIB, 0, 1)
                         .run()

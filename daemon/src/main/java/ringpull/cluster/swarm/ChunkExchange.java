@@ -65,6 +65,11 @@ final class ChunkExchange {
         return here.size();
     }
 
+    /** Returns whether a chunk is known to have the full size. The last one may be tiny, and its time then says nothing about a link. */
+    boolean isWhole(int chunk) {
+        return chunk < chunks() - 1;
+    }
+
     Mesh mesh() {
         return mesh;
     }

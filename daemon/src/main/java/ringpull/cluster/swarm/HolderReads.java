@@ -354,8 +354,7 @@ final class HolderReads {
         Read read = reads.remove(id);
         if (read != null) {
             release(read);
-            if (outcome == SwarmEvent.Outcome.DONE
-                    && read.run.first() < exchange.chunks() - 1) { // the last chunk may be tiny
+            if (outcome == SwarmEvent.Outcome.DONE && exchange.isWhole(read.run.first())) {
                 read.from.nanosPerChunk = (context.nowNanos() - read.startedAtNanos) / read.run.count();
             }
             holders.readEnded(read.from, outcome);

@@ -71,6 +71,13 @@ final class LinkWindow {
         delayNanos += (Math.min(nanos, 3 * SLOW_NANOS) - delayNanos) / (delayNanos == 0 ? 1 : 4);
     }
 
+    /** Records how long a blob's first chunk took from any source. It counts only until a neighbour has been measured. */
+    void firstChunkDelayed(long nanos) {
+        if (delayNanos == 0) {
+            delayed(nanos);
+        }
+    }
+
     boolean isSlow() {
         return delayNanos > SLOW_NANOS;
     }

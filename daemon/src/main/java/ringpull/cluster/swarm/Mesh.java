@@ -15,9 +15,10 @@ import ringpull.core.limits.Wait;
 /** The neighbours that exchange chunks of one blob with this node, and how many of them have each chunk. */
 final class Mesh {
     private static final int CROSS_RACK_NEIGHBOURS_WANTED = 16;
-    /** In a mesh of at most this size, every puller reads a part for the others, and none refuses a read. */
+    /** In a mesh of at most this size, every puller reads a part for the others. */
     static final int SMALL_NEIGHBOURS_MAX = SwarmLimits.STREAMS_PER_BLOB - 1;
 
+    private static final int SLOW_LINK_READERS_MAX = 8;
     private static final int RELAYED_CHUNKS_MAX = 48;
 
     private final SwarmContext context;
@@ -62,6 +63,11 @@ final class Mesh {
 
     boolean isSmall() {
         return neighbours.size() <= SMALL_NEIGHBOURS_MAX;
+    }
+
+    /** Returns whether a new chunk would reach its first reader late, if all neighbours could read it at once. */
+    boolean isCrowded() {
+        return !isSmall() || (inRack > SLOW_LINK_READERS_MAX && context.link().isSlow());
     }
 
     /**

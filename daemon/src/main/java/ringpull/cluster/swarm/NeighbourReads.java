@@ -129,10 +129,10 @@ final class NeighbourReads {
         }
     }
 
-    /** Limits the reads that this node serves, once its mesh has been large or has needed relays. */
+    /** Limits the reads that this node serves, once its mesh has been crowded or has needed relays. */
     private void limitUploads() {
         int wanted = mesh.needsRelays() ? Uploads.READS_FOR_RELAYS : ReadWindow.uploads(connections);
-        if (wanted != uploads && (uploads > 0 || !mesh.isSmall() || mesh.needsRelays())) {
+        if (wanted != uploads && (uploads > 0 || mesh.isCrowded() || mesh.needsRelays())) {
             uploads = wanted;
             context.emit(new SwarmEffect.LimitUploads(digest, uploads));
         }
@@ -197,7 +197,7 @@ final class NeighbourReads {
 
     /**
      * Returns whether this node has reached its limit of concurrent reads from a neighbour, across all blobs. In a small
-     * mesh no read is refused, and in a large one on fast links few are, so the readers keep the queues short themselves.
+     * mesh, and on fast links, few reads are refused, so the readers keep the queues short themselves.
      * The limit also applies to a neighbour with
      * the complete blob while any other is incomplete: otherwise all nodes would read the same chunks from it and none from
      * each other.
@@ -311,7 +311,9 @@ final class NeighbourReads {
         if (!read.hasBegun && !read.from.crossRack) {
             read.hasBegun = true; // time only the first chunk; the rest follow immediately
             window.delayed(context.nowNanos() - read.askedAtNanos);
-            context.link().delayed(context.nowNanos() - read.askedAtNanos);
+            if (exchange.isWhole(run.first())) {
+                context.link().delayed(context.nowNanos() - read.askedAtNanos);
+            }
         }
         window.received(run.count(), context.nowNanos());
         arrived(read, Math.min(run.count(), read.left));
