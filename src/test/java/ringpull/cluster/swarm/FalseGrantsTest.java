@@ -40,13 +40,18 @@ class FalseGrantsTest {
     }
 
     private static PullMessage.Grant grant(PullMessage.Report report, long sizeBytes, RunLease... leases) {
+        return grant(report, sizeBytes, List.of(), leases);
+    }
+
+    private static PullMessage.Grant grant(
+            PullMessage.Report report, long sizeBytes, List<MemberId> neighbours, RunLease... leases) {
         return new PullMessage.Grant(
                 BLOB,
                 "",
                 report.nonce(),
                 sizeBytes,
                 List.of(leases),
-                List.of(),
+                neighbours,
                 new PullerCounts(1, 0, 0),
                 SECONDS,
                 List.of(),
@@ -77,6 +82,21 @@ class FalseGrantsTest {
         assertThat(messages(ring.passes(2 * SECONDS), PullMessage.Report.class))
                 .isNotEmpty()
                 .allSatisfy(next -> assertThat(next.leases()).allMatch(lease -> lease.end() <= CHUNKS));
+    }
+
+    /** The named member may have left the swarm, and would be named again in each grant. */
+    @Test
+    void readsFromAHolderContinueUntilANamedNeighbourAnswers() {
+        PullMessage.Report report = starts(CHUNKS * (long) Chunk.SIZE_BYTES);
+        ring.happens(new SwarmEvent.Opened(BLOB, List.of()));
+        ring.happens(new SwarmEvent.HoldersChanged(BLOB, new HolderSet(Map.of(member(2), 0), 1)));
+        assertThat(ring.hears(HOME, grant(report, -1))).anyMatch(SwarmEffect.ReadHolder.class::isInstance);
+
+        assertThat(ring.hears(HOME, grant(report, -1, List.of(member(3)))))
+                .singleElement()
+                .isInstanceOf(SwarmEffect.Send.class);
+        assertThat(ring.hears(member(3), new PullMessage.Hello(BLOB, false, List.of(), List.of(), 0)))
+                .anyMatch(SwarmEffect.Cancel.class::isInstance);
     }
 
     /** The origin says in the end that the blob is smaller than the lease. */

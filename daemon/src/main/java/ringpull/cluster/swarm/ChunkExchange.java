@@ -235,6 +235,7 @@ final class ChunkExchange {
         } else if (hello.reply()) {
             mesh.forgetHave(neighbour); // the neighbour may have restarted its pull
         }
+        neighbour.hasSentHello = true;
         neighbour.ladder = hello.ladder();
         learnStatements(hello.statements());
         mesh.learnHave(neighbour, hello.have());

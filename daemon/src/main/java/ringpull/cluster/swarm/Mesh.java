@@ -61,6 +61,16 @@ final class Mesh {
         return neighbours.stream().allMatch(neighbour -> neighbour.has.full());
     }
 
+    /** Returns whether any neighbour has confirmed that it is in the swarm. */
+    boolean hasAnswered() {
+        for (Neighbour neighbour : neighbours) {
+            if (neighbour.hasSentHello) {
+                return true;
+            }
+        }
+        return false;
+    }
+
     boolean isSmall() {
         return neighbours.size() <= SMALL_NEIGHBOURS_MAX;
     }

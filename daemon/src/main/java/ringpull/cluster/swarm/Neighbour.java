@@ -33,6 +33,8 @@ final class Neighbour {
     /** Whether this node has sent it a hello with its held chunks. */
     boolean hasOurHello;
 
+    boolean hasSentHello;
+
     /** Time of the last message or data received from it. */
     long activeAtNanos;
 

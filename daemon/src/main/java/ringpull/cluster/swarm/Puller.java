@@ -101,9 +101,14 @@ final class Puller {
         return isShared
                         && holders.servesLeases()
                         && pullers != null
-                        && (hasNeighbours() || holders.isOutnumberedBy(pullers))
+                        && (isExchanging() || holders.isOutnumberedBy(pullers))
                 ? Mode.HOLDER_LEASES
                 : Mode.DIRECT;
+    }
+
+    /** A member that the home names may have left long ago. If it counted, each grant would cancel the direct reads. */
+    private boolean isExchanging() {
+        return transfers == null ? hasNeighbours() : transfers.exchange.mesh().hasAnswered();
     }
 
     /** Must be called when the holders or the number of pullers may have changed. */
