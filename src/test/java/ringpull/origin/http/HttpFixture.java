@@ -45,7 +45,7 @@ public abstract class HttpFixture {
     protected final Map<String, String> names = new HashMap<>();
 
     protected final List<Duration> pauses = new ArrayList<>();
-    protected Instant now = Instant.parse("2026-01-01T00:00:00Z");
+    protected volatile Instant now = Instant.parse("2026-01-01T00:00:00Z");
     protected InstantSource clock = () -> now;
     protected Timeouts timeouts = Timeouts.STRETCHED;
     protected Proxies proxies = Proxies.NONE;

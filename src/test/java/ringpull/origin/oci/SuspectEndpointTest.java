@@ -1,9 +1,14 @@
 package ringpull.origin.oci;
 
+import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.google.common.util.concurrent.Uninterruptibles;
+import java.nio.ByteBuffer;
 import java.time.Duration;
+import java.util.Random;
+import java.util.concurrent.CountDownLatch;
 import org.junit.jupiter.api.Test;
 import ringpull.core.blob.ContentKind;
 import ringpull.core.blob.Digest;
@@ -36,6 +41,31 @@ class SuspectEndpointTest extends HostileFixture {
                 .isInstanceOf(OriginException.Malformed.class);
         assertThat(read(origin(registry(NAME, empty.url())), Digest.of(new byte[0])))
                 .isEmpty();
+    }
+
+    @Test
+    void aSmallBlobThatArrivesSlowlyIsReturnedBeforeItsEnd() throws Exception {
+        byte[] blob = new byte[100_000];
+        new Random(1).nextBytes(blob);
+        CountDownLatch opened = new CountDownLatch(1);
+        HostileServer slow = plain((request, out) -> {
+            out.write(("HTTP/1.1 200 OK\r\nContent-Length: " + blob.length + "\r\n\r\n").getBytes(US_ASCII));
+            int sent = 0;
+            while (sent < 1_000 && !Uninterruptibles.awaitUninterruptibly(opened, Duration.ofMillis(10))) {
+                now = now.plusMillis(200);
+                out.write(blob[sent++]);
+                out.flush();
+            }
+            out.write(blob, sent, blob.length - sent);
+        });
+
+        try (OriginStream stream =
+                origin(registry(NAME, slow.url())).open(repository(NAME), ContentKind.BLOB, Digest.of(blob), 0)) {
+            ByteBuffer first = ByteBuffer.allocate(blob.length);
+            assertThat(stream.read(first)).isBetween(1, 1_000);
+            opened.countDown();
+            assertThat(stream.fill(first).array()).isEqualTo(blob);
+        }
     }
 
     @Test

@@ -194,6 +194,8 @@ public enum Wait {
     ORIGIN_EARLY(ofSeconds(4)),
     /** The first byte of a blob. A cache may download all of it first. */
     ORIGIN_CONTENT(ofMinutes(15)),
+    /** All of a small blob, before its bytes are passed on as they arrive. It must be well below {@link #LEASE_STALL}. */
+    ORIGIN_SMALL_BLOB(ofSeconds(1)),
     /** The next byte of a blob. */
     ORIGIN_STALL(ofSeconds(20)),
     /** The next MiB of a blob. A slower body would block a download and all its clients for hours. */

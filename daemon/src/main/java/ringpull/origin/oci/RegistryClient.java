@@ -2,6 +2,7 @@ package ringpull.origin.oci;
 
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -13,6 +14,7 @@ import ringpull.core.blob.ByteRange;
 import ringpull.core.blob.ContentKind;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.Repository;
+import ringpull.core.limits.Wait;
 import ringpull.origin.Origin.TagAnswer;
 import ringpull.origin.OriginException;
 import ringpull.origin.OriginStream;
@@ -55,6 +57,7 @@ final class RegistryClient {
     private final RegistryForClients forClients;
     private final BlobRecord record;
     private final Function<Digest, OptionalLong> sizes;
+    private final HttpEnvironment httpEnvironment;
 
     /**
      * @param endpoints the last one is the registry itself
@@ -74,6 +77,7 @@ final class RegistryClient {
         this.resolvers = new Failover<>(able(RegistryEndpoint.Settings::resolves), httpEnvironment);
         this.record = new BlobRecord(pulling.size(), httpEnvironment.clock());
         this.sizes = sizes;
+        this.httpEnvironment = httpEnvironment;
     }
 
     private List<RegistryEndpoint> able(Predicate<RegistryEndpoint.Settings> capability) {
@@ -213,14 +217,41 @@ final class RegistryClient {
             record.gives(endpoint, digest);
             return stream;
         }
+        ByteBuffer bytes = ByteBuffer.allocate((int) stream.sizeBytes());
+        try {
+            if (!readsInTime(stream, bytes, digest)) {
+                record.gives(endpoint, digest);
+                return new BegunStream(bytes.flip(), stream);
+            }
+        } catch (IOException e) {
+            stream.close();
+            throw new OriginException.Unreachable(endpoint.site() + " broke off: " + e.getMessage(), e);
+        }
         try (stream) {
-            ByteBuffer bytes = stream.fill(ByteBuffer.allocate((int) stream.sizeBytes()));
             byte[] verified = verified(digest, bytes.array(), endpoint);
             return new InMemoryStream(
                     stream.endpoint(), stream.authentic(), Optional.of(stream.mediaType()), verified, 0);
-        } catch (IOException e) {
-            throw new OriginException.Unreachable(endpoint.site() + " broke off: " + e.getMessage(), e);
         }
+    }
+
+    /**
+     * Reads a small blob. Returns false if it is arriving so slowly that the caller, who sees no progress meanwhile, would start again. A blob
+     * whose size differs from its manifest is read whole, because a proxy may have compressed it.
+     */
+    private boolean readsInTime(OriginStream stream, ByteBuffer into, Digest digest) throws IOException {
+        Instant deadline = httpEnvironment
+                .clock()
+                .instant()
+                .plus(httpEnvironment.timeouts().of(Wait.ORIGIN_SMALL_BLOB));
+        boolean hasListedSize = sizes.apply(digest).orElse(stream.sizeBytes()) == stream.sizeBytes();
+        while (into.hasRemaining() && stream.read(into) >= 0) {
+            if (hasListedSize
+                    && into.hasRemaining()
+                    && httpEnvironment.clock().instant().isAfter(deadline)) {
+                return false;
+            }
+        }
+        return true;
     }
 
     /** Returns the bytes that match the digest: as received, or decompressed if a proxy has compressed them. */
