@@ -43,29 +43,48 @@ class SuspectEndpointTest extends HostileFixture {
                 .isEmpty();
     }
 
-    @Test
-    void aSmallBlobThatArrivesSlowlyIsReturnedBeforeItsEnd() throws Exception {
-        byte[] blob = new byte[100_000];
-        new Random(1).nextBytes(blob);
-        CountDownLatch opened = new CountDownLatch(1);
-        HostileServer slow = plain((request, out) -> {
+    /** Sends the first bytes 200 ms apart on the origin's clock, unless the latch opens. */
+    private HostileServer slow(byte[] blob, int slowBytes, CountDownLatch opened) throws Exception {
+        return plain((request, out) -> {
             out.write(("HTTP/1.1 200 OK\r\nContent-Length: " + blob.length + "\r\n\r\n").getBytes(US_ASCII));
             int sent = 0;
-            while (sent < 1_000 && !Uninterruptibles.awaitUninterruptibly(opened, Duration.ofMillis(10))) {
+            while (sent < slowBytes && !Uninterruptibles.awaitUninterruptibly(opened, Duration.ofMillis(10))) {
                 now = now.plusMillis(200);
                 out.write(blob[sent++]);
                 out.flush();
             }
             out.write(blob, sent, blob.length - sent);
         });
+    }
 
-        try (OriginStream stream =
-                origin(registry(NAME, slow.url())).open(repository(NAME), ContentKind.BLOB, Digest.of(blob), 0)) {
+    @Test
+    void aSmallBlobThatArrivesSlowlyIsReturnedBeforeItsEnd() throws Exception {
+        byte[] blob = new byte[100_000];
+        new Random(1).nextBytes(blob);
+        CountDownLatch opened = new CountDownLatch(1);
+        Origin origin = origin(registry(NAME, slow(blob, 1_000, opened).url()));
+        origin.expect(Digest.of(blob), blob.length);
+
+        try (OriginStream stream = origin.open(repository(NAME), ContentKind.BLOB, Digest.of(blob), 0)) {
             ByteBuffer first = ByteBuffer.allocate(blob.length);
             assertThat(stream.read(first)).isBetween(1, 1_000);
             opened.countDown();
             assertThat(stream.fill(first).array()).isEqualTo(blob);
         }
+    }
+
+    @Test
+    void aSlowSmallBlobIsStillVerifiedIfAnotherEndpointFollowsOrItsSizeIsNotListed() throws Exception {
+        byte[] blob = new byte[100];
+        new Random(1).nextBytes(blob);
+        HostileServer corrupt = slow(new byte[blob.length], 20, new CountDownLatch(1));
+        HostileServer good = plain((request, out) -> HostileServer.send(out, 200, blob));
+        Origin origin = origin(registry(NAME, corrupt.url(), good.url()));
+        origin.expect(Digest.of(blob), blob.length);
+
+        assertThat(read(origin, Digest.of(blob))).isEqualTo(blob);
+        assertThatThrownBy(() -> read(origin(registry(NAME, corrupt.url())), Digest.of(blob)))
+                .isInstanceOf(OriginException.Malformed.class);
     }
 
     @Test

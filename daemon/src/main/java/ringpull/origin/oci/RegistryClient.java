@@ -219,7 +219,9 @@ final class RegistryClient {
         }
         ByteBuffer bytes = ByteBuffer.allocate((int) stream.sizeBytes());
         try {
-            if (!readsInTime(stream, bytes, digest)) {
+            if (!mayPassOnUnverified(endpoint, digest, stream)) {
+                stream.fill(bytes);
+            } else if (!fillsInTime(stream, bytes)) {
                 record.gives(endpoint, digest);
                 return new BegunStream(bytes.flip(), stream);
             }
@@ -234,20 +236,20 @@ final class RegistryClient {
         }
     }
 
-    /**
-     * Reads a small blob. Returns false if it is arriving so slowly that the caller, who sees no progress meanwhile, would start again. A blob
-     * whose size differs from its manifest is read whole, because a proxy may have compressed it.
-     */
-    private boolean readsInTime(OriginStream stream, ByteBuffer into, Digest digest) throws IOException {
+    /** Returns whether waiting for the whole blob gains nothing: no endpoint follows, and its size shows that no proxy has compressed it. */
+    private boolean mayPassOnUnverified(RegistryEndpoint endpoint, Digest digest, OriginStream stream) {
+        return endpoint == able(RegistryEndpoint.Settings::pulls).getLast()
+                && sizes.apply(digest).equals(OptionalLong.of(stream.sizeBytes()));
+    }
+
+    /** Returns false if a small blob arrives so slowly that the caller, which sees no progress meanwhile, would start again. */
+    private boolean fillsInTime(OriginStream stream, ByteBuffer into) throws IOException {
         Instant deadline = httpEnvironment
                 .clock()
                 .instant()
                 .plus(httpEnvironment.timeouts().of(Wait.ORIGIN_SMALL_BLOB));
-        boolean hasListedSize = sizes.apply(digest).orElse(stream.sizeBytes()) == stream.sizeBytes();
         while (into.hasRemaining() && stream.read(into) >= 0) {
-            if (hasListedSize
-                    && into.hasRemaining()
-                    && httpEnvironment.clock().instant().isAfter(deadline)) {
+            if (into.hasRemaining() && httpEnvironment.clock().instant().isAfter(deadline)) {
                 return false;
             }
         }
