@@ -126,7 +126,8 @@ class JoinTest {
                 .doesNotContain("reloaded: ", "restarted: ");
 
         Files.writeString(file, joined.replace("seeds = [", "seeds = [\"" + node.host.address() + "\", "));
-        assertThat(node.ringpull(List.of("reload")).output()).contains("[ring] seeds");
+        List<String> reload = NodeProcess.command(List.of("reload", "--socket", node.directory + "/r.sock"));
+        assertThat(node.enter(reload).output()).contains("[ring] seeds");
         List<String> twoSeeds = new ArrayList<>(join);
         twoSeeds.add(1, node.host.address());
         assertThat(node.ringpull(twoSeeds).output()).contains("nothing to change", "restarted: ringpull");
