@@ -71,7 +71,7 @@ final class LinkWindow {
         delayNanos += (Math.min(nanos, 3 * SLOW_NANOS) - delayNanos) / (delayNanos == 0 ? 1 : 4);
     }
 
-    /** Records how long a blob's first chunk took from any source. It counts only until a neighbour has been measured. */
+    /** Records how long a blob's first chunk took from any source. It is only the initial estimate, which reads from neighbours correct. */
     void firstChunkDelayed(long nanos) {
         if (delayNanos == 0) {
             delayed(nanos);

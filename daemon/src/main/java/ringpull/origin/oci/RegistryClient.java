@@ -37,7 +37,7 @@ final class RegistryClient {
     /** Largest manifest that is read; what registries allow too. */
     private static final int MANIFEST_BYTES_MAX = 4 << 20;
 
-    /** The largest blob that is verified before any byte is returned: one chunk, which must wait for verification anyway. */
+    /** The largest blob that is verified before any byte is returned, unless it arrives slowly: one chunk, which must wait for verification anyway. */
     private static final int SMALL_BYTES = 1 << 20;
 
     static final Map<String, String> MANIFEST_HEADERS = Map.of(
