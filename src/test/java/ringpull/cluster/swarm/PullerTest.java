@@ -309,6 +309,20 @@ class PullerTest {
         assertThat(seen).contains(bye);
     }
 
+    /** The next tick of an idle node is half a second away, and the ring knows the new holder sooner. */
+    @Test
+    void aVerifiedBlobIsReportedWithoutWaitingForATick() {
+        ring.order(member(99));
+        happens(new SwarmEvent.Start(BLOB, 1, "registry.test/image", Chunk.SIZE_BYTES, HolderSet.NONE, true));
+        happens(new SwarmEvent.Opened(BLOB, List.of()));
+        greets(ONE, List.of(new ChunkRun(0, 1)));
+        delivers(asked(ONE).getFirst(), 0);
+
+        happens(new SwarmEvent.Verified(BLOB));
+
+        assertThat(report().isFinished()).isTrue();
+    }
+
     /** Else the home would take the chunks that wait for their statement for missing, and have them read once more. */
     @Test
     void aLeaseLastsUntilAllItsChunksAreAttested() {

@@ -315,6 +315,10 @@ final class Puller {
             verifiedAtNanos = context.nowNanos();
             transfers.verified();
             leases.cancelAll(transfers);
+            // The home must know before the ring does. It would name this node to new pullers, and they would read
+            // without leases.
+            registration.reportNow();
+            reportIfDue();
         }
     }
 

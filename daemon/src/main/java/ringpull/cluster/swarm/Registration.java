@@ -104,6 +104,11 @@ final class Registration {
         reportAfter(LEASE_REPORT_SPACING_NANOS);
     }
 
+    /** Makes a report due at once. */
+    void reportNow() {
+        reportAfter(0);
+    }
+
     private void reportAfter(long spacingNanos) {
         reportDueAtNanos =
                 Math.min(reportDueAtNanos, Math.max(context.nowNanos(), reportedAtNanos + context.paced(spacingNanos)));
