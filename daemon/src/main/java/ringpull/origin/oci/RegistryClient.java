@@ -54,6 +54,7 @@ final class RegistryClient {
     private final Failover<RegistryEndpoint> resolvers;
     private final List<RegistryEndpoint> all;
     private final RegistryEndpoint registry;
+    private final RegistryEndpoint lastPulling;
     private final RegistryForClients forClients;
     private final BlobRecord record;
     private final Function<Digest, OptionalLong> sizes;
@@ -73,6 +74,7 @@ final class RegistryClient {
         this.registry = endpoints.getLast();
         this.forClients = new RegistryForClients(registry, basic, sizes, httpEnvironment);
         List<RegistryEndpoint> pulling = able(RegistryEndpoint.Settings::pulls);
+        this.lastPulling = pulling.getLast();
         this.endpoints = new Failover<>(pulling, httpEnvironment);
         this.resolvers = new Failover<>(able(RegistryEndpoint.Settings::resolves), httpEnvironment);
         this.record = new BlobRecord(pulling.size(), httpEnvironment.clock());
@@ -218,28 +220,30 @@ final class RegistryClient {
             return stream;
         }
         ByteBuffer bytes = ByteBuffer.allocate((int) stream.sizeBytes());
+        boolean isPassedOn = false;
         try {
             if (!mayPassOnUnverified(endpoint, digest, stream)) {
                 stream.fill(bytes);
             } else if (!fillsInTime(stream, bytes)) {
                 record.gives(endpoint, digest);
+                isPassedOn = true;
                 return new BegunStream(bytes.flip(), stream);
             }
-        } catch (IOException e) {
-            stream.close();
-            throw new OriginException.Unreachable(endpoint.site() + " broke off: " + e.getMessage(), e);
-        }
-        try (stream) {
             byte[] verified = verified(digest, bytes.array(), endpoint);
             return new InMemoryStream(
                     stream.endpoint(), stream.authentic(), Optional.of(stream.mediaType()), verified, 0);
+        } catch (IOException e) {
+            throw new OriginException.Unreachable(endpoint.site() + " broke off: " + e.getMessage(), e);
+        } finally {
+            if (!isPassedOn) {
+                stream.close();
+            }
         }
     }
 
     /** Returns whether waiting for the whole blob gains nothing: no endpoint follows, and its size shows that no proxy has compressed it. */
     private boolean mayPassOnUnverified(RegistryEndpoint endpoint, Digest digest, OriginStream stream) {
-        return endpoint == able(RegistryEndpoint.Settings::pulls).getLast()
-                && sizes.apply(digest).equals(OptionalLong.of(stream.sizeBytes()));
+        return endpoint == lastPulling && sizes.apply(digest).equals(OptionalLong.of(stream.sizeBytes()));
     }
 
     /** Returns false if a small blob arrives so slowly that the caller, which sees no progress meanwhile, would start again. */
