@@ -169,6 +169,12 @@ class FleetTest {
         assertThat(Fleet.random(seed).run()).as("%s", Fleet.random(seed)).matches(Fleet.Result::isGood);
     }
 
+    /** The holder's own rack reads more than its share at first, and little later. */
+    @Test
+    void healthyHolderOnSlowLinksIsNotLeftForTheOrigin() {
+        assertThat(Fleet.random(264).run().copies()).isLessThan(0.01);
+    }
+
     @ParameterizedTest
     @ValueSource(longs = {1, 2, 3})
     void secondZoneAppearsDuringAPull(long seed) {

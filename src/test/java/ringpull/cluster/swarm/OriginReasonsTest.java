@@ -108,7 +108,7 @@ class OriginReasonsTest {
                 bytes < 40 && seen.stream().noneMatch(SwarmEffect.LeftHolders.class::isInstance);
                 bytes++) {
             seen.addAll(ring.passes(SwarmLimits.SECONDS / 2));
-            happens(new SwarmEvent.Totals(BLOB, bytes, bytes, 0, 0, true, false));
+            happens(new SwarmEvent.Totals(BLOB, bytes, 0, bytes, 0, 0, true, false));
             happens(new SwarmEvent.OriginProbed(BLOB, 1e9));
         }
         assertExplained(OriginReason.SLOW_HOLDER);

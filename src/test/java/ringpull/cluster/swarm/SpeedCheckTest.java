@@ -22,6 +22,7 @@ class SpeedCheckTest {
     private final SpeedCheck check = new SpeedCheck(context, 1);
     private final List<Integer> probedAt = new ArrayList<>();
     private IntToLongFunction originRate = _ -> 100 * MIB;
+    private IntToLongFunction holderBytes = _ -> 0;
     private long sizeBytes = 10_000 * MIB;
     private long otherBlobsRate;
     private long ownOriginRate;
@@ -30,27 +31,29 @@ class SpeedCheckTest {
     private boolean mayProbe = true;
     private boolean isLimited;
 
+    private SwarmEvent.Totals totals(int second, long bytes) {
+        return new SwarmEvent.Totals(
+                DIGEST,
+                bytes,
+                holderBytes.applyAsLong(second),
+                bytes + second * otherBlobsRate,
+                second * ownOriginRate,
+                0,
+                mayProbe,
+                isLimited);
+    }
+
     /** Returns the second in which members with this rate are found slow. */
     private int foundAt(IntToLongFunction rate) {
         long bytes = 0;
         for (int second = 1; second <= 70; second++) {
             context.advance(second * SwarmLimits.SECONDS);
             bytes += rate.applyAsLong(second);
-            boolean isSlow = check.measured(
-                    new SwarmEvent.Totals(
-                            DIGEST,
-                            bytes,
-                            bytes + second * otherBlobsRate,
-                            second * ownOriginRate,
-                            0,
-                            mayProbe,
-                            isLimited),
-                    sizeBytes,
-                    others,
-                    ownOriginRate > 0);
+            boolean isSlow = check.measured(totals(second, bytes), sizeBytes, others, ownOriginRate > 0);
             if (!context.takeEffects().isEmpty()) {
                 probedAt.add(second);
-                isSlow = check.probed((double) originRate.applyAsLong(second), bytes + bytesDuringProbe);
+                isSlow =
+                        check.probed((double) originRate.applyAsLong(second), totals(second, bytes + bytesDuringProbe));
             }
             if (isSlow) {
                 return second;
@@ -83,6 +86,20 @@ class SpeedCheckTest {
     @Test
     void slowStartIsIgnored() {
         assertThat(foundAt(second -> second <= 4 ? 0 : 50 * MIB)).isEqualTo(NEVER);
+    }
+
+    @Test
+    void progressCountsWhileTheEstimateForTheHoldersIsAhead() {
+        holderBytes = _ -> 5_000 * MIB;
+
+        assertThat(foundAt(_ -> 50 * MIB)).isEqualTo(NEVER);
+    }
+
+    @Test
+    void holdersProgressCountsBeforeChunksArrive() {
+        holderBytes = second -> second * 50 * MIB;
+
+        assertThat(foundAt(_ -> 0)).isEqualTo(NEVER);
     }
 
     @Test

@@ -5,6 +5,7 @@ import java.util.List;
 import java.util.SequencedMap;
 import java.util.SplittableRandom;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 import ringpull.cluster.ring.MemberId;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.OriginReason;
@@ -27,7 +28,7 @@ final class Fallback {
     private State state = State.FIRST_SOURCES;
     private OriginReason explained = OriginReason.NO_HOLDER;
     private boolean hasMeasuredOrigin;
-    private long bytes;
+    private SwarmEvent.@Nullable Totals latest;
     private long waitingSinceNanos = -SwarmLimits.NEVER;
 
     /** A puller only moves down this list. */
@@ -74,7 +75,7 @@ final class Fallback {
     }
 
     void measured(SwarmEvent.Totals totals, long sizeBytes) {
-        bytes = totals.bytes();
+        latest = totals;
         PullerCounts pullers = registration.pullers();
         PullMessage.OriginAdvice advice = registration.advice();
         int others = pullers == null ? 0 : pullers.downloading() - 1 + pullers.otherRacks();
@@ -99,7 +100,7 @@ final class Fallback {
     }
 
     void probed(double bytesPerSecond) {
-        if (speed.probed(bytesPerSecond, bytes)) {
+        if (latest != null && speed.probed(bytesPerSecond, latest)) {
             slow();
         }
     }

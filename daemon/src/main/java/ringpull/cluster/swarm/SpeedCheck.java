@@ -64,7 +64,7 @@ final class SpeedCheck {
         boolean followsSwarm = others > 1 && sizeBytes == 0;
         unseenChunks = Math.clamp(others, 0, SwarmLimits.STREAMS_PER_BLOB);
         if (checked == null) {
-            checked = new SwarmEvent.Totals(totals.digest(), 0, totals.nodeBytes(), 0, 0, true, false);
+            checked = new SwarmEvent.Totals(totals.digest(), 0, 0, totals.nodeBytes(), 0, 0, true, false);
         }
         SwarmEvent.Totals before = checked;
         long tookNanos = context.nowNanos() - checkedAtNanos;
@@ -73,7 +73,7 @@ final class SpeedCheck {
         }
         checked = totals;
         checkedAtNanos = context.nowNanos();
-        double ownRate = perSecond(totals.bytes() - before.bytes(), tookNanos);
+        double ownRate = perSecond(totals.progressSince(before), tookNanos);
         // The downloads share this node's link and, most likely, the members' links.
         double sharedRate = ownRate * Math.max(1, context.downloads());
         boolean hasMissedTurn = sharedRate < TRICKLE_BYTES_PER_SECOND
@@ -83,7 +83,7 @@ final class SpeedCheck {
                 : Math.max(sharedRate, perSecond(totals.nodeBytes() - before.nodeBytes(), tookNanos));
         boolean mayGain = !totals.isLimited()
                 && bytesPerSecond < probesBelowBytesPerSecond
-                && sizeBytes - totals.bytes() > SECONDS_LEFT_MIN * ownRate;
+                && sizeBytes - totals.progress() > SECONDS_LEFT_MIN * ownRate;
         if (bytesPerSecond >= (followsSwarm ? BUSY_BYTES_PER_SECOND : TRICKLE_BYTES_PER_SECOND) && !mayGain) {
             seemsSlow = false;
             return false;
@@ -117,21 +117,20 @@ final class SpeedCheck {
     /**
      * Completes a check. Returns true if the members are slow.
      *
-     * @param bytes the total by now, because the members may have recovered during the probe
+     * @param totals the latest ones, because the members may have recovered during the probe
      */
-    boolean probed(double originBytesPerSecond, long bytes) {
+    boolean probed(double originBytesPerSecond, SwarmEvent.Totals totals) {
         if (!isProbing || checked == null) {
             return false;
         }
         isProbing = false;
         bytesPerSecond = Math.max(
                 bytesPerSecond,
-                perSecond(bytes - checked.bytes(), context.timeouts().nanos(Wait.SLOW_ORIGIN_PROBE)));
+                perSecond(totals.progressSince(checked), context.timeouts().nanos(Wait.SLOW_ORIGIN_PROBE)));
         return compare(originBytesPerSecond);
     }
 
     private boolean compare(double originBytesPerSecond) {
-
         double unseenRate = perSecond((long) unseenChunks * Chunk.SIZE_BYTES, checkedAtNanos - startedAtNanos);
         boolean isSlow = originBytesPerSecond > GAIN_MIN * (bytesPerSecond + unseenRate);
         if (!isSlow && ++probesInVain >= PROBES) {
@@ -153,7 +152,7 @@ final class SpeedCheck {
         return checked != null
                 && !checked.isLimited()
                 && context.timeouts().congestion().factor() == 1
-                && perSecond(checked.bytes(), checkedAtNanos - startedAtNanos) < BUSY_BYTES_PER_SECOND;
+                && perSecond(checked.progress(), checkedAtNanos - startedAtNanos) < BUSY_BYTES_PER_SECOND;
     }
 
     private static double perSecond(long bytes, long nanos) {

@@ -47,7 +47,8 @@ public sealed interface SwarmEvent {
     /**
      * The totals of a download, about twice a second.
      *
-     * @param bytes what this node has received or, if that is more, what the holders have sent to the whole swarm
+     * @param bytes what this node has received
+     * @param holderBytes an estimate of what the holders have sent to the whole swarm
      * @param nodeBytes what members have sent to all downloads of this node
      * @param originBytes what this node has read from the origin under leases
      * @param idleNanos the time since a read last advanced
@@ -57,12 +58,23 @@ public sealed interface SwarmEvent {
     record Totals(
             Digest digest,
             long bytes,
+            long holderBytes,
             long nodeBytes,
             long originBytes,
             long idleNanos,
             boolean mayProbe,
             boolean isLimited)
-            implements SwarmEvent {}
+            implements SwarmEvent {
+        /** Returns the progress so far. The estimate shows it before other pullers have passed their chunks on. */
+        long progress() {
+            return Math.max(bytes, holderBytes);
+        }
+
+        /** The estimate can be far ahead and then stand still, so each total is compared with its own earlier value. */
+        long progressSince(Totals before) {
+            return Math.max(bytes - before.bytes, holderBytes - before.holderBytes);
+        }
+    }
 
     /** The result of {@link SwarmEffect.ProbeOrigin}; 0 if the probe has failed. */
     record OriginProbed(Digest digest, double bytesPerSecond) implements SwarmEvent {}

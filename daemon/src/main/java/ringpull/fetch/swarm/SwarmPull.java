@@ -185,7 +185,8 @@ public final class SwarmPull {
     private void reportTotals() throws InterruptedException {
         events.post(new SwarmEvent.Totals(
                 digest,
-                Math.max(chunks.receivedBytes(), members.holderBytes()),
+                chunks.receivedBytes(),
+                members.holderBytes(),
                 engine.pulls().memberBytes().sum(),
                 origin.map(OriginRun::bytes).orElse(0L),
                 events.stillNanos(),

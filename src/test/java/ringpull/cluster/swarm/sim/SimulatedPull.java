@@ -105,10 +105,10 @@ final class SimulatedPull {
         if (isOpen && blob.announced().size() > knownHolders) {
             tellHolders(() -> {});
         }
-        long bytes = Math.max((long) here.cardinality() * Chunk.SIZE_BYTES, holderBytes);
         node.happen(new SwarmEvent.Totals(
                 digest,
-                bytes,
+                (long) here.cardinality() * Chunk.SIZE_BYTES,
+                holderBytes,
                 node.memberBytes,
                 originBytes,
                 simulation.now() - movedAtNanos,
