@@ -10,6 +10,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.Semaphore;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicLongArray;
 import ringpull.catalog.grant.AccessGrants;
 import ringpull.catalog.image.PartProgress;
@@ -182,10 +183,11 @@ final class LayerDownloads implements AutoCloseable {
                         : services.points().find(name));
         try {
             pins.pin(layer, blob);
+            AtomicLong latest = new AtomicLong(); // returns to 0 if the download starts over
             PartProgress end = services.images()
                     .pull(Map.of(blob, source), part -> {
-                        if (receivedBytes.getAndAccumulate(layer, part.receivedBytes(), Math::max)
-                                < part.receivedBytes()) {
+                        receivedBytes.accumulateAndGet(layer, part.receivedBytes(), Math::max);
+                        if (latest.getAndSet(part.receivedBytes()) != part.receivedBytes()) {
                             advance();
                         }
                     })
