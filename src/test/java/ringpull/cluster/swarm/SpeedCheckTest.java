@@ -96,6 +96,13 @@ class SpeedCheckTest {
     }
 
     @Test
+    void slowMembersAreFoundAlthoughTheEstimateHasReachedTheSize() {
+        holderBytes = _ -> sizeBytes;
+
+        assertThat(foundAt(_ -> 2 * MIB)).isEqualTo(10);
+    }
+
+    @Test
     void holdersProgressCountsBeforeChunksArrive() {
         holderBytes = second -> second * 50 * MIB;
 

@@ -83,7 +83,7 @@ final class SpeedCheck {
                 : Math.max(sharedRate, perSecond(totals.nodeBytes() - before.nodeBytes(), tookNanos));
         boolean mayGain = !totals.isLimited()
                 && bytesPerSecond < probesBelowBytesPerSecond
-                && sizeBytes - totals.progress() > SECONDS_LEFT_MIN * ownRate;
+                && sizeBytes - totals.bytes() > SECONDS_LEFT_MIN * ownRate;
         if (bytesPerSecond >= (followsSwarm ? BUSY_BYTES_PER_SECOND : TRICKLE_BYTES_PER_SECOND) && !mayGain) {
             seemsSlow = false;
             return false;
@@ -152,7 +152,8 @@ final class SpeedCheck {
         return checked != null
                 && !checked.isLimited()
                 && context.timeouts().congestion().factor() == 1
-                && perSecond(checked.progress(), checkedAtNanos - startedAtNanos) < BUSY_BYTES_PER_SECOND;
+                && perSecond(Math.max(checked.bytes(), checked.holderBytes()), checkedAtNanos - startedAtNanos)
+                        < BUSY_BYTES_PER_SECOND;
     }
 
     private static double perSecond(long bytes, long nanos) {

@@ -65,12 +65,7 @@ public sealed interface SwarmEvent {
             boolean mayProbe,
             boolean isLimited)
             implements SwarmEvent {
-        /** Returns the progress so far. The estimate shows it before other pullers have passed their chunks on. */
-        long progress() {
-            return Math.max(bytes, holderBytes);
-        }
-
-        /** The estimate can be far ahead and then stand still, so each total is compared with its own earlier value. */
+        /** Each total is compared with its own earlier value, because the estimate can be far ahead and then stand still. */
         long progressSince(Totals before) {
             return Math.max(bytes - before.bytes, holderBytes - before.holderBytes);
         }
