@@ -315,10 +315,11 @@ final class Puller {
             verifiedAtNanos = context.nowNanos();
             transfers.verified();
             leases.cancelAll(transfers);
-            // The home must know before the ring does. It would name this node to new pullers, and they would read
-            // without leases.
-            registration.reportNow();
-            reportIfDue();
+            if (hasExchanged) {
+                // Until the home knows, it names this node to new pullers, which read from it without leases.
+                registration.reportNow();
+                reportIfDue();
+            }
         }
     }
 
