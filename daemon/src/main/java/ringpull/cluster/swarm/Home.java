@@ -37,7 +37,7 @@ final class Home {
     private boolean isAnyWaiting;
 
     private boolean hasMovedLeases;
-    private long orphansUntilNanos = SwarmLimits.NEVER;
+    private long orphanedAtNanos = SwarmLimits.NEVER;
     private long usedAtNanos;
 
     /** False while all pullers have read directly from holders, so that there is nothing to remember. */
@@ -264,10 +264,17 @@ final class Home {
             book.end(stalled, nowNanos);
             grants.send(stalled.puller);
         }
-        if (nowNanos >= orphansUntilNanos) {
-            orphansUntilNanos = SwarmLimits.NEVER;
+        if (orphanedAtNanos != SwarmLimits.NEVER && nowNanos - orphanedAtNanos >= orphanWaitNanos()) {
+            orphanedAtNanos = SwarmLimits.NEVER;
             book.freeOrphans();
         }
+    }
+
+    /** The wait becomes short as soon as pullers with holders arrive, also if there were none when the chunks were lost. */
+    private long orphanWaitNanos() {
+        return blob.usesHolders()
+                ? HOLDER_ORPHANS_NANOS * context.timeouts().congestion().factor()
+                : SwarmLimits.REPORT_INTERVAL_MIN_NANOS + grants.reportIntervalNanos();
     }
 
     /**
@@ -292,11 +299,7 @@ final class Home {
         isRecountDue = false;
         book.recount(blob.pullers());
         if (!book.orphans().isEmpty()) {
-            orphansUntilNanos = context.nowNanos()
-                    + (blob.usesHolders()
-                            ? HOLDER_ORPHANS_NANOS
-                                    * context.timeouts().congestion().factor()
-                            : SwarmLimits.REPORT_INTERVAL_MIN_NANOS + grants.reportIntervalNanos());
+            orphanedAtNanos = context.nowNanos();
             blob.pullers().stream().limit(ASKED_AT_ONCE).forEach(grants::send);
         }
     }
