@@ -8,6 +8,8 @@ import ringpull.cluster.swarm.sim.Fleet;
 
 /** The cases of {@code swarm-sim} in which nodes in racks and zones pull several shards. */
 final class FleetSim {
+    private static final double PROBE_COPIES_MAX = 0.01;
+
     private final Run run;
 
     FleetSim(Run run) {
@@ -46,27 +48,36 @@ final class FleetSim {
         double makespan = 0;
         double egress = 0;
         double holderEgress = 0;
+        double egressWithHolder = 0;
         List<Fleet> fleets =
                 LongStream.range(first, first + shapes).mapToObj(Fleet::random).toList();
         Iterator<Fleet.Result> results =
-                fleets.parallelStream().map(Fleet::run).toList().iterator();
+                fleets.parallelStream().map(FleetSim::runAndPrintMiss).toList().iterator();
         for (Fleet fleet : fleets) {
             Fleet.Result result = finished(fleet, results.next());
             holderEgress = Math.max(holderEgress, result.holderCopies());
             makespan = Math.max(makespan, (result.seconds() - 1) / result.idealSeconds());
             egress = Math.max(egress, result.copies());
-            if (!result.isGood()) {
-                above++;
-                print(fleet, result);
-            }
+            egressWithHolder = Math.max(egressWithHolder, fleet.holders() > 0 ? result.copies() : 0);
+            above += result.isGood() ? 0 : 1;
         }
         Bench.print(
-                "%d of %d shapes miss the goal; at worst %.2f x ideal plus 1 s, %.2f copies from the origin, and %.2f"
-                        + " from holders",
-                above, shapes, makespan, egress, holderEgress);
+                "%d of %d shapes miss the goal; at worst %.2f x ideal plus 1 s, %.2f copies from the origin (%.3f with"
+                        + " a warm node), and %.2f from holders",
+                above, shapes, makespan, egress, egressWithHolder, holderEgress);
         return Bench.format(
-                "{\"shapes\":%d,\"above_goal\":%d,\"worst_makespan\":%.3f,\"worst_egress\":%.3f,\"worst_holder_egress\":%.3f}",
-                shapes, above, makespan, egress, holderEgress);
+                "{\"shapes\":%d,\"above_goal\":%d,\"worst_makespan\":%.3f,\"worst_egress\":%.3f,"
+                        + "\"worst_egress_with_holder\":%.3f,\"worst_holder_egress\":%.3f}",
+                shapes, above, makespan, egress, egressWithHolder, holderEgress);
+    }
+
+    /** A sweep takes long, so a shape is printed at once if it misses the goal, or needlessly reads from the origin. */
+    private static Fleet.Result runAndPrintMiss(Fleet fleet) {
+        Fleet.Result result = fleet.run();
+        if (!result.isGood() || (fleet.holders() > 0 && result.copies() > PROBE_COPIES_MAX)) {
+            print(fleet, result);
+        }
+        return result;
     }
 
     private static Fleet.Result finished(Fleet fleet, Fleet.Result result) throws IOException {
