@@ -104,7 +104,7 @@ class SpeedCheckTest {
 
     @Test
     void holdersProgressCountsBeforeChunksArrive() {
-        holderBytes = second -> second * 50 * MIB;
+        holderBytes = second -> 50 * MIB * second;
 
         assertThat(foundAt(_ -> 0)).isEqualTo(NEVER);
     }
