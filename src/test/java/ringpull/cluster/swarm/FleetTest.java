@@ -164,7 +164,7 @@ class FleetTest {
     }
 
     @ParameterizedTest
-    @ValueSource(longs = {3, 5, 7, 55, 59, 69, 72, 74, 207, 346})
+    @ValueSource(longs = {3, 5, 7, 28, 55, 59, 69, 72, 74, 207, 346})
     void seededShapeMeetsTheGoal(long seed) {
         assertThat(Fleet.random(seed).run()).as("%s", Fleet.random(seed)).matches(Fleet.Result::isGood);
     }

@@ -12,8 +12,8 @@ final class PullerRecord {
     /** A rack whose origin throughput is lower than another's by this factor is assumed to be behind a slow link. */
     private static final int FAR_FACTOR = 3;
 
-    /** The leases of racks with equal links differ in speed by up to this factor, because of the queues on the way. */
-    private static final int SIMILAR_FACTOR = 8;
+    /** The leases of racks with equal links differ in speed by up to this factor for each rack that shares the holders' uplink. */
+    private static final int SIMILAR_FACTOR_PER_RACK = 4;
 
     /** A shorter measurement shows the delay of reports rather than the link. */
     private static final long MEASUREMENT_NANOS = 200 * SwarmLimits.MILLIS;
@@ -158,7 +158,7 @@ final class PullerRecord {
                             && other.readsOrigin()
                             && other.report.usesHolders()
                             && !other.report.isFinished()
-                            && hasSimilarRate(other))
+                            && hasSimilarRate(other, SIMILAR_FACTOR_PER_RACK * (all.size() - 1)))
                     .toList();
             if (similar.size() > 1) {
                 return similar.stream().anyMatch(other -> other.chunksDownloaded >= chunksDownloaded)
@@ -172,10 +172,10 @@ final class PullerRecord {
                                 && other.chunksPerSecondMax(nowNanos) > FAR_FACTOR * chunksPerSecond());
     }
 
-    private boolean hasSimilarRate(PullerRecord other) {
+    private boolean hasSimilarRate(PullerRecord other, int factor) {
         double ratio =
                 (double) leasedNanos * other.chunksDownloaded / chunksDownloaded / Math.max(1, other.leasedNanos);
-        return ratio < SIMILAR_FACTOR && ratio * SIMILAR_FACTOR > 1;
+        return ratio < factor && ratio * factor > 1;
     }
 
     /** Returns whether the puller can currently download from the origin, or from holders in its place. */
