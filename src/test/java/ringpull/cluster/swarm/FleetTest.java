@@ -151,7 +151,7 @@ class FleetTest {
     }
 
     @ParameterizedTest
-    @ValueSource(longs = {1, 2, 8, 31})
+    @ValueSource(longs = {1, 2, 3, 4, 8, 31})
     void zonesDoNotWaitForPullersThatHaveFinished(long seed) {
         assertThat(new Fleet(12, 1, 0, 2, 10_000, 16, 4 * MIB, 0, seed).run().seconds())
                 .isLessThan(0.9);

@@ -65,7 +65,7 @@ public sealed interface SwarmEvent {
             boolean mayProbe,
             boolean isLimited)
             implements SwarmEvent {
-        /** Each total is compared with its own earlier value, because the estimate can be far ahead and then stand still. */
+        /** Returns the larger increase of the two counters. {@code holderBytes} can overestimate, and then stay constant. */
         long progressSince(Totals before) {
             return Math.max(bytes - before.bytes, holderBytes - before.holderBytes);
         }
