@@ -40,6 +40,15 @@ class EventBatchTest {
     }
 
     @Test
+    void progressWithinAChunkWaitsForTheNextTick() {
+        SwarmEvent progress = new SwarmEvent.Progressed(digest(1), 1);
+        batch.add(progress, 0);
+
+        assertThat(batch.isDue()).isFalse();
+        assertThat(batch.take(0)).containsExactly(progress);
+    }
+
+    @Test
     void chunksOfASlowReadAreDueAtOnceAndThoseOfAFastReadWhenItEnds() {
         batch.add(received(1, 0, 1), 0);
         assertThat(batch.isDue()).isTrue();

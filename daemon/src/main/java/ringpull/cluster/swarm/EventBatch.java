@@ -7,7 +7,7 @@ import java.util.Map;
 
 /**
  * The events that wait for the swarm. Consecutive chunks of one read become one event. On a fast link, checked chunks
- * also wait a few milliseconds for more, or until the next event or tick. Not thread-safe.
+ * also wait a few milliseconds for more, or until the next event or tick. Progress within a chunk always waits for one of those. Not thread-safe.
  */
 public final class EventBatch {
     /** A checked chunk waits if the swarm has handled other events within this time. */
@@ -29,7 +29,7 @@ public final class EventBatch {
             }
             latest.put(received.read(), events.size());
         } else {
-            isDue = true;
+            isDue |= !(event instanceof SwarmEvent.Progressed);
             latest.clear();
         }
         events.add(event);

@@ -21,8 +21,9 @@ import javax.net.ssl.SSLSession;
  * @param text {@code ringpull://<cluster>/<node>}, {@code spiffe://…}, or {@code sha256:} and the hash of the public
  *     key
  * @param cluster the only ring that the certificate is valid for; empty if the certificate names no ring
+ * @param memberId the first 16 bytes of the SHA-256 of {@code text}, as 32 hex digits
  */
-public record PeerIdentity(String text, Optional<String> cluster) {
+public record PeerIdentity(String text, Optional<String> cluster, String memberId) {
     private static final String OURS = "ringpull://";
     private static final String SPIFFE = "spiffe://";
     private static final Pattern MEMBER =
@@ -33,6 +34,13 @@ public record PeerIdentity(String text, Optional<String> cluster) {
 
     private static final int URI_TYPE = 6;
     private static final int ID_BYTES = 16;
+
+    public PeerIdentity(String text, Optional<String> cluster) {
+        this(
+                text,
+                cluster,
+                CertificateFingerprint.of(text.getBytes(StandardCharsets.UTF_8)).substring(0, 2 * ID_BYTES));
+    }
 
     /** @throws CertificateException if the certificate has more than one member URI, or a malformed one */
     public static PeerIdentity of(X509Certificate certificate) throws CertificateException {
@@ -72,11 +80,6 @@ public record PeerIdentity(String text, Optional<String> cluster) {
             throw refused;
         }
         throw new SSLPeerUnverifiedException("not an X.509 certificate");
-    }
-
-    /** Returns the member id: the first 16 bytes of the SHA-256 of {@code text}, as 32 hex digits. */
-    public String memberId() {
-        return CertificateFingerprint.of(text.getBytes(StandardCharsets.UTF_8)).substring(0, 2 * ID_BYTES);
     }
 
     private static List<String> uris(X509Certificate certificate) throws CertificateParsingException {
