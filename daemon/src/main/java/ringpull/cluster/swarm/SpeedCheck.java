@@ -76,15 +76,20 @@ final class SpeedCheck {
         double ownRate = perSecond(totals.progressSince(before), tookNanos);
         // The downloads share this node's link and, most likely, the members' links.
         double sharedRate = ownRate * Math.max(1, context.downloads());
+        double nodeRate = perSecond(totals.nodeBytes() - before.nodeBytes(), tookNanos);
         boolean hasMissedTurn = sharedRate < TRICKLE_BYTES_PER_SECOND
                 && checkedAtNanos - startedAtNanos >= context.timeouts().nanos(Wait.SLOW_TURN);
-        bytesPerSecond = hasMissedTurn
-                ? sharedRate
-                : Math.max(sharedRate, perSecond(totals.nodeBytes() - before.nodeBytes(), tookNanos));
+        bytesPerSecond = hasMissedTurn ? sharedRate : Math.max(sharedRate, nodeRate);
         boolean mayGain = !totals.isLimited()
                 && bytesPerSecond < probesBelowBytesPerSecond
                 && sizeBytes - totals.bytes() > SECONDS_LEFT_MIN * ownRate;
-        if (bytesPerSecond >= (followsSwarm ? BUSY_BYTES_PER_SECOND : TRICKLE_BYTES_PER_SECOND) && !mayGain) {
+        // A probe would be a large part of what is left, and every layer of an image on a busy link would get one.
+        boolean isRestUnderWay = sizeBytes > 0
+                && sizeBytes - totals.bytes() <= (long) unseenChunks * Chunk.SIZE_BYTES
+                && nodeRate >= BUSY_BYTES_PER_SECOND
+                && checkedAtNanos - startedAtNanos < context.timeouts().nanos(Wait.SLOW_SWARM);
+        if (isRestUnderWay
+                || (bytesPerSecond >= (followsSwarm ? BUSY_BYTES_PER_SECOND : TRICKLE_BYTES_PER_SECOND) && !mayGain)) {
             seemsSlow = false;
             return false;
         }
