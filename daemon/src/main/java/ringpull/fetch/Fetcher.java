@@ -6,7 +6,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 import ringpull.cluster.blame.PendingEvidence;
 import ringpull.cluster.blame.Suspects;
 import ringpull.cluster.home.HomeAnswers;
@@ -53,6 +55,9 @@ public final class Fetcher implements Blobs, AutoCloseable {
     /** Limit on concurrent downloads. Clients beyond it are sent to the registry. */
     private static final int FETCHES_MAX = ClientShare.DOWNLOADS_MAX;
 
+    /** With so many downloads, the links are busy without reading ahead. */
+    private static final int READ_AHEAD_FETCHES_MAX = 24;
+
     private final BlobStore store;
     private final Timeouts timeouts;
     private final Sources sources;
@@ -64,6 +69,7 @@ public final class Fetcher implements Blobs, AutoCloseable {
     private final StoreFullCache storeFull;
     private final WrongBytes wrongBytes;
     private final ManifestSizes manifestSizes;
+    private final ReadAhead readAhead;
     private final Downloads downloads;
     private final Parts parts;
     private final BatchDownloads batches;
@@ -95,7 +101,8 @@ public final class Fetcher implements Blobs, AutoCloseable {
         this.journal = journal;
         this.meters = meters;
         this.storeFull = new StoreFullCache(timeouts.clock());
-        this.manifestSizes = new ManifestSizes(sources.origin());
+        this.readAhead = new ReadAhead(timeouts.clock());
+        this.manifestSizes = new ManifestSizes(sources.origin(), readAhead);
         this.wrongBytes = new WrongBytes(journal, meters, wrongBytesLeft);
         this.parts = new Parts(
                 sources.origin(),
@@ -171,12 +178,7 @@ public final class Fetcher implements Blobs, AutoCloseable {
                 if (running.size() >= FETCHES_MAX) {
                     return new Delivery.Nowhere(Reason.OVERLOADED, FETCHES_MAX + " downloads are already running");
                 }
-                fetch = running.computeIfAbsent(
-                        digest,
-                        _ -> ClientShare.current()
-                                .tryAcquire(ClientShare.Work.DOWNLOAD)
-                                .map(slot -> start(request, slot))
-                                .orElse(null));
+                fetch = startIfAbsent(request);
                 if (fetch == null) {
                     return new Delivery.Nowhere(
                             Reason.OVERLOADED, "this client has too many downloads running already");
@@ -187,6 +189,29 @@ public final class Fetcher implements Blobs, AutoCloseable {
             }
             fetch.awaitFailed();
             running.remove(digest, fetch);
+        }
+    }
+
+    /** Returns null if the client has no slot left for another download. */
+    private @Nullable BlobFetch startIfAbsent(BlobRequest request) {
+        return running.computeIfAbsent(
+                request.digest(),
+                _ -> ClientShare.current()
+                        .tryAcquire(ClientShare.Work.DOWNLOAD)
+                        .map(slot -> start(request, slot))
+                        .orElse(null));
+    }
+
+    @Override
+    public void readAhead(Repository repository, Digest layer) {
+        for (Digest next : readAhead.requested(repository, layer, READ_AHEAD_FETCHES_MAX - running.size())) {
+            try {
+                if (!isStored(next) && !storeFull.contains(next)) {
+                    var _ = startIfAbsent(new BlobRequest(next, ContentKind.BLOB, Optional.of(repository)));
+                }
+            } catch (RejectedExecutionException e) {
+                return; // the daemon is stopping, but may still send the requested layer
+            }
         }
     }
 

@@ -145,8 +145,15 @@ public final class SimulatedNode {
     }
 
     private void requestNext() {
-        if (requestedBlobs < simulation.blobs().size()) {
-            pull(simulation.blobs().get(requestedBlobs++)).start();
+        while (requestedBlobs < simulation.blobs().size()) {
+            int next = requestedBlobs++;
+            SimulatedPull pull = pull(simulation.blobs().get(next));
+            pull.isAwaited = !pull.isComplete;
+            pull.start();
+            simulation.readAhead(next).forEach(blob -> pull(blob).start());
+            if (pull.isAwaited) {
+                return;
+            }
         }
     }
 
@@ -156,7 +163,9 @@ public final class SimulatedNode {
             doneAtSeconds = simulation.seconds();
         }
         simulation.completed(this, blob);
-        requestNext();
+        if (pull(blob).isAwaited) {
+            requestNext();
+        }
     }
 
     void happen(SwarmEvent event) {

@@ -50,6 +50,10 @@ final class SimulatedPull {
 
     int readsAtOnce;
     boolean isComplete;
+    /** Whether the client has requested the blob before it was complete. */
+    boolean isAwaited;
+
+    private boolean isStarted;
     private boolean isOpen;
     private boolean isAlone;
     private boolean hasLadder;
@@ -80,8 +84,12 @@ final class SimulatedPull {
         served.set(0, blob.chunks());
     }
 
-    /** Starts with the holders that the ring knows now. */
+    /** Starts with the holders that the ring knows now, unless it has been started. */
     void start() {
+        if (isStarted) {
+            return;
+        }
+        isStarted = true;
         HolderSet holders = holders();
         movedAtNanos = simulation.now();
         node.happen(new SwarmEvent.Start(

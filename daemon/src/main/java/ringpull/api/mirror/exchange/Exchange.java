@@ -114,7 +114,18 @@ public record Exchange(
         record.serving(blob.digest());
         Duration maxWait =
                 WantedBlob.maxWait(range, userAgent(), context.handoff().bodyWait(), context.timeouts());
-        new BlobAnswer(from).send(new WantedBlob(blob, age, head, range, headers, headersDueNanos, maxWait), sink);
+        new BlobAnswer(from)
+                .send(
+                        new WantedBlob(
+                                blob,
+                                age,
+                                head,
+                                range,
+                                headers,
+                                headersDueNanos,
+                                maxWait,
+                                userAgent().startsWith("containerd/")),
+                        sink);
     }
 
     /** Records the outcome of a response whose body was sent, and ends it. */

@@ -32,7 +32,8 @@ record WantedBlob(
         RequestedRange range,
         HttpHeaders protocolHeaders,
         long headersDueNanos,
-        Duration maxWait) {
+        Duration maxWait,
+        boolean isForContainerd) {
 
     /** Part of the User-Agent of huggingface_hub. */
     private static final String HUB_CLIENT = "hf_hub/";
@@ -69,13 +70,18 @@ record WantedBlob(
         return end == sizeBytes && isFromHub();
     }
 
+    /** Whether the client will request the following layers of the image too. Other clients may skip any layer. */
+    boolean allowsReadAhead() {
+        return isForContainerd && blob.kind() == ContentKind.BLOB && blob.part().isEmpty() && !range.isResume();
+    }
+
     boolean isFromHub() {
         return blob.source().orElse(null) instanceof Source.Hub;
     }
 
     /** Returns the request for one of several ranges. */
     WantedBlob only(RequestedRange.From one, long dueNanos) {
-        return new WantedBlob(blob, age, head, one, protocolHeaders, dueNanos, maxWait);
+        return new WantedBlob(blob, age, head, one, protocolHeaders, dueNanos, maxWait, isForContainerd);
     }
 
     Digest digest() {
