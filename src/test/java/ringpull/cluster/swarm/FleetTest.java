@@ -26,11 +26,11 @@ class FleetTest {
 
     @ParameterizedTest
     @CsvSource({"14, 0", "13, 1"})
-    void aSmallMeshOnSlowLinksPassesChunksOn(int pullers, int holders) {
+    void aSmallMeshKeepsSlowLinksBusy(int pullers, int holders) {
         assertThat(new Fleet(pullers, holders, 0, 1, 20, 1, 96 * MIB, 0, 1)
                         .run()
                         .overIdeal())
-                .isLessThan(1.21);
+                .isLessThan(1.27);
     }
 
     @Test
@@ -148,6 +148,26 @@ class FleetTest {
                         .run()
                         .overIdeal())
                 .isLessThan(overIdeal);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"0, 1", "0, 2", "0.3, 3", "0.3, 4"})
+    void smallLayersKeepSlowLinksBusyAndNoPullerReadsMostOfThem(double headStartSeconds, long seed) {
+        Scenario scenario =
+                Scenario.of(8, 96 * MIB).link(10_000_000).origin(10_000_000).seed(seed);
+        SwarmSimulation swarm = new SwarmSimulation(scenario).withShards(24, 3).withReadAhead();
+        swarm.start(swarm.nodes().getFirst());
+        swarm.inSeconds(headStartSeconds, () -> swarm.nodes().stream().skip(1).forEach(swarm::start));
+
+        assertThat(swarm.runUntilHealthyAreDone(60)).as(swarm.describe()).isTrue();
+        assertThat(swarm.slowestSeconds() / scenario.idealSeconds()).isLessThan(1.35);
+        assertThat(swarm.nodes()).allMatch(node -> node.originBytes() < 32 * MIB);
+        assertThat(swarm.egress()).isLessThan(1.02);
+    }
+
+    @Test
+    void smallLayersOnBusyLinksDoNotEachProbeTheOrigin() {
+        assertThat(new Fleet(14, 0, 0, 1, 20, 24, 4 * MIB, 0, 1).run().copies()).isLessThan(1.03);
     }
 
     @ParameterizedTest

@@ -17,4 +17,15 @@ class LinkWindowTest {
         link.received(100, 20 * SECONDS);
         assertThat(link.isUnderused(20 * SECONDS)).isFalse();
     }
+
+    @Test
+    void aSlowOriginIsNotTakenForSlowNeighbours() {
+        LinkWindow window = new LinkWindow();
+        window.firstChunkDelayed(SwarmLimits.SECONDS);
+        assertThat(window.isSlowBeside(0)).isFalse();
+
+        window.delayed(100 * SwarmLimits.MILLIS);
+        assertThat(window.isSlowBeside(400 * SwarmLimits.MILLIS)).isTrue();
+        assertThat(window.isSlowBeside(SwarmLimits.SECONDS)).isFalse();
+    }
 }

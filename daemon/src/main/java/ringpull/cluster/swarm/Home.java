@@ -102,6 +102,10 @@ final class Home {
         if (book != null && (blob.usesHolders() ? isNew || isReopened : hasLeftHolders)) {
             retireFinished(book, isReopened);
         }
+        if (!report.endedLeases().isEmpty()) {
+            leases.passOn(puller);
+        }
+        leases.shortenFirstLease(puller);
         leases.lease(puller);
         grants.send(puller);
         grants.updateDirectReaders(puller);

@@ -1,5 +1,6 @@
 package ringpull.cluster.swarm;
 
+import java.util.Comparator;
 import java.util.List;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
@@ -18,6 +19,15 @@ final class LeaseGranter {
 
     /** A lease that is this many times longer than a new one would be is shortened. That costs its connection. */
     private static final int OVERLONG_FACTOR = 4;
+
+    /** A blob whose chunks are relayed has one stream for so many chunks, and at least two. */
+    private static final int CHUNKS_PER_RELAYED_STREAM = 4;
+
+    /** A home that is in other swarms expects more pullers, until so many chunks have been read without them. */
+    private static final int CHUNKS_TO_AWAIT_OTHERS = 3;
+
+    /** At this time per chunk, a puller learns that its lease was shortened before it has read much beyond the new end. */
+    private static final long SLOW_CHUNK_NANOS = 400 * SwarmLimits.MILLIS;
 
     private static final int LEASES_PER_PULLER = 4;
     private static final int CROSS_RACK_LEASES_MAX = 32;
@@ -99,6 +109,68 @@ final class LeaseGranter {
         return given;
     }
 
+    /** Offers the stream of an ended lease to the puller that has had leases for the shortest time. That spreads the uploads, and spares slow pullers. */
+    void passOn(PullerRecord previous) {
+        if (isRelayed()) {
+            PullerRecord next = blob.pullers().stream()
+                    .filter(puller -> puller.takesOriginLease(1) && !blob.isBehind(puller))
+                    .min(Comparator.comparingLong(PullerRecord::leasedNanos))
+                    .orElse(previous);
+            if (next != previous && lease(next)) {
+                grants.send(next);
+            }
+        }
+    }
+
+    /**
+     * Returns whether the pullers pass each chunk on, as in {@link Mesh#needsRelays}. They then take turns at a few streams, with one chunk each.
+     * With a stream for every puller, all chunks would arrive together, and the links between the pullers would be idle until then.
+     */
+    private boolean isRelayed() {
+        LeaseBook book = blob.book();
+        List<PullerRecord> pullers = blob.pullers();
+        return book != null
+                && book.chunks() <= Mesh.RELAYED_CHUNKS_MAX
+                && context.link().isSlowBeside(book.nanosPerChunk())
+                && rackPuller == null
+                && !pullers.isEmpty()
+                && !pullers.getFirst().isRack()
+                && (hasSeveralPullers()
+                        || (context.link().isInUse() && book.covered().count() < CHUNKS_TO_AWAIT_OTHERS));
+    }
+
+    private boolean hasSeveralPullers() {
+        return blob.pullers().size() - blob.finished() > 2;
+    }
+
+    /**
+     * Ends the blob's first lease after its current chunk, if it is slow and others have joined. Its owner would have to upload all its chunks,
+     * and nobody can hash the rest of the blob before they arrive. Call it when the puller has just reported its progress.
+     */
+    void shortenFirstLease(PullerRecord puller) {
+        LeaseBook book = blob.book();
+        if (book == null || !readsOriginItself(puller) || !hasSeveralPullers()) {
+            return;
+        }
+        for (GrantedLease lease : puller.leases.values()) {
+            if (lease.first == 0
+                    && lease.end > lease.next + 1
+                    && (context.nowNanos() - lease.grantedAtNanos) / (lease.next + 1) > SLOW_CHUNK_NANOS) {
+                book.shorten(lease, 1);
+            }
+        }
+    }
+
+    /** Returns whether the puller reads from the origin, and neither is a rack nor reads for one. */
+    private boolean readsOriginItself(PullerRecord puller) {
+        return rackPuller == null && !puller.isRack() && !puller.report.usesHolders();
+    }
+
+    /** Returns whether the origin's rate is still unknown. Long leases could then take most of the pull. */
+    private boolean isUnmeasured(LeaseBook book, PullerRecord puller) {
+        return book.nanosPerChunk() == 0 && readsOriginItself(puller);
+    }
+
     private boolean leaseOne(PullerRecord puller) {
         if (isGathering()) {
             return false;
@@ -146,7 +218,9 @@ final class LeaseGranter {
                         .filter(other -> other.shouldReadOrigin(pullers, nowNanos))
                         .count()
                 : pullers.size();
-        int least = isFilling() && context.link().isSlow()
+        int least = isRelayed()
+                        || (isFilling() && context.link().isSlow())
+                        || (isUnmeasured(book, puller) && (pullers.size() > 1 || expectsOthers(puller)))
                 ? 1
                 : Math.clamp(Math.ceilDiv(STREAMS_MIN, Math.max(1, near)), 1, LEASES_PER_PULLER);
 
@@ -213,6 +287,9 @@ final class LeaseGranter {
             return LeaseLength.ofOnlyStream(book);
         }
 
+        if (isRelayed()) {
+            return 1;
+        }
         int sharers = Math.min(streams(), usualStreams);
         if (demand.isForSeveral()) {
             int wanted = Math.max(puller.wantedStreams(), (int) book.count(RunLease.Kind.ORIGIN));
@@ -221,7 +298,11 @@ final class LeaseGranter {
         LeaseLength length =
                 puller.report.usesHolders() ? LeaseLength.fromMembers(book) : LeaseLength.fromOrigin(book, demand);
         return length.chunks(
-                book.chunks(), isFilling() ? Math.min(free, free * sharers / SHARERS_WHILE_FILLING) : free, sharers);
+                book.chunks(),
+                isFilling() || isUnmeasured(book, puller)
+                        ? Math.min(free, free * sharers / SHARERS_WHILE_FILLING)
+                        : free,
+                sharers);
     }
 
     /** Shortens leases that were meant for few streams. They would end long after all others. */
@@ -288,6 +369,9 @@ final class LeaseGranter {
         int downloading = blob.pullers().size() - blob.finished();
         int least = downloading <= Mesh.SMALL_NEIGHBOURS_MAX + 1 ? Math.max(STREAMS_MIN, downloading) : STREAMS_MIN;
         int useful = book == null ? 1 : Math.max(least, book.chunks() / CHUNKS_PER_STREAM);
+        if (book != null && isRelayed()) {
+            useful = Math.clamp(book.chunks() / CHUNKS_PER_RELAYED_STREAM, 2, useful);
+        }
         return Math.min(blob.usesHolders() ? SwarmLimits.STREAMS_PER_BLOB : budget.streams(), useful);
     }
 

@@ -11,6 +11,9 @@ import ringpull.cluster.ring.MemberId;
 final class LinkWindow {
     private static final int READS_MIN = 3;
 
+    /** A neighbour that refuses no read divides its link among all its readers, so it takes more reads to fill this one. */
+    private static final int READS_MIN_WITHOUT_REFUSALS = 8;
+
     /** Keeps one slow member from filling the window. */
     private static final int COUNTED_PER_MEMBER = 2;
 
@@ -36,8 +39,13 @@ final class LinkWindow {
     /** The mean time from a request to its first chunk; 0 until it is measured. */
     private long delayNanos;
 
-    boolean hasRoom(long nowNanos) {
-        return reads < READS_MIN + SECONDS * rate.perSecond(nowNanos);
+    /** The same without an upper bound, and without the initial estimate. */
+    private long neighbourNanos;
+
+    /** @param areUploadsLimited whether the neighbours serve only a few reads at a time */
+    boolean hasRoom(boolean areUploadsLimited, long nowNanos) {
+        return reads
+                < (areUploadsLimited ? READS_MIN : READS_MIN_WITHOUT_REFUSALS) + SECONDS * rate.perSecond(nowNanos);
     }
 
     void began(MemberId from) {
@@ -67,19 +75,26 @@ final class LinkWindow {
         return rate.perSecond(nowNanos) < UNDERUSED_SHARE * bestPerSecond;
     }
 
+    /** Records how long a chunk took from a neighbour. */
     void delayed(long nanos) {
+        neighbourNanos += (nanos - neighbourNanos) / (neighbourNanos == 0 ? 1 : 4);
         delayNanos += (Math.min(nanos, 3 * SLOW_NANOS) - delayNanos) / (delayNanos == 0 ? 1 : 4);
     }
 
     /** Records how long a blob's first chunk took from any source. It is only the initial estimate, which reads from neighbours correct. */
     void firstChunkDelayed(long nanos) {
         if (delayNanos == 0) {
-            delayed(nanos);
+            delayNanos = Math.min(nanos, 3 * SLOW_NANOS);
         }
     }
 
     boolean isSlow() {
         return delayNanos > SLOW_NANOS;
+    }
+
+    /** Returns whether reads from neighbours are slow, and not far faster than a source that needs this time per chunk. */
+    boolean isSlowBeside(long nanosPerChunk) {
+        return isSlow() && neighbourNanos > Math.max(SLOW_NANOS, nanosPerChunk / SwarmContext.SLOW_FACTOR);
     }
 
     boolean isFast() {

@@ -18,8 +18,7 @@ final class Mesh {
     /** In a mesh of at most this size, every puller reads a part for the others. */
     static final int SMALL_NEIGHBOURS_MAX = SwarmLimits.STREAMS_PER_BLOB - 1;
 
-    private static final int SLOW_LINK_READERS_MAX = 8;
-    private static final int RELAYED_CHUNKS_MAX = 48;
+    static final int RELAYED_CHUNKS_MAX = 48;
 
     private final SwarmContext context;
     private final String rack;
@@ -73,11 +72,6 @@ final class Mesh {
 
     boolean isSmall() {
         return neighbours.size() <= SMALL_NEIGHBOURS_MAX;
-    }
-
-    /** Returns whether a new chunk would reach its first reader late, if all neighbours could read it at once. */
-    boolean isCrowded() {
-        return !isSmall() || (inRack > SLOW_LINK_READERS_MAX && context.link().isSlow());
     }
 
     /**

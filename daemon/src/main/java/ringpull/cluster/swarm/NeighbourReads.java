@@ -122,17 +122,17 @@ final class NeighbourReads {
             windowChunks += windowChunks / 2;
         }
         while (chunksInFlight < windowChunks
-                && (reads.isEmpty() || context.link().hasRoom(context.nowNanos()))) {
+                && (reads.isEmpty() || context.link().hasRoom(uploads > 0, context.nowNanos()))) {
             if (!readOne(windowChunks)) {
                 return;
             }
         }
     }
 
-    /** Limits the reads that this node serves, once its mesh has been crowded or has needed relays. */
+    /** Limits the reads that this node serves, once its mesh has been large or has needed relays. */
     private void limitUploads() {
         int wanted = mesh.needsRelays() ? Uploads.READS_FOR_RELAYS : ReadWindow.uploads(connections);
-        if (wanted != uploads && (uploads > 0 || mesh.isCrowded() || mesh.needsRelays())) {
+        if (wanted != uploads && (uploads > 0 || !mesh.isSmall() || mesh.needsRelays())) {
             uploads = wanted;
             context.emit(new SwarmEffect.LimitUploads(digest, uploads));
         }

@@ -114,6 +114,10 @@ final class PullerRecord {
         }
     }
 
+    long leasedNanos() {
+        return leasedNanos;
+    }
+
     /** Returns the measured origin throughput. */
     private double chunksPerSecond() {
         return (double) chunksDownloaded * SwarmLimits.SECONDS / Math.max(1, lastLeaseEndedAtNanos - firstLeaseAtNanos);

@@ -14,7 +14,7 @@ import ringpull.core.limits.Wait;
 /** State shared by the components of a swarm: this member's identity, the current time and the pending effects. */
 final class SwarmContext {
     private static final int TIMEOUT_FACTOR_MAX = 6;
-    private static final int SLOW_FACTOR = 8;
+    static final int SLOW_FACTOR = 8;
     private static final long TICK_MIN_NANOS = 2 * SwarmLimits.MILLIS;
     private static final long TICK_MAX_NANOS = 20 * SwarmLimits.MILLIS;
 

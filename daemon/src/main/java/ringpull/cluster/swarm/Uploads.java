@@ -10,7 +10,7 @@ import java.util.Map;
 import ringpull.core.blob.Digest;
 
 /**
- * Admission control for serving chunks of blobs that are still being downloaded in a crowded mesh. Only a few reads are served at a time,
+ * Admission control for serving chunks of blobs that are still being downloaded in a large mesh, or in one that needs relays. Only a few reads are served at a time,
  * so that each chunk quickly gains a second holder; the next read waits in a queue. No reader gets more than half of
  * the slots, and a blob with no active read is served even if all slots are taken. Not thread-safe.
  *
