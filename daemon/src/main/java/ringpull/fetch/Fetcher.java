@@ -204,7 +204,8 @@ public final class Fetcher implements Blobs, AutoCloseable {
 
     @Override
     public void readAhead(Repository repository, Digest layer) {
-        for (Digest next : readAhead.requested(repository, layer, READ_AHEAD_FETCHES_MAX - running.size())) {
+        int layersMax = timeouts.congestion().isSevere() ? 0 : READ_AHEAD_FETCHES_MAX - running.size();
+        for (Digest next : readAhead.requested(repository, layer, layersMax)) {
             try {
                 if (!isStored(next) && !storeFull.contains(next)) {
                     var _ = startIfAbsent(new BlobRequest(next, ContentKind.BLOB, Optional.of(repository)));

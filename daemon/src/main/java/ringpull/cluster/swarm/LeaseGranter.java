@@ -132,6 +132,7 @@ final class LeaseGranter {
         return book != null
                 && book.chunks() <= Mesh.RELAYED_CHUNKS_MAX
                 && context.link().isSlowBeside(book.nanosPerChunk())
+                && !context.timeouts().congestion().isSevere()
                 && rackPuller == null
                 && !pullers.isEmpty()
                 && !pullers.getFirst().isRack()
