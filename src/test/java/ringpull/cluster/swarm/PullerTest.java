@@ -51,6 +51,33 @@ class PullerTest {
         happens(new SwarmEvent.Opened(BLOB, List.of()));
     }
 
+    @Test
+    void grantedLeaseWithoutChunksIsReportedAsEnded() {
+        starts();
+        long nonce = TestRing.messages(seen, PullMessage.Report.class).getLast().nonce();
+
+        happens(new SwarmEvent.Received(
+                member(99),
+                new PullMessage.Grant(
+                        BLOB,
+                        "",
+                        nonce,
+                        (long) CHUNKS * Chunk.SIZE_BYTES,
+                        List.of(new RunLease(7, RunLease.Kind.ORIGIN, 0, 3, 3, 0)),
+                        List.of(),
+                        new PullerCounts(1, 0, 0),
+                        0,
+                        List.of(),
+                        List.of(),
+                        false,
+                        List.of(),
+                        PullMessage.OriginAdvice.NONE)));
+        passes(40 * SwarmLimits.MILLIS);
+
+        assertThat(TestRing.messages(seen, PullMessage.Report.class).getLast().endedLeases())
+                .containsExactly(7L);
+    }
+
     private void greets(MemberId neighbour, List<ChunkRun> having) {
         happens(new SwarmEvent.Received(neighbour, new PullMessage.Hello(BLOB, true, having, List.of(), 0)));
     }

@@ -64,6 +64,7 @@ final class OriginLeases {
         this.context = context;
         this.digest = digest;
         this.registration = registration;
+        usesHolders = holders.servesLeases();
     }
 
     boolean busy() {
@@ -191,8 +192,11 @@ final class OriginLeases {
         Map<Long, RunLease> granted = new LinkedHashMap<>();
         for (RunLease lease : leases) {
             lease.within(sizeBytes).ifPresent(inside -> granted.put(lease.id(), inside));
+            if (lease.next() == lease.end() && ended.add(lease.id())) {
+                registration.reportCompletedLease(); // a home of 0.3.0 would keep it until it has stalled
+            }
         }
-        ended.removeIf(id -> !granted.containsKey(id));
+        ended.retainAll(leases.stream().map(RunLease::id).toList());
         for (Task task : new ArrayList<>(tasks.values())) {
             RunLease lease = granted.remove(task.lease.id());
             if (lease == null) {
@@ -225,6 +229,7 @@ final class OriginLeases {
         if (task.next >= task.end) {
             revoke(task);
             ended.add(task.lease.id());
+            registration.reportCompletedLease();
         } else if (task.isReading) {
             context.emit(new SwarmEffect.Shorten(digest, task.lease.id(), task.end));
         }
