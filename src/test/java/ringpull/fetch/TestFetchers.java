@@ -19,9 +19,13 @@ public final class TestFetchers {
 
     /** A fetcher with early release. Reputation is kept in memory, and chunks are not read twice. */
     public static Fetcher of(BlobStore store, Sources sources, Journal journal, Meters meters) {
+        return of(store, sources, journal, meters, Timeouts.STRETCHED);
+    }
+
+    public static Fetcher of(BlobStore store, Sources sources, Journal journal, Meters meters, Timeouts timeouts) {
         PendingEvidence cases =
                 new PendingEvidence(Reputation.inMemory(InstantSource.system()), ChunkRereader.NONE, journal);
-        return new Fetcher(store, sources, cases, alone(store), true, _ -> {}, journal, meters, Timeouts.STRETCHED);
+        return new Fetcher(store, sources, cases, alone(store), true, _ -> {}, journal, meters, timeouts);
     }
 
     /** The services of a node that is not in any swarm. */

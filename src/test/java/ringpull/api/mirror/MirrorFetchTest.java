@@ -31,6 +31,7 @@ import ringpull.core.blob.Digest;
 import ringpull.core.blob.Repository;
 import ringpull.core.config.Config;
 import ringpull.core.config.TestConfig;
+import ringpull.core.limits.Congestion;
 import ringpull.core.limits.Timeouts;
 import ringpull.core.metrics.Meters;
 import ringpull.core.trace.Journal;
@@ -57,7 +58,9 @@ class MirrorFetchTest {
     private final TestHolders ring = new TestHolders();
     private final Journal journal = new Journal(InstantSource.system());
     private final Meters meters = new Meters(new SimpleMeterRegistry());
-    private final Fetcher fetcher = TestFetchers.of(store, Sources.of(ring, transport, origin), journal, meters);
+    private final Congestion congestion = new Congestion(() -> 0);
+    private final Fetcher fetcher = TestFetchers.of(
+            store, Sources.of(ring, transport, origin), journal, meters, Timeouts.STRETCHED.with(congestion));
     private final AtomicInteger asked = new AtomicInteger();
 
     @AfterEach
@@ -144,13 +147,17 @@ class MirrorFetchTest {
 
     @ParameterizedTest
     @CsvSource({
-        "containerd/2.3.7, Accept: */*, true",
-        "containerd/2.3.7, Range: bytes=0-, true",
-        "containerd/2.3.7, Range: bytes=0-9, false",
-        "containers/5.30, Accept: */*, false"
+        "containerd/2.3.7, Accept: */*, 0, true",
+        "containerd/2.3.7, Accept: */*, 500, false",
+        "containerd/2.3.7, Range: bytes=0-, 0, true",
+        "containerd/2.3.7, Range: bytes=0-9, 0, false",
+        "containers/5.30, Accept: */*, 0, false"
     })
-    void laterLayersAreReadAheadOnlyForContainerdsWholeLayers(String agent, String header, boolean readsAhead)
-            throws Exception {
+    void laterLayersAreReadAheadOnlyForContainerdsWholeLayersAndWithoutOverload(
+            String agent, String header, long delayMillis, boolean readsAhead) throws Exception {
+        for (int member = 1; member <= 3; member++) {
+            congestion.responded(member, delayMillis * 1_000_000, true);
+        }
         Repository repository = new Repository("registry.test", "team/image");
         List<Digest> layers = new ArrayList<>();
         List<String> parts = new ArrayList<>();
