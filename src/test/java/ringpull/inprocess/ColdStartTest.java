@@ -31,7 +31,7 @@ class ColdStartTest extends LocalRingFixture {
      */
     private static final int OVERLAP_BYTES = 2 * MIB;
 
-    private static final Pattern PEERS = Pattern.compile("read from ([0-9]+) peers");
+    private static final Pattern PEERS = Pattern.compile("read from ([0-9]+) peers?");
 
     private Valve valve() {
         return ring.registry().valve();

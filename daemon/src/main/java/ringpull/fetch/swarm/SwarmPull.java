@@ -128,7 +128,7 @@ public final class SwarmPull {
         sources.forEach(
                 (from, bytes) -> trace.note(from.event(), from.name(), bytes, from.isHolder() ? "" : "in the swarm"));
         if (!sources.keySet().stream().allMatch(ChunkClaim.From::isHolder)) {
-            trace.note("swarm", "", 0, "read from " + used.size() + " peers");
+            trace.note("swarm", "", 0, "read from " + used.size() + (used.size() == 1 ? " peer" : " peers"));
         }
         return used;
     }
