@@ -19,7 +19,7 @@ class SpeedCheckTest {
 
     private final SwarmContext context =
             new SwarmContext(TestRing.member(1), new TestRing(1), new Random(1), Timeouts.STANDARD);
-    private final SpeedCheck check = new SpeedCheck(context, 1);
+    private SpeedCheck check = new SpeedCheck(context, "registry.test/app", 1);
     private final List<Integer> probedAt = new ArrayList<>();
     private IntToLongFunction originRate = _ -> 100 * MIB;
     private IntToLongFunction holderBytes = _ -> 0;
@@ -46,8 +46,9 @@ class SpeedCheckTest {
     /** Returns the second in which members with this rate are found slow. */
     private int foundAt(IntToLongFunction rate) {
         long bytes = 0;
+        long startNanos = context.nowNanos();
         for (int second = 1; second <= 70; second++) {
-            context.advance(second * SwarmLimits.SECONDS);
+            context.advance(startNanos + second * SwarmLimits.SECONDS);
             bytes += rate.applyAsLong(second);
             boolean isSlow = check.measured(totals(second, bytes), sizeBytes, others, ownOriginRate > 0);
             if (!context.takeEffects().isEmpty()) {
@@ -131,11 +132,45 @@ class SpeedCheckTest {
     }
 
     @Test
+    void waitForATurnBeginsAgainAfterEachTurn() {
+        otherBlobsRate = 100 * MIB;
+
+        assertThat(foundAt(second -> second <= 28 ? 100 * MIB : 0)).isBetween(48, 52);
+    }
+
+    @Test
+    void probesOfASmallBlobDoNotApplyToALargeOne() {
+        sizeBytes = 200 * MIB;
+        originRate = _ -> 2 * MIB;
+        foundAt(_ -> 2 * MIB);
+
+        check = new SpeedCheck(context, "registry.test/app", 1);
+        sizeBytes = 10_000 * MIB;
+        originRate = _ -> 20 * MIB;
+
+        assertThat(foundAt(_ -> 2 * MIB)).isEqualTo(6);
+    }
+
+    @Test
     void probesOfAFailingOriginBackOff() {
         originRate = second -> second < 30 ? 0 : 100 * MIB;
 
         assertThat(foundAt(_ -> 0)).isEqualTo(34);
         assertThat(probedAt).containsExactly(4, 8, 16, 32, 34);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"registry.test/app, 8, 60", "registry.test/app, 1, 4", "registry.test/other, 8, 4"})
+    void probesWithoutAGainApplyToTheRepositorysNextBlobForTwoMinutes(String source, long mibPerSecond, int second) {
+        originRate = _ -> 8 * MIB;
+        foundAt(_ -> 8 * MIB);
+        assertThat(probedAt).containsExactly(4, 8);
+        probedAt.clear();
+
+        check = new SpeedCheck(context, source, 1);
+        foundAt(_ -> mibPerSecond * MIB);
+
+        assertThat(probedAt).startsWith(second);
     }
 
     @Test

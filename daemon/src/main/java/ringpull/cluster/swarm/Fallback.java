@@ -60,7 +60,7 @@ final class Fallback {
         digest = start.digest();
         hasOrigin = !start.source().isEmpty();
         jitter = new SplittableRandom(registration.nonce()).nextDouble(1, JITTER_MAX);
-        speed = new SpeedCheck(context, jitter);
+        speed = new SpeedCheck(context, start.source(), jitter);
     }
 
     boolean isAlone() {

@@ -32,26 +32,31 @@ final class SpeedCheck {
     private static final int PROBE_BYTES_MAX = 16 << 20;
 
     private final SwarmContext context;
+    private final String source;
     private final long startedAtNanos;
     private final double jitter;
     private SwarmEvent.@Nullable Totals checked;
     private long checkedAtNanos;
+    private long hadTurnAtNanos;
     private double bytesPerSecond;
     private double probesBelowBytesPerSecond = AMPLE_BYTES_PER_SECOND;
 
     /** The chunks that may be on their way to other pullers, which pass on only whole ones. */
     private int unseenChunks;
 
+    private int probeBytes;
     private int probesInVain;
     private int intervals = 1;
     private boolean isProbing;
     private boolean seemsSlow;
 
-    SpeedCheck(SwarmContext context, double jitter) {
+    SpeedCheck(SwarmContext context, String source, double jitter) {
         this.context = context;
+        this.source = source;
         this.jitter = jitter;
         startedAtNanos = context.nowNanos();
         checkedAtNanos = startedAtNanos;
+        hadTurnAtNanos = startedAtNanos;
     }
 
     /**
@@ -77,19 +82,19 @@ final class SpeedCheck {
         // The downloads share this node's link and, most likely, the members' links.
         double sharedRate = ownRate * Math.max(1, context.downloads());
         double nodeRate = perSecond(totals.nodeBytes() - before.nodeBytes(), tookNanos);
-        boolean hasMissedTurn = sharedRate < TRICKLE_BYTES_PER_SECOND
-                && checkedAtNanos - startedAtNanos >= context.timeouts().nanos(Wait.SLOW_TURN);
+        hadTurnAtNanos = sharedRate < TRICKLE_BYTES_PER_SECOND ? hadTurnAtNanos : checkedAtNanos;
+        boolean hasMissedTurn =
+                checkedAtNanos - hadTurnAtNanos >= context.timeouts().nanos(Wait.SLOW_TURN);
         bytesPerSecond = hasMissedTurn ? sharedRate : Math.max(sharedRate, nodeRate);
-        boolean mayGain = !totals.isLimited()
-                && bytesPerSecond < probesBelowBytesPerSecond
-                && sizeBytes - totals.bytes() > SECONDS_LEFT_MIN * ownRate;
+        boolean endsSoon = sizeBytes - totals.bytes() <= SECONDS_LEFT_MIN * ownRate;
+        boolean mayGain = !totals.isLimited() && bytesPerSecond < probesBelowBytesPerSecond && !endsSoon;
+        long enough = followsSwarm || (sizeBytes > 0 && endsSoon) ? BUSY_BYTES_PER_SECOND : TRICKLE_BYTES_PER_SECOND;
         // A probe would be a large part of what is left, and every layer of an image on a busy link would get one.
         boolean isRestUnderWay = sizeBytes > 0
                 && sizeBytes - totals.bytes() <= (long) unseenChunks * Chunk.SIZE_BYTES
                 && nodeRate >= BUSY_BYTES_PER_SECOND
                 && checkedAtNanos - startedAtNanos < context.timeouts().nanos(Wait.SLOW_SWARM);
-        if (isRestUnderWay
-                || (bytesPerSecond >= (followsSwarm ? BUSY_BYTES_PER_SECOND : TRICKLE_BYTES_PER_SECOND) && !mayGain)) {
+        if (isRestUnderWay || (bytesPerSecond >= enough && !mayGain)) {
             seemsSlow = false;
             return false;
         }
@@ -100,12 +105,15 @@ final class SpeedCheck {
                             ? 0
                             : originRate); // a slow origin's chunk may be half received
         }
+        probeBytes = isTrickle()
+                ? PROBE_BYTES_MIN
+                : Math.clamp((sizeBytes - totals.bytes()) / PROBE_ONE_IN, PROBE_BYTES_MIN, PROBE_BYTES_MAX);
+        if (!seemsSlow
+                && context.probes().ruleOutGain(source, probeBytes, bytesPerSecond + unseenRate(), checkedAtNanos)) {
+            return false;
+        }
         isProbing = true;
-        context.emit(new SwarmEffect.ProbeOrigin(
-                totals.digest(),
-                isTrickle()
-                        ? PROBE_BYTES_MIN
-                        : Math.clamp(sizeBytes / PROBE_ONE_IN, PROBE_BYTES_MIN, PROBE_BYTES_MAX)));
+        context.emit(new SwarmEffect.ProbeOrigin(totals.digest(), probeBytes));
         return false;
     }
 
@@ -132,14 +140,35 @@ final class SpeedCheck {
         bytesPerSecond = Math.max(
                 bytesPerSecond,
                 perSecond(totals.progressSince(checked), context.timeouts().nanos(Wait.SLOW_ORIGIN_PROBE)));
+        if (isGain(originBytesPerSecond)) {
+            context.probes().showedGain(source);
+        } else if (originBytesPerSecond > 0) {
+            context.probes()
+                    .showedNoGain(
+                            source,
+                            new RecentProbes.Probe(
+                                    probeBytes, slowRate(originBytesPerSecond), checkedAtNanos, context.nowNanos()));
+        }
         return compare(originBytesPerSecond);
     }
 
+    private double unseenRate() {
+        return perSecond((long) unseenChunks * Chunk.SIZE_BYTES, checkedAtNanos - startedAtNanos);
+    }
+
+    private boolean isGain(double originBytesPerSecond) {
+        return originBytesPerSecond > GAIN_MIN * (bytesPerSecond + unseenRate());
+    }
+
+    /** Returns the members' rate that justifies another probe. This one may have been slow because they filled the link. */
+    private double slowRate(double originBytesPerSecond) {
+        return Math.max(bytesPerSecond, originBytesPerSecond) / GAIN_MIN;
+    }
+
     private boolean compare(double originBytesPerSecond) {
-        double unseenRate = perSecond((long) unseenChunks * Chunk.SIZE_BYTES, checkedAtNanos - startedAtNanos);
-        boolean isSlow = originBytesPerSecond > GAIN_MIN * (bytesPerSecond + unseenRate);
+        boolean isSlow = isGain(originBytesPerSecond);
         if (!isSlow && ++probesInVain >= PROBES) {
-            probesBelowBytesPerSecond = Math.max(bytesPerSecond, originBytesPerSecond) / GAIN_MIN;
+            probesBelowBytesPerSecond = slowRate(originBytesPerSecond);
             intervals *= isTrickle() ? 2 : 1;
         }
         boolean isConfirmed = seemsSlow && isSlow;

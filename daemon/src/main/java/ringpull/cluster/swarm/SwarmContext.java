@@ -24,6 +24,7 @@ final class SwarmContext {
     private final Map<MemberId, Integer> reads = new HashMap<>();
 
     private final LinkWindow link = new LinkWindow();
+    private final RecentProbes probes = new RecentProbes();
     private final Timeouts timeouts;
 
     private final MemberId self;
@@ -141,6 +142,10 @@ final class SwarmContext {
 
     void readEnded(MemberId from) {
         reads.computeIfPresent(from, (_, count) -> count == 1 ? null : count - 1);
+    }
+
+    RecentProbes probes() {
+        return probes;
     }
 
     LinkWindow link() {
