@@ -27,10 +27,10 @@ class FleetTest {
     @ParameterizedTest
     @CsvSource({"14, 0", "13, 1"})
     void aSmallMeshKeepsSlowLinksBusy(int pullers, int holders) {
-        assertThat(new Fleet(pullers, holders, 0, 1, 20, 1, 96 * MIB, 0, 1)
-                        .run()
-                        .overIdeal())
-                .isLessThan(1.27);
+        Fleet.Result result = new Fleet(pullers, holders, 0, 1, 20, 1, 96 * MIB, 0, 1).run();
+
+        assertThat(result.copies() + result.holderCopies()).isLessThan(1.03);
+        assertThat(result.overIdeal()).isLessThan(1.22);
     }
 
     @Test
@@ -189,10 +189,11 @@ class FleetTest {
         assertThat(Fleet.random(seed).run()).as("%s", Fleet.random(seed)).matches(Fleet.Result::isGood);
     }
 
-    /** The holder's own rack reads more than its share at first, and little later. */
-    @Test
-    void healthyHolderOnSlowLinksIsNotLeftForTheOrigin() {
-        assertThat(Fleet.random(264).run().copies()).isLessThan(0.01);
+    /** In shape 264, the holder's own rack reads more than its share at first, and little later. The others have many blobs to probe. */
+    @ParameterizedTest
+    @ValueSource(longs = {264, 278, 318})
+    void healthyHolderOnSlowLinksIsNotLeftForTheOrigin(long seed) {
+        assertThat(Fleet.random(seed).run().copies()).isLessThan(0.01);
     }
 
     @ParameterizedTest

@@ -33,6 +33,9 @@ final class Announcements {
     private static final long FAST_LINK_INTERVAL_NANOS = 20 * SwarmLimits.MILLIS;
     private static final long INTERVAL_MAX_NANOS = SwarmLimits.SECONDS;
 
+    /** The longest interval without news. It does not apply beside other racks, which read only some of the copies. */
+    private static final long WITHOUT_NEWS_MAX_NANOS = 3 * SwarmLimits.SECONDS;
+
     /** The longest time that a chunk waits to be ready, so that a stalled read hides no chunk. */
     private static final long WAIT_MAX_NANOS = 250 * SwarmLimits.MILLIS;
 
@@ -80,8 +83,9 @@ final class Announcements {
         // In a small mesh, all neighbours can get a chunk from the first that has it, so other copies can wait. They
         // are all that this node has to offer until it has had a new chunk of its own.
         int intervals = mesh.isSmall() && !mesh.needsRelays() && hadNews && !hasNews ? INTERVALS_WITHOUT_NEWS : 1;
+        long maxNanos = mesh.spansRacks() ? INTERVAL_MAX_NANOS : WITHOUT_NEWS_MAX_NANOS;
         return addedSinceThen >= Math.max(UNANNOUNCED_MAX, here.size() / IN_LARGE_MESH)
-                || context.nowNanos() - announcedAtNanos >= Math.min(intervals * intervalNanos(), INTERVAL_MAX_NANOS);
+                || context.nowNanos() - announcedAtNanos >= Math.min(intervals * intervalNanos(), maxNanos);
     }
 
     /** Returns the interval between announcements. It grows with the estimated duration of the pull, to save messages. */

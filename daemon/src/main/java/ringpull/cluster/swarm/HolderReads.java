@@ -286,8 +286,10 @@ final class HolderReads {
     /** Records that data has arrived in the normal way. */
     void fed() {
         dataAtNanos = context.nowNanos();
-        if (rate.perSecond(dataAtNanos) + 1 >= STARVED_RATE_SHARE * bestRate) {
-            // On a slow link, the chunk that is arriving is most of the rate.
+        // On a slow link, the chunks that are arriving are most of the rate. They may all be complete at the same
+        // moment.
+        int arriving = Math.max(1, context.link().reads() / 2);
+        if (rate.perSecond(dataAtNanos) + arriving >= STARVED_RATE_SHARE * bestRate) {
             fedAtNanos = dataAtNanos;
             starvedChunks = 1;
         }

@@ -28,6 +28,7 @@ final class Home {
     private final StreamBudget budget;
     private final @Nullable RackPuller rackPuller;
     private final GrantSender grants;
+    private final LeasePolicy policy;
     private final LeaseGranter leases;
 
     /** Whether a puller has left or lost chunks since the available chunks were last counted. */
@@ -50,7 +51,8 @@ final class Home {
         budget = new StreamBudget(context, digest);
         rackPuller = scope.isEmpty() ? null : new RackPuller(context, blob);
         grants = new GrantSender(context, blob, rackPuller);
-        leases = new LeaseGranter(context, blob, budget, rackPuller, grants);
+        policy = new LeasePolicy(context, blob, budget, rackPuller);
+        leases = new LeaseGranter(context, blob, policy, rackPuller, grants);
         usedAtNanos = context.nowNanos();
     }
 
@@ -105,7 +107,9 @@ final class Home {
         if (!report.endedLeases().isEmpty()) {
             leases.passOn(puller);
         }
-        leases.shortenFirstLease(puller);
+        if (book != null) {
+            policy.shortenOverlong(book, puller);
+        }
         leases.lease(puller);
         grants.send(puller);
         grants.updateDirectReaders(puller);

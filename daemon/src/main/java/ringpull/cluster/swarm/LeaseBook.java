@@ -20,8 +20,6 @@ final class LeaseBook {
     /** Minimum number of remaining chunks for a lease to be worth splitting or moving. The chunks that are in flight cross the link twice. */
     private static final int DIVIDED_CHUNKS_MIN = 4;
 
-    private static final int OVER_SHARE_FACTOR = 2;
-
     private static final int ORIGIN_STREAMS_MAX = SwarmLimits.STREAMS_PER_BLOB + RegistryHome.ADDED_STREAMS_PER_BLOB;
 
     private final ChunkBits covered;
@@ -124,6 +122,9 @@ final class LeaseBook {
                 adopt(puller, reported, nowNanos);
             } else if (lease.puller == puller) {
                 progress(lease, reported, nowNanos);
+                if (lease.next == lease.end) {
+                    end(lease, nowNanos); // a puller of 0.3.0 drops such a lease, and reports no end
+                }
             }
         }
         for (long id : report.endedLeases()) {
@@ -256,7 +257,7 @@ final class LeaseBook {
                     ? chunkNanos > 3 * nanosPerChunk
                     : left * chunkNanos > longNanos(timeouts) / 4 && puller.leases.isEmpty();
             boolean slow = (isSlower && left >= DIVIDED_CHUNKS_MIN)
-                    || (left * chunkNanos > longNanos(timeouts) && left > 1 && puller.leases.isEmpty());
+                    || (takesLong(g, nowNanos, timeouts) && left > 1 && puller.leases.isEmpty());
             if (g.kind == kind
                     && g.puller != puller
                     && slow
@@ -275,29 +276,6 @@ final class LeaseBook {
     }
 
     /**
-     * Shortens the origin leases of pullers that would need seconds for far more than this share. They got them before the other pullers came,
-     * and would have to upload all those chunks.
-     *
-     * @return their owners
-     */
-    List<PullerRecord> rebalance(int shareChunks, long nowNanos, Timeouts timeouts) {
-        List<PullerRecord> owners = new ArrayList<>();
-        for (GrantedLease lease : leases.values()) {
-            long chunkNanos = chunkNanos(lease, nowNanos, timeouts);
-            int left = lease.end - lease.next;
-            if (lease.kind == RunLease.Kind.ORIGIN
-                    && !lease.puller.isRack()
-                    && left > 1
-                    && left * lease.puller.originLeases() > OVER_SHARE_FACTOR * shareChunks
-                    && left * chunkNanos > longNanos(timeouts)) {
-                shorten(lease, 1 + (int) (longNanos(timeouts) / 2 / chunkNanos));
-                owners.add(lease.puller);
-            }
-        }
-        return owners;
-    }
-
-    /**
      * Returns a cross-rack lease to take away for a puller, from one that has at least two more. The first member of a rack gets all its
      * leases. It would have to upload all those chunks, and if it is slow, the others never get far enough ahead for that to show.
      */
@@ -312,22 +290,28 @@ final class LeaseBook {
                 .orElse(null);
     }
 
+    /** Returns whether the rest of a lease takes so long that a new request costs little in comparison. */
+    static boolean takesLong(GrantedLease lease, long nowNanos, Timeouts timeouts) {
+        return (lease.end - lease.next) * chunkNanos(lease, nowNanos, timeouts) > longNanos(timeouts);
+    }
+
     /** The reported progress can be one interval old, or more under load. Chunks that were read since then would be read twice. */
     private static long chunkNanos(GrantedLease lease, long nowNanos, Timeouts timeouts) {
         return (nowNanos - lease.grantedAtNanos - timeouts.nanos(Wait.SLOW_READ) / 2) / (lease.next - lease.first + 1);
     }
 
-    /** A new request costs little in comparison with a lease that takes this long. */
     private static long longNanos(Timeouts timeouts) {
         return 4
                 * timeouts.fixed().nanos(Wait.SLOW_READ)
                 * timeouts.congestion().slowdown();
     }
 
-    /** Shortens a lease to this many further chunks, and frees the others. */
+    /** Shortens a lease to at most this many further chunks, and frees the others. */
     void shorten(GrantedLease lease, int chunks) {
-        lease.end = Math.min(lease.end, lease.next + chunks);
-        recountTaken();
+        if (lease.end - lease.next > chunks) {
+            lease.end = lease.next + chunks;
+            recountTaken();
+        }
     }
 
     /** Ends a lease and frees the chunks that it did not deliver. */

@@ -17,6 +17,9 @@ record LeaseLength(int least, int most) {
     /** The leases of a blob's only stream grow by this factor, because nothing is gained by ending them. */
     private static final int ONLY_STREAM_GROWTH = 3;
 
+    /** Each slow stream of a swarm has about so many leases. */
+    private static final int LEASES_PER_STREAM = 8;
+
     /** For a lease that is read from holders or from another rack. */
     static LeaseLength fromMembers(LeaseBook book) {
         return timed(HOLDER_MIN_NANOS, HOLDER_MAX_NANOS, book.nanosPerChunk(), SwarmLimits.CHUNKS_PER_LEASE);
@@ -33,6 +36,19 @@ record LeaseLength(int least, int most) {
         return Math.max(
                 SwarmLimits.CHUNKS_PER_LEASE,
                 ONLY_STREAM_GROWTH * book.covered().count());
+    }
+
+    /**
+     * Returns the upper bound for a blob that several pullers share. The running leases then cover a small part of it, so that it arrives nearly in
+     * order, and is hashed and sent to clients meanwhile.
+     */
+    static int mostInSwarm(LeaseBook book, int streams, long nanosPerChunk) {
+        return Math.clamp(ORIGIN_MAX_NANOS / nanosPerChunk, partOf(book, streams), CHUNKS_MAX);
+    }
+
+    /** Returns that bound for streams of any rate. */
+    static int partOf(LeaseBook book, int streams) {
+        return Math.clamp(book.chunks() / (LEASES_PER_STREAM * Math.max(1, streams)), 1, CHUNKS_MAX);
     }
 
     private static LeaseLength timed(long minNanos, long maxNanos, long nanosPerChunk, int mostAtLeast) {

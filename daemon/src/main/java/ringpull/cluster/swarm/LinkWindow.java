@@ -12,7 +12,7 @@ final class LinkWindow {
     private static final int READS_MIN = 3;
 
     /** A neighbour that refuses no read divides its link among all its readers, so it takes more reads to fill this one. */
-    private static final int READS_MIN_WITHOUT_REFUSALS = 8;
+    private static final int READS_MIN_WITHOUT_REFUSALS = 10;
 
     /** Keeps one slow member from filling the window. */
     private static final int COUNTED_PER_MEMBER = 2;
@@ -97,8 +97,17 @@ final class LinkWindow {
         return isSlow() && neighbourNanos > Math.max(SLOW_NANOS, nanosPerChunk / SwarmContext.SLOW_FACTOR);
     }
 
+    /** Returns whether a chunk has ever arrived from a neighbour. */
+    boolean isMeasured() {
+        return neighbourNanos > 0;
+    }
+
     boolean isFast() {
         return delayNanos > 0 && delayNanos < FAST_NANOS;
+    }
+
+    int reads() {
+        return reads;
     }
 
     boolean isInUse() {

@@ -256,6 +256,9 @@ final class NeighbourReads {
         if (first < 0) {
             return null;
         }
+        if (isOverdue(first)) {
+            return new ChunkRun(first, exchange.chunks());
+        }
         int best = -1;
         for (int i = 0; i < SAMPLES; i++) {
             int chunk = next(from, context.random().nextInt(first, from.end) / unit * unit);
@@ -267,6 +270,18 @@ final class NeighbourReads {
             }
         }
         return new ChunkRun(best, exchange.chunks());
+    }
+
+    /**
+     * Returns whether a chunk comes before the rarest. One that most neighbours have would otherwise be read last, and the blob could be neither
+     * hashed nor sent to clients beyond it.
+     */
+    private boolean isOverdue(int chunk) {
+        return mesh.isSmall()
+                && !mesh.spansRacks()
+                && !mesh.needsRelays()
+                && context.link().isSlow()
+                && 2 * mesh.copies(chunk) > mesh.neighbours().size();
     }
 
     private int next(Neighbour from, int chunk) {

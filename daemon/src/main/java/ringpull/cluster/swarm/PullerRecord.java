@@ -55,6 +55,11 @@ final class PullerRecord {
     /** The sum of the durations of those leases. */
     private long leasedNanos;
 
+    /** The first chunks of the last two of them, or both of the only one; -1 before that. */
+    private int latestChunk = -1;
+
+    private int earlierChunk = -1;
+
     PullerRecord(PullMessage.Report report) {
         this.id = report.puller();
         this.report = report;
@@ -109,9 +114,28 @@ final class PullerRecord {
     void leaseEnded(GrantedLease lease, long nowNanos) {
         if (lease.kind == RunLease.Kind.ORIGIN) {
             chunksDownloaded += lease.next - lease.first;
+            if (lease.next > lease.first) {
+                earlierChunk = latestChunk < 0 ? lease.first : latestChunk;
+                latestChunk = lease.first;
+            }
             lastLeaseEndedAtNanos = nowNanos;
             leasedNanos += nowNanos - lease.grantedAtNanos;
         }
+    }
+
+    /**
+     * Returns whether this puller has read more than its share, and faster than it uploads: most others still lack a chunk of its last lease but one.
+     */
+    boolean hasBacklog(List<PullerRecord> all) {
+        int total = all.stream().mapToInt(other -> other.chunksDownloaded).sum();
+        if (chunksDownloaded <= Math.round((double) total / all.size())) {
+            return false;
+        }
+        ChunkRun chunk = new ChunkRun(earlierChunk, earlierChunk + 1);
+        long copies = all.stream()
+                .filter(other -> other.report.have().stream().anyMatch(chunk::overlaps))
+                .count();
+        return 2 * copies < all.size();
     }
 
     long leasedNanos() {
