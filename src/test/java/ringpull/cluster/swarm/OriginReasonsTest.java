@@ -80,6 +80,22 @@ class OriginReasonsTest {
     }
 
     @Test
+    void homeIsNotBlamedForASlowHolderThatFallsSilentDuringTheProbe() {
+        startWithHolder();
+        SwarmEvent.Totals nothing = new SwarmEvent.Totals(BLOB, 0, 0, 0, 0, 0, true, false);
+        ring.passes(4 * SwarmLimits.SECONDS);
+        happens(nothing);
+        happens(new SwarmEvent.OriginProbed(BLOB, 1e8));
+        ring.passes(2 * SwarmLimits.SECONDS);
+        happens(nothing);
+
+        happens(new SwarmEvent.HoldersChanged(BLOB, new HolderSet(Map.of(HOLDER, 0), 1, Set.of(HOLDER))));
+        happens(new SwarmEvent.OriginProbed(BLOB, 1e8));
+
+        assertThat(seen).contains(new SwarmEffect.Alone(BLOB, "the origin is faster than the swarm", false));
+    }
+
+    @Test
     void distrustedHolderIsAvoided() {
         startWithHolder();
         happens(new SwarmEvent.Distrusted(BLOB, List.of(HOLDER)));

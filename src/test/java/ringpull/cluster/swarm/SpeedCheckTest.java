@@ -152,6 +152,25 @@ class SpeedCheckTest {
     }
 
     @Test
+    void blobDoesNotWaitForItsTurnOnceAnotherHasLeftItsHolders() {
+        otherBlobsRate = 100 * MIB;
+        new SpeedCheck(context, "registry.test/app", 1).leftHolders();
+
+        assertThat(foundAt(_ -> 0)).isEqualTo(6);
+    }
+
+    @Test
+    void oneSlowProbeDoesNotHideHoldersThatHaveSlowedDown() {
+        originRate = _ -> 8 * MIB;
+        foundAt(_ -> 8 * MIB);
+
+        check = new SpeedCheck(context, "registry.test/app", 1);
+        originRate = second -> second == 4 ? MIB : 8 * MIB;
+
+        assertThat(foundAt(_ -> MIB / 2)).isEqualTo(10);
+    }
+
+    @Test
     void probesOfAFailingOriginBackOff() {
         originRate = second -> second < 30 ? 0 : 100 * MIB;
 

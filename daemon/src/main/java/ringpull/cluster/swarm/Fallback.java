@@ -111,7 +111,10 @@ final class Fallback {
                 if (!holders.isEmpty()) {
                     explain(OriginReason.SLOW_HOLDER, holders.inUse());
                 }
-                leaveSwarm("the origin is faster than the swarm", speed.areToBlame());
+                // The home is not to blame for the time that was spent on holders which have failed since.
+                leaveSwarm(
+                        "the origin is faster than the swarm",
+                        speed.areToBlame() && holders.unused().isEmpty());
             }
             return;
         }
@@ -137,6 +140,7 @@ final class Fallback {
 
     private void leaveHolders(List<MemberId> blamed) {
         enter(State.ORIGIN);
+        speed.leftHolders();
         context.emit(new SwarmEffect.LeftHolders(digest, blamed));
         disconnect.accept(holders.suspendAll());
     }

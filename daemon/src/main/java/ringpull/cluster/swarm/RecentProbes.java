@@ -4,12 +4,13 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import ringpull.core.limits.Caches;
 
-/** Remembers the probes of each repository that showed no gain, so that a node does not repeat them for every blob of an image or model. */
+/** Remembers what the probes of each repository showed, because that is likely to hold for the other blobs of an image or model. */
 final class RecentProbes {
     private static final long VALID_NANOS = 120 * SwarmLimits.SECONDS;
     private static final int SOURCES_MAX = 64;
 
     private final Map<String, Result> bySource = Caches.map(SOURCES_MAX);
+    private final Map<String, Long> leftAtNanos = Caches.map(SOURCES_MAX);
 
     /** @param slowBytesPerSecond the members' rate below which the origin may be worth using after all */
     record Probe(int bytes, double slowBytesPerSecond, long startedAtNanos, long endedAtNanos) {}
@@ -28,11 +29,26 @@ final class RecentProbes {
         bySource.remove(source);
     }
 
+    /** Ends a confirmed result, because the conditions have changed. Two new probes are then needed. */
+    void probing(String source) {
+        bySource.computeIfPresent(source, (_, result) -> result.isConfirmed ? null : result);
+    }
+
+    void leftHolders(String source, long nowNanos) {
+        leftAtNanos.put(source, nowNanos);
+    }
+
+    /** Returns whether this node has recently left the holders of another blob for the origin. */
+    boolean hadSlowHolders(String source, long nowNanos) {
+        return nowNanos - leftAtNanos.getOrDefault(source, -SwarmLimits.NEVER) < VALID_NANOS;
+    }
+
     /** Returns whether the origin is known to be no alternative to members of this rate. A much smaller probe may have measured only latency. */
     boolean ruleOutGain(String source, int probeBytes, double bytesPerSecond, long nowNanos) {
         Result latest = valid(source, nowNanos);
         return latest != null
                 && latest.isConfirmed
+                && !hadSlowHolders(source, nowNanos)
                 && probeBytes <= 2 * latest.probe.bytes
                 && bytesPerSecond >= latest.probe.slowBytesPerSecond;
     }

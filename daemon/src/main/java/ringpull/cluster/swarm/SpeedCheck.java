@@ -83,14 +83,16 @@ final class SpeedCheck {
         double sharedRate = ownRate * Math.max(1, context.downloads());
         double nodeRate = perSecond(totals.nodeBytes() - before.nodeBytes(), tookNanos);
         hadTurnAtNanos = sharedRate < TRICKLE_BYTES_PER_SECOND ? hadTurnAtNanos : checkedAtNanos;
-        boolean hasMissedTurn =
-                checkedAtNanos - hadTurnAtNanos >= context.timeouts().nanos(Wait.SLOW_TURN);
+        boolean isSuspect = sizeBytes > 0 && context.probes().hadSlowHolders(source, checkedAtNanos);
+        boolean hasMissedTurn = isSuspect
+                || checkedAtNanos - hadTurnAtNanos >= context.timeouts().nanos(Wait.SLOW_TURN);
         bytesPerSecond = hasMissedTurn ? sharedRate : Math.max(sharedRate, nodeRate);
         boolean endsSoon = sizeBytes - totals.bytes() <= SECONDS_LEFT_MIN * ownRate;
         boolean mayGain = !totals.isLimited() && bytesPerSecond < probesBelowBytesPerSecond && !endsSoon;
         long enough = followsSwarm || (sizeBytes > 0 && endsSoon) ? BUSY_BYTES_PER_SECOND : TRICKLE_BYTES_PER_SECOND;
         // A probe would be a large part of what is left, and every layer of an image on a busy link would get one.
-        boolean isRestUnderWay = sizeBytes > 0
+        boolean isRestUnderWay = !isSuspect
+                && sizeBytes > 0
                 && sizeBytes - totals.bytes() <= (long) unseenChunks * Chunk.SIZE_BYTES
                 && nodeRate >= BUSY_BYTES_PER_SECOND
                 && checkedAtNanos - startedAtNanos < context.timeouts().nanos(Wait.SLOW_SWARM);
@@ -113,6 +115,7 @@ final class SpeedCheck {
             return false;
         }
         isProbing = true;
+        context.probes().probing(source);
         context.emit(new SwarmEffect.ProbeOrigin(totals.digest(), probeBytes));
         return false;
     }
@@ -174,6 +177,11 @@ final class SpeedCheck {
         boolean isConfirmed = seemsSlow && isSlow;
         seemsSlow = isSlow && !isConfirmed;
         return isConfirmed;
+    }
+
+    /** Makes the repository's other blobs check their holders without waiting for a turn. */
+    void leftHolders() {
+        context.probes().leftHolders(source, context.nowNanos());
     }
 
     /** Whether nearly nothing arrived before the last check. */
