@@ -26,8 +26,8 @@
     <grpc.version>1.85.0</grpc.version>
     <grpc.codegen.version>1.83.1</grpc.codegen.version>
     <protobuf.version>4.36.2</protobuf.version>
-    <netty.version>4.2.18.Final</netty.version>
-    <tcnative.version>2.0.84.Final</tcnative.version>
+    <netty.version>4.2.21.Final</netty.version>
+    <tcnative.version>2.0.85.Final</tcnative.version>
 
     <rocksdb.version>11.8.1</rocksdb.version>
     <jnr.version>2.3.3</jnr.version>
@@ -35,9 +35,9 @@
     <disni.version>2.1</disni.version>
     <micrometer.version>1.17.2</micrometer.version>
     <picocli.version>4.7.7</picocli.version>
-    <jackson.version>2.22.1</jackson.version>
+    <jackson.version>2.22.4</jackson.version>
     <tomlj.version>2.2.0</tomlj.version>
-    <httpclient.version>5.6</httpclient.version>
+    <httpclient.version>5.6.5</httpclient.version>
     <aws.version>2.59.7</aws.version>
     <zstd.version>1.5.7-23</zstd.version>
     <accp.version>2.5.0</accp.version>
