@@ -259,6 +259,30 @@ class SignersTest {
     }
 
     @Test
+    void aKeylessCertificateMustBeValidAtEverySignedTime() throws Exception {
+        TestSigstore sigstore = new TestSigstore();
+        Signers signers = keyless(sigstore, TestSigstore.ISSUER);
+        Instant timely = sigstore.issued.plusSeconds(1);
+        Instant late = sigstore.issued.plusSeconds(3600);
+        ObjectNode logged = sigstore.bundle(STATEMENT, RELEASE);
+        ObjectNode timeless = logged.deepCopy();
+        timeless.withObject("/verificationMaterial/tlogEntries/0").remove("inclusionPromise");
+        ObjectNode stamped = sigstore.stamped(timeless, timely);
+
+        for (ObjectNode good :
+                List.of(stamped, sigstore.stamped(logged, timely), new TestSigstore().stamped(logged, late))) {
+            assertThat(signers.verify(envelope(good), Instant.now())).startsWith(RELEASE);
+        }
+        for (ObjectNode bad : List.of(
+                sigstore.stamped(logged, late),
+                sigstore.stamped(stamped, late),
+                sigstore.stamped(sigstore.bundle(STATEMENT, RELEASE, late), timely))) {
+            assertRefused(signers, envelope(bad), "when its certificate was not valid");
+        }
+        assertRefused(signers, envelope(new TestSigstore().stamped(timeless, timely)), "nothing proves");
+    }
+
+    @Test
     void aKeylessLayerNeedsTheLogsPromiseForThisSignature() throws Exception {
         TestSigstore sigstore = new TestSigstore();
         Signers signers = keyless(sigstore, TestSigstore.ISSUER);

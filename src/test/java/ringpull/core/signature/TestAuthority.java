@@ -79,6 +79,22 @@ public final class TestAuthority {
         return sign(draft(subject, email, Instant.now().minusSeconds(5), KeyPurposeId.id_kp_codeSigning), signer);
     }
 
+    X509Certificate issueForTimestamps(TestSigner subject) throws Exception {
+        return sign(
+                new JcaX509v3CertificateBuilder(
+                                name,
+                                BigInteger.TEN,
+                                certificate.getNotBefore(),
+                                certificate.getNotAfter(),
+                                new X500Name("CN=time"),
+                                subject.keys.getPublic())
+                        .addExtension(
+                                Extension.extendedKeyUsage,
+                                true,
+                                new ExtendedKeyUsage(KeyPurposeId.id_kp_timeStamping)),
+                signer);
+    }
+
     public Path write(Path file) throws Exception {
         return write(certificate, file);
     }

@@ -6,6 +6,7 @@ import static ringpull.core.signature.TestSigner.base64;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.google.common.primitives.Bytes;
+import java.math.BigInteger;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -16,13 +17,21 @@ import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Arrays;
+import java.util.Date;
 import java.util.Map;
 import java.util.Optional;
 import org.bouncycastle.asn1.ASN1ObjectIdentifier;
 import org.bouncycastle.asn1.DEROctetString;
 import org.bouncycastle.asn1.DERUTF8String;
+import org.bouncycastle.asn1.x509.AlgorithmIdentifier;
 import org.bouncycastle.asn1.x509.KeyPurposeId;
 import org.bouncycastle.cert.X509v3CertificateBuilder;
+import org.bouncycastle.cms.jcajce.JcaSimpleSignerInfoGeneratorBuilder;
+import org.bouncycastle.operator.jcajce.JcaDigestCalculatorProviderBuilder;
+import org.bouncycastle.tsp.TSPAlgorithms;
+import org.bouncycastle.tsp.TimeStampRequestGenerator;
+import org.bouncycastle.tsp.TimeStampResponseGenerator;
+import org.bouncycastle.tsp.TimeStampTokenGenerator;
 import ringpull.core.blob.Digest;
 
 /** A Sigstore in memory: an authority, a log of its certificates, and a log of signatures in which each is the only entry. */
@@ -35,6 +44,8 @@ public final class TestSigstore {
     private final TestAuthority authority;
     private final TestSigner certificateLog;
     private final TestSigner signatureLog;
+    private final TestSigner timestamper = new TestSigner();
+    private final X509Certificate timestamperCertificate;
 
     /** The name under which the log signs its checkpoints. */
     String origin = LOG;
@@ -53,6 +64,7 @@ public final class TestSigstore {
         authority = new TestAuthority("sigstore", Optional.empty(), new TestSigner(random));
         certificateLog = new TestSigner(random);
         signatureLog = new TestSigner(random);
+        timestamperCertificate = authority.issueForTimestamps(timestamper);
     }
 
     private static Digest id(TestSigner owner) {
@@ -86,7 +98,35 @@ public final class TestSigstore {
                 .putArray("certificates")
                 .addObject()
                 .put("rawBytes", base64(authority.certificate.getEncoded()));
+        ObjectNode timestamps = ca.deepCopy().put("uri", "https://time.test");
+        timestamps
+                .withArray("/certChain/certificates")
+                .insertObject(0)
+                .put("rawBytes", base64(timestamperCertificate.getEncoded()));
+        root.putArray("timestampAuthorities").add(timestamps);
         return root;
+    }
+
+    /** Returns a copy of a bundle with one more timestamp of RFC 3161. */
+    ObjectNode stamped(ObjectNode bundle, Instant time) throws Exception {
+        TimeStampTokenGenerator tokens = new TimeStampTokenGenerator(
+                new JcaSimpleSignerInfoGeneratorBuilder()
+                        .build("SHA256withECDSA", timestamper.keys.getPrivate(), timestamperCertificate),
+                new JcaDigestCalculatorProviderBuilder().build().get(new AlgorithmIdentifier(TSPAlgorithms.SHA256)),
+                new ASN1ObjectIdentifier("1.2.3"));
+        byte[] hash = Digest.of(bundle.at("/dsseEnvelope/signatures/0/sig").binaryValue())
+                .bytes();
+        byte[] response = new TimeStampResponseGenerator(tokens, TSPAlgorithms.ALLOWED)
+                .generate(
+                        new TimeStampRequestGenerator().generate(TSPAlgorithms.SHA256, hash),
+                        BigInteger.ONE,
+                        Date.from(time))
+                .getEncoded();
+        ObjectNode copy = bundle.deepCopy();
+        copy.withArray("/verificationMaterial/timestampVerificationData/rfc3161Timestamps")
+                .addObject()
+                .put("signedTimestamp", base64(response));
+        return copy;
     }
 
     /** Embeds the certificate log's timestamp, as in RFC 6962, section 3.2. */

@@ -2,6 +2,7 @@ package ringpull.core.signature;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import com.google.common.collect.Iterables;
 import dev.sigstore.VerificationOptions;
 import dev.sigstore.bundle.Bundle;
 import dev.sigstore.bundle.BundleParseException;
@@ -35,6 +36,7 @@ import java.security.cert.CertificateException;
 import java.security.cert.CertificateFactory;
 import java.security.cert.X509Certificate;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Base64;
 import java.util.Date;
@@ -58,6 +60,7 @@ import ringpull.core.files.TextFile;
  */
 final class Keyless {
     private static final int ROOT_BYTES_MAX = 1 << 20;
+    private static final int TIMESTAMPS_MAX = 32;
 
     /** Rekor 1 begins a checkpoint with the name of its machine and the number of its tree. */
     private static final Pattern FIRST_VERSION = Pattern.compile(".* - \\d+\n");
@@ -135,8 +138,11 @@ final class Keyless {
             }
             certificates.verifySigningCertificate(
                     CertificateFactory.getInstance("X.509").generateCertPath(List.of(leaf)));
-            checkChain(
-                    leaf, envelope.bundle().isPresent() ? verifyBundle(envelope, leaf) : verifyLayer(envelope, leaf));
+            List<Instant> times =
+                    envelope.bundle().isPresent() ? verifyBundle(envelope, leaf) : List.of(verifyLayer(envelope, leaf));
+            for (Instant time : times) {
+                checkChain(leaf, time);
+            }
             String name = Signers.names(leaf).getFirst();
             if (!PolicyPattern.matches(identity, name)) {
                 throw new SignatureInvalid("it is by " + name + ", not by " + identity);
@@ -151,8 +157,6 @@ final class Keyless {
             return name + " (" + issuer + ")";
         } catch (BundleParseException
                 | RekorVerificationException
-                | TimestampException
-                | TimestampVerificationException
                 | FulcioVerificationException
                 | GeneralSecurityException
                 | IOException
@@ -163,10 +167,9 @@ final class Keyless {
         }
     }
 
-    /** Returns the time of signing. */
-    private Instant verifyBundle(Envelope envelope, X509Certificate leaf)
-            throws BundleParseException, RekorVerificationException, TimestampException, TimestampVerificationException,
-                    SignatureInvalid {
+    /** Returns the signed times, at least one. */
+    private List<Instant> verifyBundle(Envelope envelope, X509Certificate leaf)
+            throws BundleParseException, RekorVerificationException, SignatureInvalid {
         Bundle bundle =
                 Bundle.from(new StringReader(new String(envelope.bundle().orElseThrow(), StandardCharsets.UTF_8)));
         RekorEntry entry = bundle.getEntries().stream()
@@ -175,23 +178,36 @@ final class Keyless {
                         .isPresent())
                 .findFirst()
                 .orElseThrow(() -> new SignatureInvalid("its transparency log is not in the trusted root"));
-        Instant time;
+        List<Instant> times = signedTimes(bundle, entry, envelope.signature());
+        verifyEntry(entry, log(entry.getLogID(), times.getFirst()));
+        checkLogged(Base64.getDecoder().decode(entry.getBody()), envelope, leaf);
+        return times;
+    }
+
+    /** A timestamp that the trusted root does not verify is left out: the root need not list the signer's timestamp authority. */
+    private List<Instant> signedTimes(Bundle bundle, RekorEntry entry, byte[] signature) throws SignatureInvalid {
+        List<Instant> times = new ArrayList<>();
         // The log's time counts only if the log has signed it.
         if (!Objects.toString(entry.getVerification().getSignedEntryTimestamp(), "")
                 .isEmpty()) {
-            time = entry.getIntegratedTimeInstant();
-        } else if (bundle.getTimestamps().isEmpty()) {
-            throw new SignatureInvalid("nothing proves that it was made while its certificate was valid");
-        } else {
-            TimestampResponse stamp = ImmutableTimestampResponse.builder()
-                    .encoded(bundle.getTimestamps().getFirst().getRfc3161Timestamp())
-                    .build();
-            timestamps.verify(stamp, envelope.signature());
-            time = stamp.getGenTime().toInstant();
+            times.add(entry.getIntegratedTimeInstant());
         }
-        verifyEntry(entry, log(entry.getLogID(), time));
-        checkLogged(Base64.getDecoder().decode(entry.getBody()), envelope, leaf);
-        return time;
+        String failure = "";
+        for (Bundle.Timestamp encoded : Iterables.limit(bundle.getTimestamps(), TIMESTAMPS_MAX)) {
+            try {
+                TimestampResponse stamp = ImmutableTimestampResponse.builder()
+                        .encoded(encoded.getRfc3161Timestamp())
+                        .build();
+                timestamps.verify(stamp, signature);
+                times.add(stamp.getGenTime().toInstant());
+            } catch (TimestampException | TimestampVerificationException | RuntimeException e) {
+                failure = ": " + String.valueOf(e.getMessage()).replace('\n', ' ');
+            }
+        }
+        if (times.isEmpty()) {
+            throw new SignatureInvalid("nothing proves that it was made while its certificate was valid" + failure);
+        }
+        return times;
     }
 
     private TransparencyLog log(String id, Instant time) throws SignatureInvalid {
