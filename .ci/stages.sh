@@ -113,6 +113,9 @@ clients() {
   type -P datasets-cli transformers > /dev/null ||
     { python3 -m venv "$folder" && "$folder/bin/pip" -q install --no-compile huggingface_hub datasets transformers; } || return
   signers "$folder/bin" || return
+  type -P huggingface-cli-0.26 > /dev/null ||
+    { python3 -m venv "$folder/0.26" && "$folder/0.26/bin/pip" -q install --no-compile huggingface_hub==0.26.5 hf_transfer==0.1.9 &&
+      ln -s "$folder/0.26/bin/huggingface-cli" "$folder/bin/huggingface-cli-0.26"; } || return
   program=$(.ci/containerd) && ln -sf "$program/containerd" "$folder/bin/containerd2" || return
   for wanted in rclone:rclone git-lfs:git-lfs 'ollama:ollama=*=cpu*' 'llama-completion:llama.cpp=*=cpu*'; do
     program=$(packaging/program "${wanted%%:*}" "${wanted#*:}") && PATH=$PATH:${program%/*} || return

@@ -152,8 +152,8 @@
             <manifestEntries>
               <!-- In the manifest, not on the command line: there it would spoil the AOT cache. -->
               <Enable-Native-Access>ALL-UNNAMED</Enable-Native-Access>
-              <!-- DiSNI asks there for the addresses of buffers. -->
-              <Add-Exports>java.base/sun.nio.ch</Add-Exports>
+              <!-- DiSNI asks there for the addresses of buffers, and FileVersion for the descriptors of files. -->
+              <Add-Opens>java.base/sun.nio.ch</Add-Opens>
             </manifestEntries>
           </archive>
         </configuration>
@@ -240,7 +240,7 @@
             -Djdk.virtualThreadScheduler.parallelism=16
             -XX:+UnlockDiagnosticVMOptions -XX:-DisplayVMOutput "-XX:CompilerDirectivesFile=${project.build.testOutputDirectory}/compiler-directives.json"
             "-Djava.library.path=${project.build.directory}/native/${os.arch}"
-            --add-exports=java.base/sun.nio.ch=ALL-UNNAMED
+            --add-opens=java.base/sun.nio.ch=ALL-UNNAMED
             --add-exports=jdk.compiler/com.sun.tools.javac.api=ALL-UNNAMED
             --add-opens=jdk.compiler/com.sun.tools.javac.code=ALL-UNNAMED
             --add-opens=jdk.compiler/com.sun.tools.javac.comp=ALL-UNNAMED

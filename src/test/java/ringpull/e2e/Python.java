@@ -15,6 +15,9 @@ public final class Python {
     /** A program of the same installation. */
     public static final String PROGRAM = "datasets-cli";
 
+    /** A program of an installation with huggingface_hub 0.26 and hf_transfer. */
+    public static final String OLD_PROGRAM = "huggingface-cli-0.26";
+
     private static final String IMPORTS =
             "from huggingface_hub import (dataset_info, get_paths_info, get_session, hf_hub_download,"
                     + " hf_hub_url, snapshot_download, upload_file, whoami)\n";
@@ -24,7 +27,14 @@ public final class Python {
     /** @param variables further ones, as NAME=VALUE */
     public static Programs.Outcome run(Path home, URI endpoint, String program, String... variables)
             throws IOException, InterruptedException {
-        String interpreter = Files.readAllLines(Programs.find(PROGRAM).orElseThrow())
+        return run(PROGRAM, home, endpoint, program, variables);
+    }
+
+    /** @param installation {@link #PROGRAM} or {@link #OLD_PROGRAM} */
+    public static Programs.Outcome run(
+            String installation, Path home, URI endpoint, String program, String... variables)
+            throws IOException, InterruptedException {
+        String interpreter = Files.readAllLines(Programs.find(installation).orElseThrow())
                 .getFirst()
                 .substring("#!".length());
         List<String> command = new ArrayList<>(List.of("env", "-i", "HOME=" + home, "HF_ENDPOINT=" + endpoint));

@@ -119,7 +119,7 @@ final class Guest {
                 System.getProperty("java.home") + "/bin/java",
                 "-Xmx700m -ea -da:org.tomlj...",
                 flags,
-                "--enable-native-access=ALL-UNNAMED --add-exports=java.base/sun.nio.ch=ALL-UNNAMED",
+                "--enable-native-access=ALL-UNNAMED --add-opens=java.base/sun.nio.ch=ALL-UNNAMED",
                 "-Djava.io.tmpdir=/run/tmp",
                 "-Djava.library.path=" + LIBRARIES,
                 "-Dringpull.root=" + ROOT,

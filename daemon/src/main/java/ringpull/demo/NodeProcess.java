@@ -178,7 +178,7 @@ public final class NodeProcess implements AutoCloseable {
         } else {
             command.addAll(List.of(
                     "--enable-native-access=ALL-UNNAMED",
-                    "--add-exports=java.base/sun.nio.ch=ALL-UNNAMED",
+                    "--add-opens=java.base/sun.nio.ch=ALL-UNNAMED",
                     "-cp",
                     System.getProperty("java.class.path"),
                     MAIN));

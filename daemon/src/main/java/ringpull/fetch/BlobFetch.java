@@ -13,6 +13,7 @@ import ringpull.core.blob.BlobFile;
 import ringpull.core.blob.ByteRange;
 import ringpull.core.blob.Chunk;
 import ringpull.core.blob.Digest;
+import ringpull.core.blob.FileVersion;
 import ringpull.core.blob.PrivateTail;
 import ringpull.core.blob.Reason;
 import ringpull.core.trace.SourceCounts;
@@ -47,6 +48,7 @@ final class BlobFetch implements Fetch, VerificationListener {
     private volatile long wanted;
     private volatile OptionalLong listedSizeBytes = OptionalLong.empty();
     private volatile boolean isStreamed;
+    private volatile Optional<FileVersion> storedVersion = Optional.empty();
     private volatile State state = State.RUNNING;
     private volatile String mediaType = "";
     private volatile FetchFailed failure = new FetchFailed(Reason.OK, "");
@@ -181,11 +183,16 @@ final class BlobFetch implements Fetch, VerificationListener {
     void foundStored(StoredBlob blob) {
         mediaType = blob.mediaType();
         released = new ReleasedChunks(blob.sizeBytes(), true);
-        stored();
+        end();
     }
 
     /** Completes the download after the blob was moved into the store. */
     void stored() {
+        storedVersion = store.version(digest);
+        end();
+    }
+
+    private void end() {
         released.addAll();
         partial = null;
         state = State.VERIFIED;
@@ -275,6 +282,11 @@ final class BlobFetch implements Fetch, VerificationListener {
     @Override
     public State state() {
         return state;
+    }
+
+    @Override
+    public Optional<FileVersion> storedVersion() {
+        return storedVersion;
     }
 
     @Override

@@ -34,7 +34,7 @@ public record BlobRequest(Digest digest, ContentKind kind, Optional<Source> sour
         return origin.open(source.orElseThrow(), kind, digest, offset);
     }
 
-    BlobRequest whole() {
+    public BlobRequest whole() {
         return new BlobRequest(digest, kind, source);
     }
 

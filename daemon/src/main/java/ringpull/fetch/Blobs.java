@@ -65,13 +65,24 @@ public interface Blobs {
         throw new IOException("not enough space in the store for " + request.digest());
     }
 
+    /**
+     * Reads a range of a blob that has recently not fit into the store, and passes only verified bytes. Returns false, and does nothing,
+     * for any other blob.
+     *
+     * @throws IOException only if the sink throws it
+     */
+    default boolean streamVerified(BlobRequest request, long sizeBytes, ByteRange bytes, Sink sink)
+            throws FetchFailed, IOException, InterruptedException {
+        return false;
+    }
+
     /** Receives a blob's bytes in order. */
     interface Sink {
         /**
          * @param bytes valid only during the call
          * @param source the member's name or the origin's endpoint
          */
-        void accept(ByteBuffer bytes, String source, boolean isPeer) throws InterruptedException;
+        void accept(ByteBuffer bytes, String source, boolean isPeer) throws IOException, InterruptedException;
     }
 
     /** Whether this node or another member has the blob. May ask other members, and block for a second. */

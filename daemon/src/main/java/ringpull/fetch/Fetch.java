@@ -2,9 +2,11 @@ package ringpull.fetch;
 
 import java.io.IOException;
 import java.util.List;
+import java.util.Optional;
 import java.util.OptionalLong;
 import ringpull.core.blob.BlobFile;
 import ringpull.core.blob.Digest;
+import ringpull.core.blob.FileVersion;
 import ringpull.core.blob.Reason;
 import ringpull.core.trace.SourceCounts;
 
@@ -73,6 +75,11 @@ public interface Fetch {
     }
 
     State state();
+
+    /** The version of the file that this download has verified and stored; empty if it has stored none. */
+    default Optional<FileVersion> storedVersion() {
+        return Optional.empty();
+    }
 
     /** Why the download has failed. Like {@link #failureDetail}, it is meaningful only in that state. */
     Reason failureReason();

@@ -1,15 +1,20 @@
 package ringpull.fetch;
 
+import org.jspecify.annotations.Nullable;
 import ringpull.core.blob.Reason;
 
 /** Thrown when a download fails. */
-final class FetchFailed extends Exception {
+public final class FetchFailed extends Exception {
 
     private final Reason reason;
     private final String detail;
 
     FetchFailed(Reason reason, String detail) {
-        super(reason + ": " + detail, null, false, false);
+        this(reason, detail, null);
+    }
+
+    FetchFailed(Reason reason, String detail, @Nullable Throwable cause) {
+        super(reason + ": " + detail, cause, false, false);
         this.reason = reason;
         this.detail = detail;
     }
@@ -18,11 +23,11 @@ final class FetchFailed extends Exception {
         return new FetchFailed(Reason.NOT_HELD, "no reachable node has the complete blob");
     }
 
-    Reason reason() {
+    public Reason reason() {
         return reason;
     }
 
-    String detail() {
+    public String detail() {
         return detail;
     }
 }

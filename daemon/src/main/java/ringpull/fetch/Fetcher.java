@@ -73,6 +73,7 @@ public final class Fetcher implements Blobs, AutoCloseable {
     private final Downloads downloads;
     private final Parts parts;
     private final BatchDownloads batches;
+    private final UnstoredBlobs unstored = new UnstoredBlobs();
     private final Map<Digest, BlobFetch> running = new ConcurrentHashMap<>();
 
     /**
@@ -356,10 +357,40 @@ public final class Fetcher implements Blobs, AutoCloseable {
         if (!isAllowed(request.digest(), request.source())) {
             throw new IOException("private blobs are served only by their own digest, with credentials");
         }
-        HolderChoice choice = choice(request);
-        choice.search();
-        new UnstoredRead(request, sizeBytes, sources, trace(request.digest()), sink, timeouts)
-                .run(choice.trustedForParts(), choice.sparedForParts());
+        try {
+            readUnstored(request, sizeBytes, new ByteRange(0, sizeBytes), true, sink);
+        } catch (FetchFailed e) {
+            throw new IOException(e.detail(), e.getCause());
+        }
+    }
+
+    @Override
+    public boolean streamVerified(BlobRequest request, long sizeBytes, ByteRange bytes, Sink sink)
+            throws FetchFailed, IOException, InterruptedException {
+        Digest digest = request.digest();
+        if (!storeFull.contains(digest) || isStored(digest) || !isAllowed(digest, request.source())) {
+            return false;
+        }
+        unstored.read(
+                trace(digest),
+                sizeBytes,
+                bytes,
+                (range, usesHolders, to) -> readUnstored(request, sizeBytes, range, usesHolders, to),
+                sink);
+        return true;
+    }
+
+    private void readUnstored(BlobRequest request, long sizeBytes, ByteRange bytes, boolean usesHolders, Sink sink)
+            throws FetchFailed, IOException, InterruptedException {
+        UnstoredRead read =
+                new UnstoredRead(request, sizeBytes, bytes, sources, trace(request.digest()), sink, timeouts);
+        if (usesHolders) {
+            HolderChoice choice = choice(request);
+            choice.search();
+            read.run(choice.trustedForParts(), choice.sparedForParts());
+        } else {
+            read.run(List.of(), List.of());
+        }
     }
 
     /**

@@ -16,6 +16,7 @@ import ringpull.cluster.ring.Member;
 import ringpull.core.blob.ByteRange;
 import ringpull.core.blob.Chunk;
 import ringpull.core.blob.OriginReason;
+import ringpull.core.blob.Reason;
 import ringpull.core.limits.Hedge;
 import ringpull.core.limits.Timeouts;
 import ringpull.core.manifest.ImagePart;
@@ -28,7 +29,7 @@ import ringpull.origin.StreamCopy;
 import ringpull.transport.TransferException;
 
 /**
- * Reads a blob from start to end without storing or verifying it: from its holders, then from the origin. When a source fails or
+ * Reads a range of a blob in order without storing or verifying it: from its holders, then from the origin. When a source fails or
  * is silent, the next one continues at the same offset. Used by one thread at a time.
  */
 final class UnstoredRead {
@@ -38,6 +39,7 @@ final class UnstoredRead {
     private final BlobRequest request;
     private final Timeouts timeouts;
     private final long sizeBytes;
+    private final long end;
     private final Sources sources;
     private final BlobTrace trace;
     private final Blobs.Sink sink;
@@ -59,11 +61,20 @@ final class UnstoredRead {
 
     private record FromOrigin(OriginStream stream) implements Answer {}
 
+    /** @param bytes ends at the end of a chunk */
     UnstoredRead(
-            BlobRequest request, long sizeBytes, Sources sources, BlobTrace trace, Blobs.Sink sink, Timeouts timeouts) {
+            BlobRequest request,
+            long sizeBytes,
+            ByteRange bytes,
+            Sources sources,
+            BlobTrace trace,
+            Blobs.Sink sink,
+            Timeouts timeouts) {
         this.timeouts = timeouts;
         this.request = request;
         this.sizeBytes = sizeBytes;
+        this.offset = bytes.offset();
+        this.end = bytes.end();
         this.sources = sources;
         this.trace = trace;
         this.sink = sink;
@@ -71,13 +82,13 @@ final class UnstoredRead {
     }
 
     /** @param spared the holders that are read only if the origin fails too, or is silent */
-    void run(List<Holder> holders, List<Holder> spared) throws IOException, InterruptedException {
+    void run(List<Holder> holders, List<Holder> spared) throws FetchFailed, IOException, InterruptedException {
         List<Member> first = usable(holders);
         List<Member> last = usable(spared);
         Map<String, Long> bytesByHolder = new LinkedHashMap<>();
         try {
-            while (offset < sizeBytes) {
-                switch (next(first, last).orElseThrow(() -> new IOException(failure, originFailure))) {
+            while (offset < end) {
+                switch (next(first, last).orElseThrow(this::exhausted)) {
                     case FromHolder(Member holder, ByteBuffer chunk) -> {
                         last.remove(holder);
                         first.remove(holder);
@@ -94,6 +105,11 @@ final class UnstoredRead {
         }
     }
 
+    private FetchFailed exhausted() {
+        OriginException cause = originFailure;
+        return new FetchFailed(cause == null ? Reason.UNREACHABLE : cause.reason(), failure, cause);
+    }
+
     /** Without a digest the receiver cannot verify what a member sends. */
     private List<Member> usable(List<Holder> holders) {
         return holders.stream()
@@ -106,7 +122,7 @@ final class UnstoredRead {
     private Optional<Answer> next(List<Member> first, List<Member> last) throws InterruptedException {
         first.removeAll(failed);
         last.removeAll(failed);
-        ByteRange chunk = new ByteRange(offset, Math.min(Chunk.SIZE_BYTES, sizeBytes - offset));
+        ByteRange chunk = new ByteRange(offset, Math.min(Chunk.SIZE_BYTES, end - offset));
         List<Hedge.Attempt<Answer, RuntimeException>> attempts = new ArrayList<>();
         first.forEach(holder -> attempts.add(attempt(holder, chunk)));
         if (request.source().isPresent() && originRetries < RETRIES_MAX) {
@@ -148,7 +164,7 @@ final class UnstoredRead {
 
     private Optional<Answer> openOrigin(long from) throws InterruptedException {
         try {
-            OriginStream stream = request.open(sources.origin(), from);
+            OriginStream stream = open(from);
             if (stream.sizeBytes() == sizeBytes) {
                 return Optional.of(new FromOrigin(stream));
             }
@@ -162,12 +178,29 @@ final class UnstoredRead {
         return Optional.empty();
     }
 
+    private OriginStream open(long from) throws OriginException, InterruptedException {
+        if (end < sizeBytes) {
+            try {
+                return sources.origin()
+                        .openRun(request.source().orElseThrow(), request.digest(), new ByteRange(from, end - from));
+            } catch (OriginException e) {
+                // A request for the rest of the blob is retried, and also works with an origin that ignores ranges.
+            }
+        }
+        return request.open(sources.origin(), from);
+    }
+
     private void readOrigin(OriginStream stream) throws IOException, InterruptedException {
         try (stream) {
             failure = stream.endpoint() + " ended the download early";
             long bytes = StreamCopy.run(stream, offset, Chunk.SIZE_BYTES, new StreamCopy.Sink() {
                 @Override
-                public void write(long at, ByteBuffer step) throws InterruptedException {
+                public boolean wants(long at) {
+                    return at < end;
+                }
+
+                @Override
+                public void write(long at, ByteBuffer step) throws IOException, InterruptedException {
                     pass(step, Meters.Source.ORIGIN, stream.endpoint());
                 }
 
@@ -182,7 +215,7 @@ final class UnstoredRead {
         }
     }
 
-    private void pass(ByteBuffer buffer, Meters.Source from, String name) throws InterruptedException {
+    private void pass(ByteBuffer buffer, Meters.Source from, String name) throws IOException, InterruptedException {
         int length = buffer.remaining();
         if (length > 0) {
             trace.received(from, name, length);

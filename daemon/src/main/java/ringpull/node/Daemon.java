@@ -326,7 +326,7 @@ final class Daemon implements AutoCloseable {
         MirrorServer.Context context = new MirrorServer.Context(
                 new ExchangeContext(
                         fetching.blobs,
-                        fetching.reads::verifiedEnd,
+                        fetching.reads::open,
                         config.handoff(),
                         metrics.meters(),
                         node.journal(),

@@ -9,6 +9,7 @@ import java.util.function.LongSupplier;
 import java.util.stream.Stream;
 import ringpull.core.blob.BlobFile;
 import ringpull.core.blob.Digest;
+import ringpull.core.blob.FileVersion;
 import ringpull.core.blob.Ladder;
 import ringpull.core.blob.VerifiedBlob;
 
@@ -29,8 +30,8 @@ public interface BlobStore extends AutoCloseable {
     /** As {@link #open}, but does not count as use. */
     Optional<BlobFile> inspect(Digest digest) throws IOException;
 
-    /** A number that changes with every write to a complete blob's file; 0 if the file is missing. */
-    long stamp(Digest digest) throws IOException;
+    /** The current version of a complete blob's file; empty if it cannot be read. */
+    Optional<FileVersion> version(Digest digest);
 
     /** Like {@link #find}, but never reads the index. */
     Optional<BlobSummary> summary(Digest digest);

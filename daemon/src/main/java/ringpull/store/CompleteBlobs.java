@@ -7,7 +7,6 @@ import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
-import java.nio.file.attribute.FileTime;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.BitSet;
@@ -20,9 +19,9 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.TimeUnit;
 import ringpull.core.blob.BlobFile;
 import ringpull.core.blob.Digest;
+import ringpull.core.blob.FileVersion;
 import ringpull.core.blob.Ladder;
 import ringpull.core.blob.Source;
 import ringpull.core.blob.VerifiedBlob;
@@ -168,12 +167,11 @@ final class CompleteBlobs {
         return Optional.of(new BlobFile(blob.digest(), blob.sizeBytes(), channel));
     }
 
-    /** Uses ctime, which the kernel advances on every write and which no program can set. */
-    long stamp(Digest digest) throws IOException {
+    Optional<FileVersion> version(Digest digest) {
         try {
-            return ((FileTime) Files.getAttribute(layout.blob(digest), "unix:ctime")).to(TimeUnit.NANOSECONDS);
-        } catch (NoSuchFileException e) {
-            return 0;
+            return Optional.of(FileVersion.of(layout.blob(digest)));
+        } catch (IOException e) {
+            return Optional.empty();
         }
     }
 

@@ -22,6 +22,7 @@ import ringpull.core.blob.BlobFile;
 import ringpull.core.blob.Chunk;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.DigestMismatch;
+import ringpull.core.blob.FileVersion;
 import ringpull.core.blob.Ladder;
 import ringpull.core.blob.PrivateNames;
 import ringpull.core.blob.VerifiedBlob;
@@ -334,8 +335,8 @@ public abstract class FileBlobStore implements BlobStore {
     }
 
     @Override
-    public final long stamp(Digest digest) throws IOException {
-        return complete.stamp(digest);
+    public final Optional<FileVersion> version(Digest digest) {
+        return complete.version(digest);
     }
 
     /** The path of a complete blob's file, whether it exists or not. */

@@ -215,13 +215,7 @@ class MirrorFetchTest {
         InstantSource clock = InstantSource.system();
         MirrorServer.Context context = new MirrorServer.Context(
                 new ExchangeContext(
-                        fetcher,
-                        (_, wanted) -> wanted.end(),
-                        handoff,
-                        meters,
-                        journal,
-                        AccessLog.OFF,
-                        Timeouts.STRETCHED),
+                        fetcher, new ScriptedBlobs(), handoff, meters, journal, AccessLog.OFF, Timeouts.STRETCHED),
                 new RegistryContext(
                         new ScriptedTags(),
                         new ScriptedLists(),

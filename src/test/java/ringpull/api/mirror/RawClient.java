@@ -120,6 +120,17 @@ public final class RawClient implements AutoCloseable {
         return line.toString(StandardCharsets.ISO_8859_1).strip();
     }
 
+    /** Reads up to the end of this text, or of the stream. */
+    public String readThrough(String end) throws IOException {
+        StringBuilder text = new StringBuilder();
+        for (int b = in.read(); b >= 0; b = in.read()) {
+            if (text.append((char) b).toString().endsWith(end)) {
+                break;
+            }
+        }
+        return text.toString();
+    }
+
     public byte[] read(int length) throws IOException {
         return in.readNBytes(length);
     }

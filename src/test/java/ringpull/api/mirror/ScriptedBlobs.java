@@ -14,9 +14,12 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.CopyOnWriteArrayList;
 import ringpull.api.mirror.exchange.ExchangeContext;
+import ringpull.cluster.ring.Change;
 import ringpull.core.blob.BlobFile;
 import ringpull.core.blob.ByteRange;
+import ringpull.core.blob.CheckedRead;
 import ringpull.core.blob.Digest;
+import ringpull.core.blob.FileVersion;
 import ringpull.core.blob.Reason;
 import ringpull.fetch.BlobRequest;
 import ringpull.fetch.Blobs;
@@ -42,7 +45,7 @@ public final class ScriptedBlobs implements Blobs, ExchangeContext.DiskVerifier 
         origin = source;
     }
 
-    /** Sets the results of the next calls of {@link #verifiedEnd}. After those, all bytes are intact. */
+    /** Sets the results of the next calls of {@link CheckedRead#verifiedEnd}. After those, all bytes are intact. */
     public void verifiedEnds(Long... ends) {
         verifiedEnds.addAll(List.of(ends));
     }
@@ -53,9 +56,24 @@ public final class ScriptedBlobs implements Blobs, ExchangeContext.DiskVerifier 
     }
 
     @Override
-    public long verifiedEnd(BlobFile file, ByteRange wanted) {
-        Long end = verifiedEnds.poll();
-        return end == null ? wanted.end() : end;
+    public CheckedRead open(BlobFile file, Optional<FileVersion> downloaded) {
+        return new CheckedRead() {
+            @Override
+            public long verifiedEnd(ByteRange wanted) {
+                Long end = verifiedEnds.poll();
+                return end == null ? wanted.end() : end;
+            }
+
+            @Override
+            public Change refresh() {
+                return Change.NONE;
+            }
+
+            @Override
+            public void repair() {
+                // The test scripts the next delivery.
+            }
+        };
     }
 
     @Override

@@ -32,6 +32,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import ringpull.core.blob.BlobFile;
 import ringpull.core.blob.ByteRange;
+import ringpull.core.blob.CheckedRead;
 import ringpull.core.blob.ContentKind;
 import ringpull.core.blob.Repository;
 import ringpull.core.config.Config;
@@ -100,8 +101,17 @@ class ReadGuardTest {
 
     private long verifiedEnd(long offset, long length) throws IOException, InterruptedException {
         try (BlobFile open = store.open(blob.digest()).orElseThrow()) {
-            return guard.verifiedEnd(open, new ByteRange(offset, length));
+            return verifiedEnd(open, new ByteRange(offset, length));
         }
+    }
+
+    private long verifiedEnd(BlobFile file, ByteRange wanted) throws IOException, InterruptedException {
+        CheckedRead read = guard.open(file, Optional.empty());
+        long end = read.verifiedEnd(wanted);
+        if (end == wanted.offset()) {
+            read.repair();
+        }
+        return end;
     }
 
     /** Bytes that a damaged blob's check reads are counted, those of a sound one are not. */
@@ -117,12 +127,11 @@ class ReadGuardTest {
                 .map(Optional::orElseThrow)
                 .toList();
         try (BlobFile file = store.open(blob.digest()).orElseThrow()) {
-            FutureTask<Long> waiting =
-                    new FutureTask<>(() -> guard.verifiedEnd(file, new ByteRange(0, blob.bytes().length)));
+            FutureTask<Long> waiting = new FutureTask<>(() -> verifiedEnd(file, new ByteRange(0, blob.bytes().length)));
             Thread thread = Thread.startVirtualThread(() -> busy.serve(waiting));
             Await.until("it waits for its turn", () -> thread.getState() == Thread.State.WAITING);
 
-            assertThat(guard.verifiedEnd(file, new ByteRange(0, CHUNK))).isEqualTo(CHUNK);
+            assertThat(verifiedEnd(file, new ByteRange(0, CHUNK))).isEqualTo(CHUNK);
             taken.forEach(ClientShare.Slot::close);
 
             assertThat(waiting.get()).as("it verified nothing itself").isEqualTo(CHUNK);
@@ -204,7 +213,7 @@ class ReadGuardTest {
     void aReaderWhoseFileIsClosedLeavesItsChunksToOthers() throws Exception {
         BlobFile closed = store.open(blob.digest()).orElseThrow();
         closed.close();
-        assertThatThrownBy(() -> guard.verifiedEnd(closed, new ByteRange(0, blob.size())))
+        assertThatThrownBy(() -> verifiedEnd(closed, new ByteRange(0, blob.size())))
                 .isInstanceOf(ClosedChannelException.class);
         assertThat(verifiedEnd(0, CHUNK)).isEqualTo(CHUNK);
         assertThat(verifiedEnd(9L * CHUNK, CHUNK)).isEqualTo(10L * CHUNK);
@@ -245,7 +254,7 @@ class ReadGuardTest {
             file.write(small.bytes()[0] ^ 1);
         }
         try (BlobFile open = store.open(small.digest()).orElseThrow()) {
-            assertThat(guard.verifiedEnd(open, new ByteRange(0, 1000))).isZero();
+            assertThat(verifiedEnd(open, new ByteRange(0, 1000))).isZero();
         }
         Await.until("it is here again", () -> store.find(small.digest()).isPresent());
     }

@@ -65,6 +65,8 @@ public final class ModelHub implements AutoCloseable {
     private volatile boolean gated;
     private volatile int refusal;
     private volatile boolean cut;
+    private volatile int wrongByte = -1;
+    private final AtomicInteger wrongAnswers = new AtomicInteger();
     private volatile boolean listsArePublic;
     private volatile boolean lenient;
     private volatile Rule rule = _ -> false;
@@ -192,6 +194,12 @@ public final class ModelHub implements AutoCloseable {
         cut = true;
     }
 
+    /** The storage sends the byte at this offset wrong, in so many answers. */
+    public void corrupt(int offset, int times) {
+        wrongAnswers.set(times);
+        wrongByte = offset;
+    }
+
     /** Method and path of what the hub itself was asked. */
     public List<String> requests() {
         return requests;
@@ -317,6 +325,11 @@ public final class ModelHub implements AutoCloseable {
         if (cut) {
             cut = false;
             end = (from + end) / 2;
+        }
+        int wrong = wrongByte;
+        if (wrong >= from && wrong < end && wrongAnswers.getAndDecrement() > 0) {
+            file = file.clone();
+            file[wrong]++;
         }
         // Counted before the last byte, so that a client that has the file sees the count.
         int last = Math.max(from, end - 1);

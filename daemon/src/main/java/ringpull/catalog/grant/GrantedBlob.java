@@ -4,13 +4,16 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.Optional;
 import ringpull.core.blob.BlobFile;
+import ringpull.core.blob.ByteRange;
 import ringpull.core.blob.ContentKind;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.Grant;
 import ringpull.core.blob.PrivateSource;
+import ringpull.core.layer.Sink;
 import ringpull.fetch.BlobRequest;
 import ringpull.fetch.Blobs;
 import ringpull.fetch.Delivery;
+import ringpull.fetch.FetchFailed;
 import ringpull.fetch.range.BlobPart;
 
 /**
@@ -66,6 +69,12 @@ public final class GrantedBlob implements Blobs, AutoCloseable {
     public Optional<ByteBuffer> originPiece(BlobRequest request, long sizeBytes, long offset)
             throws IOException, InterruptedException {
         return blobs.originPiece(internal(), sizeBytes, offset);
+    }
+
+    @Override
+    public boolean streamVerified(BlobRequest request, long sizeBytes, ByteRange bytes, Sink sink)
+            throws FetchFailed, IOException, InterruptedException {
+        return blobs.streamVerified(internal(), sizeBytes, bytes, sink);
     }
 
     @Override

@@ -33,6 +33,7 @@ import ringpull.core.manifest.ManifestType;
 import ringpull.fetch.BlobRequest;
 import ringpull.fetch.Blobs;
 import ringpull.fetch.Delivery;
+import ringpull.fetch.FetchFailed;
 import ringpull.origin.Origin;
 import ringpull.origin.OriginException;
 import ringpull.origin.OriginStream;
@@ -136,6 +137,12 @@ public final class PublicBlobs implements Blobs {
             throw new IOException("the origin no longer gives this node access to the repository of this blob");
         }
         blobs.stream(request, sizeBytes, sink);
+    }
+
+    @Override
+    public boolean streamVerified(BlobRequest request, long sizeBytes, ByteRange bytes, Sink sink)
+            throws FetchFailed, IOException, InterruptedException {
+        return withdrawnFrom(request).isEmpty() && blobs.streamVerified(request, sizeBytes, bytes, sink);
     }
 
     /** The withdrawn repository that rules out this request. */

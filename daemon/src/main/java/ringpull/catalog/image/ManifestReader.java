@@ -95,12 +95,13 @@ public final class ManifestReader {
         String what = ImageFailed.blob(kind == ContentKind.MANIFEST ? "manifest" : "config", digest, source);
         try {
             return switch (blobs.deliver(request)) {
-                case Delivery.Complete(BlobFile file, String mediaType) -> new Manifest(readAndClose(file), true, "");
+                case Delivery.Complete(BlobFile file, String mediaType) ->
+                    new Manifest(readAndClose(digest, file), true, "");
                 case Delivery.Arriving(Fetch fetch) -> {
                     wait.await(
                             fetch,
                             running -> checkSize(digest, running.sizeBytes().orElse(0)));
-                    yield new Manifest(readAndClose(fetch.open()), false, "");
+                    yield new Manifest(readAndClose(digest, fetch.open()), false, "");
                 }
                 case Delivery.PassThrough(OriginStream stream) ->
                     new Manifest(verifyAndClose(digest, stream), false, stream.endpoint());
@@ -113,10 +114,16 @@ public final class ManifestReader {
         }
     }
 
-    private ByteBuffer readAndClose(BlobFile file) throws IOException, ImageFailed {
+    private ByteBuffer readAndClose(Digest digest, BlobFile file) throws IOException, ImageFailed {
         try (file) {
             checkSize(file.digest(), file.sizeBytes());
-            return ByteBuffer.wrap(file.read());
+            ByteBuffer bytes = ByteBuffer.wrap(file.read());
+            Verification.of(digest, bytes);
+            return bytes;
+        } catch (DigestMismatch e) {
+            throw new ImageFailed(
+                    Reason.DAMAGED,
+                    digest + " is damaged on this node's disk: run ringpull verify --all, which downloads it again");
         }
     }
 

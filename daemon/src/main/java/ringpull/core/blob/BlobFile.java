@@ -28,14 +28,21 @@ public record BlobFile(Digest digest, long sizeBytes, FileChannel channel) imple
      * @throws EOFException if the file ends early
      */
     public byte[] read(ByteRange range) throws IOException {
-        ByteBuffer bytes = ByteBuffer.allocate((int) range.length());
+        return fill(ByteBuffer.allocate((int) range.length()), range.offset()).array();
+    }
+
+    /**
+     * Fills an empty buffer up to its limit, and returns it flipped.
+     *
+     * @throws EOFException if the file ends early
+     */
+    public ByteBuffer fill(ByteBuffer bytes, long offset) throws IOException {
         while (bytes.hasRemaining()) {
-            if (channel.read(bytes, range.offset() + bytes.position()) < 0) {
-                throw new EOFException(
-                        "the file of " + digest + " ends at byte " + (range.offset() + bytes.position()));
+            if (channel.read(bytes, offset + bytes.position()) < 0) {
+                throw new EOFException("the file of " + digest + " ends at byte " + (offset + bytes.position()));
             }
         }
-        return bytes.array();
+        return bytes.flip();
     }
 
     @Override

@@ -17,4 +17,14 @@ public record ByteRange(long offset, long length) {
     public long end() {
         return offset + length;
     }
+
+    /** The rest of this range, from an offset in the blob on. */
+    public ByteRange from(long start) {
+        return new ByteRange(start, end() - start);
+    }
+
+    /** The beginning of this range, up to an offset in the blob at most. */
+    public ByteRange upTo(long limit) {
+        return new ByteRange(offset, Math.min(end(), limit) - offset);
+    }
 }

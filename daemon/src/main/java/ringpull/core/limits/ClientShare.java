@@ -21,6 +21,8 @@ public final class ClientShare {
     /** Connections from a node to one origin host: the layers of several images, and some for tags and manifests. */
     public static final int ORIGIN_CONNECTIONS_MAX = 96;
 
+    private static final int UNSTORED_READS_MAX = 32;
+
     /** The whole daemon. It limits no work: each kind of work has its own overall limit. */
     public static final ClientShare ALL = new ClientShare(null, 1, MemoryBudget.PROCESS);
 
@@ -36,6 +38,8 @@ public final class ClientShare {
         DOWNLOAD,
         /** A connection to an origin that serves this client alone. */
         ORIGIN_CONNECTION,
+        /** A read of a blob that does not fit into the store, with about 3 MiB of buffers. */
+        UNSTORED_READ,
         /** Reading and hashing stored chunks. A share may use every hash thread, but cannot queue more work than that. */
         VERIFICATION
     }
@@ -48,6 +52,7 @@ public final class ClientShare {
             int slots = switch (work) {
                 case DOWNLOAD -> (int) Math.round(DOWNLOADS_MAX * fraction);
                 case ORIGIN_CONNECTION -> (int) Math.round(ORIGIN_CONNECTIONS_MAX * fraction);
+                case UNSTORED_READ -> (int) Math.ceil(UNSTORED_READS_MAX * fraction);
                 case VERIFICATION -> Pools.workers();
             };
             free.put(work, new Semaphore(slots, true));

@@ -15,10 +15,13 @@ import java.util.concurrent.FutureTask;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
+import ringpull.cluster.ring.Change;
 import ringpull.core.blob.BlobFile;
 import ringpull.core.blob.ByteRange;
+import ringpull.core.blob.CheckedRead;
 import ringpull.core.blob.Chunk;
 import ringpull.core.blob.Digest;
+import ringpull.core.blob.FileVersion;
 import ringpull.core.blob.Ladder;
 import ringpull.core.blob.LadderVerification;
 import ringpull.core.hash.HashThreads;
@@ -62,14 +65,14 @@ public final class ReadGuard implements AutoCloseable {
 
     /** The verified chunks of one version of a blob's file. */
     private static final class Seen {
-        private final long stamp;
+        private final FileVersion version;
 
         private final BitSet matched = new BitSet();
         private final BitSet claimed = new BitSet();
         private volatile SoftReference<LadderVerification> verification = new SoftReference<>(null);
 
-        Seen(long stamp) {
-            this.stamp = stamp;
+        Seen(FileVersion version) {
+            this.version = version;
         }
 
         synchronized int verifiedEnd(int chunk) {
@@ -112,28 +115,72 @@ public final class ReadGuard implements AutoCloseable {
     }
 
     /**
-     * Returns the end of the intact data at the start of this range, and verifies chunks that have no cached result. If it
-     * returns the start, the first chunk is damaged: the blob is no longer complete, and the next request joins the download
-     * that repairs it. Blocks on the disk and on hashing; call it on a virtual thread.
+     * Begins a read of an open file.
+     *
+     * @param downloaded a version that was just verified as a whole, and is not hashed again for this read
      */
-    public long verifiedEnd(BlobFile file, ByteRange wanted) throws IOException, InterruptedException {
-        Digest digest = file.digest();
-        Seen seen = seen(digest);
+    public CheckedRead open(BlobFile file, Optional<FileVersion> downloaded) throws IOException {
+        FileVersion now = FileVersion.of(file);
+        Seen seen = seen(file.digest(), now);
+        Optional<LadderVerification> verification = verification(file.digest(), seen);
+        if (downloaded.isPresent() && downloaded.get().key().equals(now.key())) {
+            seen = new Seen(downloaded.get());
+            seen.matched.set(0, Chunk.count(file.sizeBytes()));
+        }
+        return new Read(file, verification, seen);
+    }
+
+    /** Holds the ladder, because the store drops it when the blob is evicted or found damaged. */
+    private final class Read implements CheckedRead {
+        private final BlobFile file;
+        private final Optional<LadderVerification> verification;
+        private volatile Seen seen;
+
+        Read(BlobFile file, Optional<LadderVerification> verification, Seen seen) {
+            this.file = file;
+            this.verification = verification;
+            this.seen = seen;
+        }
+
+        @Override
+        public long verifiedEnd(ByteRange wanted) throws IOException, InterruptedException {
+            return verification.isPresent() ? intactEnd(file, verification.get(), seen, wanted) : wanted.end();
+        }
+
+        @Override
+        public Change refresh() throws IOException {
+            FileVersion before = seen.version;
+            FileVersion now = FileVersion.of(file);
+            if (now.equals(before)) {
+                return Change.NONE;
+            }
+            seen = seen(file.digest(), now);
+            if (now.modified().equals(before.modified())) {
+                return Change.STATUS;
+            }
+            if (verification.isEmpty()) {
+                throw new IOException("the file of " + file.digest() + " was modified: run ringpull verify --all");
+            }
+            return Change.CONTENT;
+        }
+
+        @Override
+        public void repair() throws IOException, InterruptedException {
+            ReadGuard.this.repair(file.digest(), verification.orElseThrow());
+        }
+    }
+
+    private long intactEnd(BlobFile file, LadderVerification verification, Seen seen, ByteRange wanted)
+            throws IOException, InterruptedException {
         int first = (int) (wanted.offset() / Chunk.SIZE_BYTES);
         int last = Math.min(Math.max(1, Chunk.count(file.sizeBytes())), Math.max(first + 1, Chunk.count(wanted.end())));
         while (first < last && seen.verifiedEnd(first) == first) {
-            Optional<LadderVerification> verification = verification(digest, seen);
-            if (verification.isEmpty()) {
-                return wanted.end();
-            }
             // A run is no longer than what was verified before it, so a reader that stops early wastes little.
             int runChunks = Math.clamp(seen.verifiedBefore(first), WINDOW_CHUNKS, PARTS_MAX * PART_CHUNKS);
-            if (!verify(file, verification.get(), seen, first, Math.min(last, first + runChunks))) {
-                seen.awaitRelease(first);
-            } else if (seen.verifiedEnd(first) == first) {
-                repair(digest, verification.get());
-                return wanted.offset();
+            if (verify(file, verification, seen, first, Math.min(last, first + runChunks))) {
+                break;
             }
+            seen.awaitRelease(first);
         }
         return end(seen.verifiedEnd(first), wanted);
     }
@@ -192,17 +239,23 @@ public final class ReadGuard implements AutoCloseable {
         return Math.clamp((long) chunk * Chunk.SIZE_BYTES, wanted.offset(), wanted.end());
     }
 
-    private Seen seen(Digest digest) throws IOException {
-        long stamp = store.stamp(digest);
-
+    private Seen seen(Digest digest, FileVersion version) {
         synchronized (blobs) {
             Seen known = blobs.get(digest);
-            if (known == null || known.stamp != stamp) {
-                known = new Seen(stamp);
-                blobs.put(digest, known);
-            }
-            return known;
+            return known != null && known.version.equals(version) ? known : reset(digest, version);
         }
+    }
+
+    /** Discards a blob's results. Its ladder stays, for readers that have opened the file just before it left the store. */
+    private Seen reset(Digest digest, FileVersion version) {
+        Seen fresh = new Seen(version);
+        synchronized (blobs) {
+            Seen known = blobs.put(digest, fresh);
+            if (known != null) {
+                fresh.verification = known.verification;
+            }
+        }
+        return fresh;
     }
 
     private Optional<LadderVerification> verification(Digest digest, Seen seen) throws IOException {
@@ -251,8 +304,8 @@ public final class ReadGuard implements AutoCloseable {
             }
             hashing.callAll(windows).forEach(damaged::or);
             meters.verified(file.sizeBytes(), damaged.cardinality());
+            var _ = reset(digest, FileVersion.of(file));
         }
-        blobs.remove(digest);
         if (!damaged.isEmpty()) {
             damage.found(digest, damaged);
         }

@@ -6,10 +6,8 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
-import java.util.TreeMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
@@ -19,13 +17,10 @@ import ringpull.api.mirror.Content;
 import ringpull.api.mirror.RawClient;
 import ringpull.api.mirror.ScriptedFetch;
 import ringpull.api.mirror.TestMirror;
-import ringpull.catalog.hub.Hub;
 import ringpull.core.blob.Chunk;
 import ringpull.core.blob.Reason;
-import ringpull.core.config.Config;
 import ringpull.core.limits.Timeouts;
 import ringpull.fetch.Delivery;
-import ringpull.origin.hub.HubAnswer;
 import ringpull.transport.Await;
 
 /** Clients that would time out before verification get small pieces from the origin meanwhile. A minute is 100 ms here. */
@@ -37,8 +32,6 @@ class ClientKeepAliveTest {
     private static final int NO_PROGRESS_MILLIS = 30_000;
 
     private static final int PIECE = 64 << 10;
-    private static final String WEIGHTS = "/hf/team/model/resolve/main/weights";
-
     private final Content layer = Content.random(1, 3_000_000);
     private final String path = "/v2/team/image/blobs/" + layer.digest() + "?ns=reg.test";
     private final List<Long> asked = new CopyOnWriteArrayList<>();
@@ -196,92 +189,22 @@ class ClientKeepAliveTest {
         }
     }
 
-    /** A loader has no fallback, and checks only sizes. */
     @Test
-    void aModelLoaderGetsUnverifiedPiecesAndRestartsIfTheyWereWrong() throws Exception {
-        Content wrong = Content.random(2, 3_000_000);
-        try (TestMirror mirror = new TestMirror(directory, TestMirror.LONG, MINUTE);
-                RawClient loader = new RawClient(mirror.address(), NO_PROGRESS_MILLIS, 0);
-                RawClient again = new RawClient(mirror.address(), NO_PROGRESS_MILLIS, 0)) {
-            mirror.hub.answers(_ -> weights());
-            ScriptedFetch fetch = arriving(mirror);
-            loader.get(WEIGHTS);
-            fetch.arrive(wrong.bytes());
-            assertThat(loader.readHead().status()).isEqualTo(200);
-            assertThat(loader.read(3 * PIECE)).isEqualTo(wrong.slice(0, 3 * PIECE));
-            fetch.verify();
-
-            int got = 3 * PIECE + loader.readRest().bytes().length;
-            again.get(WEIGHTS, "Range: bytes=" + got + "-");
-
-            assertThat(got).isLessThanOrEqualTo((int) Chunk.lastOffset(3_000_000));
-            assertThat(again.readHead().status()).isEqualTo(200);
-            assertThat(again.readRest().bytes()).isEmpty();
-            assertThat(mirror.get(WEIGHTS).body()).isEqualTo(layer.bytes());
-        }
-    }
-
-    @Test
-    void aResumeDoesNotCompleteIfVerificationFailsMeanwhile() throws Exception {
-        try (TestMirror mirror = new TestMirror(directory, TestMirror.LONG, MINUTE);
-                RawClient loader = new RawClient(mirror.address(), NO_PROGRESS_MILLIS, 0)) {
-            mirror.hub.answers(_ -> weights());
-            ScriptedFetch fetch = arriving(mirror).release(1 << 20);
-            assertThat(loader.get(WEIGHTS, "Range: bytes=1000-").readHead().status())
-                    .isEqualTo(206);
-
-            mirror.blobs.wrongBytesLeft(layer.digest(), "a test");
-            fetch.verify();
-
-            assertThat(loader.readRest().bytes().length).isLessThan(3_000_000 - 1000);
-        }
-    }
-
-    private Hub.Response weights() {
-        HubAnswer.HubFile file = new HubAnswer.HubFile(layer.digest(), layer.bytes().length);
-        return new Hub.Response(new HubAnswer(200, new TreeMap<>(), Optional.of(file), new byte[0]), Optional.empty());
-    }
-
-    @Test
-    void aLoaderWaitsForVerificationIfTheConfigurationRequiresIt() throws Exception {
-        Config.Handoff verified = new Config.Handoff(Config.HandoffMode.VERIFIED, TestMirror.LONG, MINUTE);
-        try (TestMirror mirror = new TestMirror(directory, verified);
-                RawClient loader = new RawClient(mirror.address(), NO_PROGRESS_MILLIS, 0)) {
-            mirror.hub.answers(_ -> weights());
-            mirror.blobs.keepAliveFrom(offset -> {
-                asked.add(offset);
-                return Optional.empty();
-            });
-            ScriptedFetch fetch = arriving(mirror);
-            fetch.arrive(Content.random(2, 3_000_000).bytes());
-            loader.get(WEIGHTS);
-            Await.until("what has arrived was no piece for it, so the origin was asked", () -> !asked.isEmpty());
-            fetch.verify();
-
-            assertThat(loader.readHead().status()).isEqualTo(200);
-            assertThat(loader.read(3_000_000)).isEqualTo(layer.bytes());
-        }
-    }
-
-    @Test
-    void theTimeoutDependsOnTheClientAndTheRange() throws Exception {
+    void theTimeoutDependsOnTheRange() throws Exception {
         Duration engines = Duration.ofSeconds(60);
         Duration lazy = Duration.ofSeconds(4);
-        record Case(String range, String userAgent, Duration maxWait) {}
-        List<Case> cases = Arrays.asList(
-                new Case("", "containerd/1.6.20", engines),
-                new Case("bytes=8388608-", "containerd/2.1.4", engines),
-                new Case("", "skopeo/1.9.3", engines),
-                new Case("", "", engines),
-                new Case("bytes=0-1", "containerd-stargz-grpc", lazy),
-                new Case("bytes=-51", "", lazy),
-                new Case("", "unknown/None; hf_hub/1.28.0; python/3.12", lazy));
+        record Case(String range, Duration maxWait) {}
+        List<Case> cases = List.of(
+                new Case("", engines),
+                new Case("bytes=8388608-", engines),
+                new Case("bytes=0-1", lazy),
+                new Case("bytes=-51", lazy));
         for (Case wanted : cases) {
             RequestedRange range = RequestedRange.parse(wanted.range.isEmpty() ? null : wanted.range);
-            assertThat(WantedBlob.maxWait(range, wanted.userAgent, engines, Timeouts.STANDARD))
+            assertThat(WantedBlob.maxWait(range.isBounded(), engines, Timeouts.STANDARD))
                     .as(wanted.toString())
                     .isEqualTo(wanted.maxWait);
-            assertThat(WantedBlob.maxWait(range, wanted.userAgent, MINUTE, Timeouts.STANDARD))
+            assertThat(WantedBlob.maxWait(range.isBounded(), MINUTE, Timeouts.STANDARD))
                     .isEqualTo(MINUTE);
         }
     }

@@ -16,7 +16,7 @@ public final class Abort extends Exception {
     }
 
     /** The client resumes a file of which it may have received wrong bytes. */
-    public static Abort unsafeResume() {
+    static Abort unsafeResume() {
         return new Abort(
                 Reason.ORIGIN_INCONSISTENT,
                 "an earlier copy of this file failed verification, so the client must download it from the first byte");

@@ -55,6 +55,7 @@ public final class AnswerRecord {
     private @Nullable SignatureVerdict signature;
     private int status;
     private boolean resumable;
+    private boolean isUnstored;
     private Optional<String> pulled = Optional.empty();
 
     AnswerRecord(HttpRequest request, Reply reply, ExchangeContext context) {
@@ -82,6 +83,11 @@ public final class AnswerRecord {
     /** Marks the request as a part of an image pull, which bypasses the mirror if the request fails. */
     public void pulling(String repository) {
         pulled = Optional.of(repository);
+    }
+
+    /** Records that verified bytes bypass the store. */
+    void unstored() {
+        isUnstored = true;
     }
 
     public void signature(SignatureVerdict verdict) {
@@ -154,7 +160,12 @@ public final class AnswerRecord {
                         Duration.between(began, context.accessLog().now()).toMillis() / 1e3);
         ArrayNode sources = line.putArray("sources");
         Delivery delivery = reply.delivery();
-        line.put("verified", delivery == null || reply.sentBytes() == 0 ? null : describe(delivery, sources));
+        if (isUnstored) {
+            addRangeSources(sources);
+            line.put("verified", "digest");
+        } else {
+            line.put("verified", delivery == null || reply.sentBytes() == 0 ? null : describe(delivery, sources));
+        }
         if (signature != null) {
             line.put("signature", signature.state().toString());
         }

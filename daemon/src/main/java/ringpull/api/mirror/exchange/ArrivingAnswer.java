@@ -73,7 +73,6 @@ final class ArrivingAnswer implements AutoCloseable {
     /** A client whose response was just aborted would fail its pull after a second timeout. */
     private void refuseResume() throws Refusal {
         if (wanted.head()
-                || wanted.isFromHub()
                 || !context.aborted().mayResume(wanted.digest(), wanted.range().isRange())) {
             return;
         }
@@ -112,15 +111,13 @@ final class ArrivingAnswer implements AutoCloseable {
                 // A false size aborts the body, so it needs a response that has one.
                 return headAtTimeout(extraNanos > 0 && !wanted.head() ? fetch.listedSizeBytes() : size);
             }
-            if (!wanted.head() && keepAlive.leftNanos() <= 0 && size.isPresent()) {
-                Optional<Head> early = earlyHead(size.getAsLong(), !originTried);
+            if (!originTried && keepAlive.leftNanos() <= 0 && size.isPresent()) {
+                Optional<Head> early = earlyHead(size.getAsLong());
                 if (early.isPresent()) {
                     return early.get();
                 }
-                if (!originTried) {
-                    originTried = true;
-                    continue;
-                }
+                originTried = true;
+                continue;
             }
             changes.await(originTried || size.isEmpty() ? left : Math.min(left, Math.max(1, keepAlive.leftNanos())));
         }
@@ -162,18 +159,14 @@ final class ArrivingAnswer implements AutoCloseable {
     }
 
     /** Starts the response with a keep-alive piece, for a client that would time out before any bytes are released. */
-    private Optional<Head> earlyHead(long size, boolean mayTryOrigin)
-            throws Refusal, IOException, InterruptedException {
+    private Optional<Head> earlyHead(long size) throws Refusal, InterruptedException {
         String sourceType = fetch.mediaType();
         RequestedRange.Selection selection = wanted.select(size);
         if (!wanted.typeIsKnown(sourceType)) {
             return Optional.empty();
         }
         ByteRange bytes = selection.bytes();
-        Optional<ByteBuffer> piece = keepAlive.unverifiedPiece(fetch, size, bytes.offset(), bytes.end());
-        if (piece.isEmpty() && mayTryOrigin) {
-            piece = keepAlive.originPiece(size, bytes.offset(), bytes.end());
-        }
+        Optional<ByteBuffer> piece = keepAlive.originPiece(size, bytes.offset(), bytes.end());
         firstPiece = piece.orElse(null);
         return piece.map(any -> new Head(size, selection, wanted.type(sourceType)));
     }
@@ -199,7 +192,15 @@ final class ArrivingAnswer implements AutoCloseable {
         while (offset < bytes.end()) {
             changes.watch(offset);
             Fetch.State state = fetch.state();
-            long released = Math.min(fetch.releasedEnd(offset), bytes.end());
+            if (state == Fetch.State.VERIFIED) {
+                sendStored(file(head.sizeBytes), bytes.from(from), offset);
+                return;
+            }
+            // The blob may be stored during a long write, and its file must then be checked before the last byte.
+            long limit = bytes.end() - offset <= StoredBody.SMALL_BYTES
+                    ? bytes.end()
+                    : Math.min(offset + StoredBody.STEP_BYTES, bytes.end() - 1);
+            long released = Math.min(fetch.releasedEnd(offset), limit);
             if (keepAlive.hasSent() && fetch.releasedEnd(0) < head.sizeBytes) {
                 released = Math.min(released, Chunk.lastOffset(head.sizeBytes)); // held back until the comparison
             }
@@ -219,10 +220,7 @@ final class ArrivingAnswer implements AutoCloseable {
                 changes.await(left);
                 continue;
             }
-            Optional<ByteBuffer> piece = keepAlive.unverifiedPiece(fetch, head.sizeBytes, offset, bytes.end());
-            if (piece.isEmpty()) {
-                piece = keepAlive.originPiece(head.sizeBytes, offset, bytes.end());
-            }
+            Optional<ByteBuffer> piece = keepAlive.originPiece(head.sizeBytes, offset, bytes.end());
             if (piece.isPresent()) {
                 offset += send(piece.get());
             } else if (fetch.releasedEnd(offset) <= offset) {
@@ -232,6 +230,14 @@ final class ArrivingAnswer implements AutoCloseable {
                         "no data was verified for " + waited
                                 + ", and no registry sent any over TLS; the download continues");
             }
+        }
+    }
+
+    private void sendStored(BlobFile open, ByteRange bytes, long offset)
+            throws Abort, IOException, InterruptedException {
+        compare(open, bytes.end());
+        if (new StoredBody(open, fetch.storedVersion(), bytes, context).send(reply, offset, () -> {}) < bytes.end()) {
+            throw new Abort(Reason.DAMAGED, "a chunk on disk is damaged");
         }
     }
 
@@ -246,10 +252,6 @@ final class ArrivingAnswer implements AutoCloseable {
     private void compare(BlobFile open, long end) throws Abort, IOException {
         if (end <= Chunk.lastOffset(open.sizeBytes())) {
             return;
-        }
-        // The pieces that the client received before it resumed cannot be compared.
-        if (wanted.isFromHub() && wanted.range().isResume() && context.blobs().isRefuted(wanted.digest())) {
-            throw Abort.unsafeResume();
         }
         if (!keepAlive.matches(open)) {
             String why = "the keep-alive bytes sent to a client differ from the verified blob";

@@ -6,17 +6,14 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import ringpull.core.blob.BlobFile;
-import ringpull.core.blob.Chunk;
 import ringpull.core.blob.Digest;
-import ringpull.core.config.Config;
 import ringpull.core.limits.ClientShare;
 import ringpull.core.limits.FoldedLog;
 import ringpull.core.limits.Tasks;
 import ringpull.core.limits.Wait;
-import ringpull.fetch.Fetch;
 
 /**
- * Provides small pieces, from the origin or from unverified data, for a client that would time out before verification.
+ * Provides small pieces from the origin for a client that would time out before verification.
  * They are compared with the verified blob before its last chunk is sent. Used by one thread.
  */
 final class ClientKeepAlive {
@@ -24,9 +21,6 @@ final class ClientKeepAlive {
 
     /** The origin's timeout is the client's timeout divided by this. */
     private static final int ORIGIN_TIMEOUT_DIVISOR = 4;
-
-    /** The maximum size of one piece of unverified data. */
-    private static final int UNVERIFIED_BYTES_MAX = 64 << 10;
 
     private final WantedBlob wanted;
     private final ExchangeContext context;
@@ -50,29 +44,6 @@ final class ClientKeepAlive {
     /** How long the client will still wait. */
     long leftNanos() {
         return wanted.maxWait().toNanos() - (System.nanoTime() - lastSentNanos);
-    }
-
-    /**
-     * Returns the next downloaded bytes, from any source. Empty if the client would not restart after wrong bytes, or if
-     * the configuration forbids sending unverified bytes from members.
-     */
-    Optional<ByteBuffer> unverifiedPiece(Fetch fetch, long sizeBytes, long offset, long end) throws IOException {
-        if (context.handoff().mode() == Config.HandoffMode.VERIFIED || !wanted.startsOver(sizeBytes, end)) {
-            return Optional.empty();
-        }
-        long arrivedEnd = Math.min(fetch.arrivedEnd(offset), Chunk.lastOffset(sizeBytes));
-        if (arrivedEnd <= offset) {
-            return Optional.empty();
-        }
-        ByteBuffer piece = ByteBuffer.allocate((int) Math.min(UNVERIFIED_BYTES_MAX, arrivedEnd - offset));
-        try (BlobFile file = fetch.open()) {
-            while (piece.hasRemaining() && file.channel().read(piece, offset + piece.position()) > 0) {}
-        }
-        if (piece.hasRemaining()) {
-            return Optional.empty();
-        }
-        sent.add(new Piece(offset, piece.flip().remaining(), Digest.of(piece.duplicate())));
-        return Optional.of(piece);
     }
 
     /** Returns the next bytes from an authenticated origin; empty if none sends them in time. */

@@ -1,18 +1,13 @@
 package ringpull.api.mirror.exchange;
 
 import java.io.IOException;
-import java.util.concurrent.Future;
+import java.util.Optional;
 import ringpull.core.blob.BlobFile;
 import ringpull.core.blob.ByteRange;
 import ringpull.core.blob.Reason;
-import ringpull.core.limits.Tasks;
 import ringpull.fetch.Delivery;
 
-/**
- * Sends a complete blob from file to socket without a copy. Each run of chunks is verified before it is sent, unless it
- * was verified recently; the next run is verified meanwhile. At a damaged chunk the response continues from the download
- * that repairs the blob.
- */
+/** Sends a complete blob. At a damaged chunk the response continues from the download that repairs the blob. */
 record CompleteAnswer(WantedBlob wanted, ResponseSink reply, ExchangeContext context) {
 
     void send(BlobFile file, String mediaType) throws Refusal, Abort, IOException, InterruptedException {
@@ -23,36 +18,22 @@ record CompleteAnswer(WantedBlob wanted, ResponseSink reply, ExchangeContext con
             wanted.start(reply, type, file.sizeBytes(), selection);
             return;
         }
-        long offset = bytes.offset();
-        long verified = context.verifier().verifiedEnd(file, bytes);
-        if (verified > offset) {
-            wanted.start(reply, type, file.sizeBytes(), selection);
-        }
-        while (verified > offset) {
-            ByteRange run = new ByteRange(offset, verified - offset);
-            ByteRange rest = new ByteRange(verified, bytes.end() - verified);
-            verified = send(file, run, rest);
-            offset = run.end();
-        }
+        ArrivingAnswer.Head head = new ArrivingAnswer.Head(file.sizeBytes(), selection, type);
+        long offset = sendIntact(file, head, bytes.offset());
         if (offset < bytes.end()) {
-            sendRepaired(new ArrivingAnswer.Head(file.sizeBytes(), selection, type), offset);
+            sendRepaired(head, offset);
         }
     }
 
-    /** Sends a run while the following bytes are verified. Returns the end of the intact bytes. */
-    private long send(BlobFile file, ByteRange run, ByteRange rest) throws IOException, InterruptedException {
-        if (rest.length() == 0) {
-            reply.send(file, run);
-            return run.end();
-        }
-        Future<Long> check =
-                Tasks.startForClient("mirror-check", () -> context.verifier().verifiedEnd(file, rest), _ -> {});
-        try {
-            reply.send(file, run);
-            return Tasks.result(check, Tasks::asIOException);
-        } finally {
-            check.cancel(true);
-        }
+    /** Returns the end of the bytes that were sent. */
+    private long sendIntact(BlobFile file, ArrivingAnswer.Head head, long offset)
+            throws Abort, IOException, InterruptedException {
+        return new StoredBody(file, Optional.empty(), head.selection().bytes().from(offset), context)
+                .send(reply, offset, () -> {
+                    if (!reply.started()) {
+                        wanted.start(reply, head.type(), head.sizeBytes(), head.selection());
+                    }
+                });
     }
 
     /** Continues the response from the repair download, because the chunk at this offset is damaged. */
@@ -68,7 +49,11 @@ record CompleteAnswer(WantedBlob wanted, ResponseSink reply, ExchangeContext con
             }
             case Delivery.Complete(BlobFile repaired, String mediaType) -> {
                 try (repaired) {
-                    resume(repaired, head, offset);
+                    if (repaired.sizeBytes() != head.sizeBytes()
+                            || sendIntact(repaired, head, offset)
+                                    < head.selection().bytes().end()) {
+                        throw damaged();
+                    }
                 }
             }
             case Delivery.PassThrough(var stream) -> {
@@ -77,19 +62,6 @@ record CompleteAnswer(WantedBlob wanted, ResponseSink reply, ExchangeContext con
             }
             case Delivery.Nowhere _ -> throw damaged();
         }
-    }
-
-    /** Continues the response from a blob that is already repaired. */
-    private void resume(BlobFile repaired, ArrivingAnswer.Head head, long offset)
-            throws Refusal, Abort, IOException, InterruptedException {
-        ByteRange rest = new ByteRange(offset, head.selection().bytes().end() - offset);
-        if (repaired.sizeBytes() != head.sizeBytes() || context.verifier().verifiedEnd(repaired, rest) <= offset) {
-            throw damaged();
-        }
-        if (!reply.started()) {
-            wanted.start(reply, head.type(), head.sizeBytes(), head.selection());
-        }
-        reply.send(repaired, rest);
     }
 
     private Abort damaged() throws Refusal {

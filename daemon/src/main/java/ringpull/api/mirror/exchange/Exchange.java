@@ -70,6 +70,20 @@ public record Exchange(
         sendBlob(blob, age, head, range, headers, from, reply);
     }
 
+    /** Like {@link #sendBlob}, for a model loader, which verifies nothing and has no fallback. */
+    public void sendToLoader(
+            BlobRequest blob, Loader loader, RequestedRange range, HttpHeaders headers, ExchangeContext from)
+            throws Refusal, Abort, IOException, InterruptedException {
+        record.serving(blob.digest());
+        Duration maxWait = WantedBlob.maxWait(true, context.handoff().bodyWait(), context.timeouts());
+        new LoaderAnswer(
+                        new WantedBlob(blob, Optional.empty(), false, range, headers, headersDueNanos, maxWait, false),
+                        loader,
+                        this,
+                        from)
+                .send();
+    }
+
     /**
      * Sends a small blob, but its end only when the hold is over.
      *
@@ -113,7 +127,7 @@ public record Exchange(
             throws Refusal, Abort, IOException, InterruptedException {
         record.serving(blob.digest());
         Duration maxWait =
-                WantedBlob.maxWait(range, userAgent(), context.handoff().bodyWait(), context.timeouts());
+                WantedBlob.maxWait(range.isBounded(), context.handoff().bodyWait(), context.timeouts());
         new BlobAnswer(from)
                 .send(
                         new WantedBlob(

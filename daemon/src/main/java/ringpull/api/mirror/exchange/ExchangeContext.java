@@ -1,8 +1,10 @@
 package ringpull.api.mirror.exchange;
 
 import java.io.IOException;
+import java.util.Optional;
 import ringpull.core.blob.BlobFile;
-import ringpull.core.blob.ByteRange;
+import ringpull.core.blob.CheckedRead;
+import ringpull.core.blob.FileVersion;
 import ringpull.core.config.Config;
 import ringpull.core.limits.Timeouts;
 import ringpull.core.limits.Wait;
@@ -26,12 +28,8 @@ public record ExchangeContext(
         AbortedBlobs aborted) {
     /** Verifies complete blobs on disk before their bytes are sent. Thread-safe. */
     public interface DiskVerifier {
-        /**
-         * Returns the end of the intact bytes at the start of this range. If that is the start itself, the chunk there is
-         * damaged: the blob is no longer complete, and the next request for it joins the repair download. May block on the
-         * disk.
-         */
-        long verifiedEnd(BlobFile file, ByteRange wanted) throws IOException, InterruptedException;
+        /** @param downloaded a version of the file that was just verified as a whole */
+        CheckedRead open(BlobFile file, Optional<FileVersion> downloaded) throws IOException;
     }
 
     public ExchangeContext(

@@ -53,9 +53,6 @@ final class PassThroughAnswer {
         boolean manifest = wanted.blob().kind() == ContentKind.MANIFEST;
         sizeBytes = stream.sizeBytes();
         long limitBytes = manifest ? ManifestJson.BYTES_MAX : Chunk.BLOB_BYTES_MAX;
-        if (sizeBytes > limitBytes && wanted.isFromHub()) {
-            throw Refusal.tooLarge("the file has " + sizeBytes + " bytes, and the limit is " + limitBytes);
-        }
         if (sizeBytes < 0 || sizeBytes > limitBytes) {
             throw wanted.unknown(
                     Reason.MALFORMED,

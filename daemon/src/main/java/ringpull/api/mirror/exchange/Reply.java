@@ -3,6 +3,7 @@ package ringpull.api.mirror.exchange;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelFuture;
+import io.netty.channel.ChannelOutboundInvoker;
 import io.netty.channel.ChannelProgressiveFuture;
 import io.netty.channel.ChannelProgressiveFutureListener;
 import io.netty.channel.ChannelProgressivePromise;
@@ -35,7 +36,7 @@ import ringpull.fetch.Delivery;
  */
 public final class Reply implements ResponseSink {
     /** Netty copies each write into direct memory, which stays in use until the client has read it. */
-    private static final int WRITE_BYTES_MAX = 64 << 10;
+    static final int WRITE_BYTES_MAX = 64 << 10;
 
     private final Channel channel;
     private final @Nullable SocketAddress client;
@@ -48,6 +49,7 @@ public final class Reply implements ResponseSink {
     private boolean finished;
     private @Nullable Delivery delivery;
     private @Nullable String headerDigest;
+    private @Nullable SlowHeaders slowHeaders;
 
     /** @param stallTimeout how long a client may read nothing before its response is aborted */
     public Reply(
@@ -117,6 +119,21 @@ public final class Reply implements ResponseSink {
         write(new DefaultHttpResponse(HttpVersion.HTTP_1_1, code, headers));
     }
 
+    /**
+     * Sends a little more of the headers, to restart the client's timeout. {@link #start} completes them. Until {@link #started} is
+     * true, the response may still be another one.
+     */
+    void sendHeadersSlowly(HttpResponseStatus code, HttpHeaders headers) throws ClientGone, InterruptedException {
+        SlowHeaders slow = slowHeaders;
+        if (slow == null) {
+            slow = new SlowHeaders(channel);
+            slowHeaders = slow;
+        }
+        HttpUtil.setKeepAlive(headers, version, keepAlive);
+        write(slow.socket(), slow.next(code, headers));
+        status = slow.hasStatus() ? code.code() : 0;
+    }
+
     @Override
     public void send(BlobFile file, ByteRange part) throws ClientGone, InterruptedException {
         write(new FilePart(file, part));
@@ -150,7 +167,7 @@ public final class Reply implements ResponseSink {
 
     private void writeInSlices(ByteBuffer bytes) throws ClientGone, InterruptedException {
         while (bytes.hasRemaining()) {
-            int length = Math.min(bytes.remaining(), WRITE_BYTES_MAX);
+            int length = bytes.isDirect() ? bytes.remaining() : Math.min(bytes.remaining(), WRITE_BYTES_MAX);
             write(Unpooled.wrappedBuffer(bytes.slice(bytes.position(), length)));
             bytes.position(bytes.position() + length);
         }
@@ -184,15 +201,19 @@ public final class Reply implements ResponseSink {
         finished = true;
     }
 
+    private void write(Object message) throws ClientGone, InterruptedException {
+        write(channel, message);
+    }
+
     /**
      * Waits for a write as long as it makes progress. The write has always ended when this method exits, because closing a
      * file during a sendfile could send another file's bytes.
      */
-    private void write(Object message) throws ClientGone, InterruptedException {
+    private void write(ChannelOutboundInvoker to, Object message) throws ClientGone, InterruptedException {
         Progress progress = new Progress();
         ChannelProgressivePromise write = channel.newProgressivePromise().addListener(progress);
         slot.enter(ConnectionTable.State.SENDING);
-        var _ = channel.writeAndFlush(message, write);
+        var _ = to.writeAndFlush(message, write);
         try {
             long moved = 0;
             while (!write.await(stallTimeout.toMillis())) {

@@ -1,5 +1,6 @@
 package ringpull.api.mirror.exchange;
 
+import io.netty.handler.codec.http.HttpResponseStatus;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.regex.Matcher;
@@ -42,6 +43,10 @@ public sealed interface RequestedRange {
     record Selection(ByteRange bytes, boolean partial) {
         static Selection whole(long sizeBytes) {
             return new Selection(new ByteRange(0, sizeBytes), false);
+        }
+
+        HttpResponseStatus status() {
+            return partial ? HttpResponseStatus.PARTIAL_CONTENT : HttpResponseStatus.OK;
         }
     }
 

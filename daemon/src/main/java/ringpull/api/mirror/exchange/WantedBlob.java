@@ -2,7 +2,6 @@ package ringpull.api.mirror.exchange;
 
 import io.netty.handler.codec.http.HttpHeaderNames;
 import io.netty.handler.codec.http.HttpHeaders;
-import io.netty.handler.codec.http.HttpResponseStatus;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Optional;
@@ -10,7 +9,6 @@ import ringpull.core.blob.BlobFile;
 import ringpull.core.blob.ContentKind;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.Reason;
-import ringpull.core.blob.Source;
 import ringpull.core.limits.Timeouts;
 import ringpull.core.limits.Wait;
 import ringpull.core.manifest.ManifestType;
@@ -35,9 +33,6 @@ record WantedBlob(
         Duration maxWait,
         boolean isForContainerd) {
 
-    /** Part of the User-Agent of huggingface_hub. */
-    private static final String HUB_CLIENT = "hf_hub/";
-
     WantedBlob {
         blob = part(head, range).map(blob::only).orElse(blob);
     }
@@ -55,28 +50,15 @@ record WantedBlob(
         };
     }
 
-    /** Returns how long this kind of client waits for a byte. Other clients use the configured timeout. */
-    static Duration maxWait(RequestedRange range, String userAgent, Duration others, Timeouts timeouts) {
+    /** Returns how long a client waits for a byte. Lazy clients and model loaders are impatient, and others use the configured timeout. */
+    static Duration maxWait(boolean isImpatient, Duration others, Timeouts timeouts) {
         Duration brief = timeouts.of(Wait.LAZY_CLIENT);
-        boolean lazy = range.isBounded() || userAgent.contains(HUB_CLIENT) || userAgent.startsWith("git-lfs/");
-        return lazy && brief.compareTo(others) < 0 ? brief : others;
-    }
-
-    /**
-     * Whether the client has no fallback, and can be made to restart or fail after wrong bytes. This is true of model hub
-     * clients that read to the end of the file.
-     */
-    boolean startsOver(long sizeBytes, long end) {
-        return end == sizeBytes && isFromHub();
+        return isImpatient && brief.compareTo(others) < 0 ? brief : others;
     }
 
     /** Whether the client will request the following layers of the image too. Other clients may skip any layer. */
     boolean allowsReadAhead() {
         return isForContainerd && blob.kind() == ContentKind.BLOB && blob.part().isEmpty() && !range.isResume();
-    }
-
-    boolean isFromHub() {
-        return blob.source().orElse(null) instanceof Source.Hub;
     }
 
     /** Returns the request for one of several ranges. */
@@ -127,12 +109,16 @@ record WantedBlob(
     /** Sends the status and the headers. */
     void start(ResponseSink reply, String type, long sizeBytes, RequestedRange.Selection selection)
             throws ClientGone, InterruptedException {
+        reply.start(selection.status(), headers(type, sizeBytes, selection));
+    }
+
+    HttpHeaders headers(String type, long sizeBytes, RequestedRange.Selection selection) {
         HttpHeaders headers = BlobHeaders.of(
                 protocolHeaders, digest(), type, selection.bytes().length());
         BlobHeaders.setAge(headers, age);
         if (selection.partial()) {
             headers.set(HttpHeaderNames.CONTENT_RANGE, BlobHeaders.contentRange(selection.bytes(), sizeBytes));
         }
-        reply.start(selection.partial() ? HttpResponseStatus.PARTIAL_CONTENT : HttpResponseStatus.OK, headers);
+        return headers;
     }
 }

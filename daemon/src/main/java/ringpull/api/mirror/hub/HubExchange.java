@@ -2,34 +2,26 @@ package ringpull.api.mirror.hub;
 
 import io.netty.handler.codec.http.HttpHeaderNames;
 import io.netty.handler.codec.http.HttpHeaders;
-import io.netty.handler.codec.http.HttpResponseStatus;
 import io.netty.handler.codec.http.HttpVersion;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Optional;
-import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.TimeUnit;
 import ringpull.api.mirror.exchange.Abort;
-import ringpull.api.mirror.exchange.BlobAnswer;
 import ringpull.api.mirror.exchange.BlobHeaders;
-import ringpull.api.mirror.exchange.ClientGone;
 import ringpull.api.mirror.exchange.Exchange;
 import ringpull.api.mirror.exchange.ExchangeContext;
-import ringpull.api.mirror.exchange.FetchChanges;
+import ringpull.api.mirror.exchange.Loader;
 import ringpull.api.mirror.exchange.Refusal;
 import ringpull.api.mirror.exchange.RequestedRange;
 import ringpull.catalog.grant.GrantedBlob;
 import ringpull.catalog.grant.HubGrants.Answer;
 import ringpull.catalog.hub.Hub;
 import ringpull.catalog.hub.HubFailed;
-import ringpull.core.blob.ContentKind;
 import ringpull.core.blob.Grant;
 import ringpull.core.blob.Reason;
 import ringpull.core.limits.Tasks;
 import ringpull.fetch.BlobRequest;
-import ringpull.fetch.Delivery;
-import ringpull.fetch.Fetch;
 import ringpull.origin.hub.HubAnswer;
 import ringpull.origin.hub.HubRead;
 import ringpull.origin.hub.HubReply;
@@ -180,60 +172,18 @@ record HubExchange(
         HubAnswer.HubFile file = answer.file().get();
         answer.source(request.path()).ifPresent(source -> hub.names().served(source, file.digest(), file.sizeBytes()));
         RequestedRange range = request.range(headers);
-        if (range.isResume() && from.blobs().isRefuted(file.digest())) {
-            throw restart(file, headers);
-        }
         try {
             BlobRequest blob = request.blob(answer, file.digest());
-            if (signed.isPresent() && range.isBounded()) {
-                awaitVerified(blob, from);
-            }
             if (xet.isPresent()) {
                 exchange.record().serving(file.digest());
                 xet.get().answer(blob, file.sizeBytes(), exchange.reply(), from, hub);
             } else {
-                exchange.sendBlob(blob, age, false, range, headers, from);
+                Loader loader = Loader.of(exchange.request(), range, file.sizeBytes(), signed.isPresent());
+                exchange.sendToLoader(blob, loader, range, headers, from);
             }
             exchange.finish(Reason.OK);
         } catch (Refusal e) {
             throw e.reason() == Reason.STORE_FULL ? storeFull(file, e) : e;
-        }
-    }
-
-    /**
-     * Answers a resume whose earlier bytes may be wrong: 200 with the full length, and then no body. A downloader discards its
-     * partial file on the 200, and retries from the first byte. A client that ignores the status, like the stream of HfFileSystem,
-     * has nothing to append, and fails on the truncated body.
-     */
-    private Abort restart(HubAnswer.HubFile file, HttpHeaders headers) throws ClientGone, InterruptedException {
-        exchange.record().serving(file.digest());
-        exchange.reply()
-                .start(
-                        HttpResponseStatus.OK,
-                        BlobHeaders.of(headers, file.digest(), BlobHeaders.UNKNOWN_TYPE, file.sizeBytes()));
-        return Abort.unsafeResume();
-    }
-
-    /** A range of a file that is still arriving would come from the hub, and nothing would compare it with the signed digest. */
-    private void awaitVerified(BlobRequest whole, ExchangeContext from)
-            throws Refusal, IOException, InterruptedException {
-        Delivery delivery = from.blobs().deliver(whole);
-        if (delivery instanceof Delivery.Arriving(Fetch fetch)) {
-            CountDownLatch ended = new CountDownLatch(1);
-            try (var _ = FetchChanges.onEnd(fetch, ended::countDown)) {
-                // The rest of the time is for the response.
-                var _ = ended.await(exchange.leftNanos() / 4 * 3, TimeUnit.NANOSECONDS);
-            }
-        }
-        BlobAnswer.release(delivery);
-        if (delivery instanceof Delivery.Nowhere(Reason reason, String detail)) {
-            throw Refusal.unknown(ContentKind.BLOB, reason, detail);
-        }
-        if (!from.blobs().isStored(whole.digest())) {
-            throw Refusal.unknown(
-                    ContentKind.BLOB,
-                    Reason.STALLED,
-                    "a range of a signed file is sent only after the whole file is verified");
         }
     }
 

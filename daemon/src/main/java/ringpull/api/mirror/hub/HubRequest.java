@@ -63,8 +63,9 @@ record HubRequest(HubRead read, Optional<String> endpoint, Optional<HubWrite> wr
             throw Refusal.methodNotAllowed(request.method().name(), "unset HF_ENDPOINT for it");
         }
         try {
-            // Download links on the hub's web pages have this suffix.
-            HubPath path = new HubPath(request.uri().substring(PREFIX.length()).replaceFirst("\\?download=true$", ""));
+            // Download links on the hub's web pages have this suffix. Some loaders keep a final slash of HF_ENDPOINT.
+            HubPath path =
+                    new HubPath(request.uri().substring(PREFIX.length()).replaceAll("^/+|\\?download=true$", ""));
             if (isShortForm(request, path)) {
                 path = new HubPath(path + "?" + new String(body.readAllBytes(), StandardCharsets.ISO_8859_1));
                 writes = false;

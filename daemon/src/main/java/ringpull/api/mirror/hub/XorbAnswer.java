@@ -11,6 +11,7 @@ import java.security.MessageDigest;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import ringpull.api.mirror.exchange.Abort;
 import ringpull.api.mirror.exchange.BlobHeaders;
 import ringpull.api.mirror.exchange.ClientGone;
@@ -18,11 +19,14 @@ import ringpull.api.mirror.exchange.ExchangeContext;
 import ringpull.api.mirror.exchange.FetchChanges;
 import ringpull.api.mirror.exchange.Refusal;
 import ringpull.api.mirror.exchange.Reply;
+import ringpull.api.mirror.exchange.StoredBody;
 import ringpull.api.mirror.hub.XetDownloads.EarlyXorbs;
 import ringpull.core.blob.BlobFile;
 import ringpull.core.blob.ByteRange;
+import ringpull.core.blob.CheckedRead;
 import ringpull.core.blob.ContentKind;
 import ringpull.core.blob.Digest;
+import ringpull.core.blob.FileVersion;
 import ringpull.core.blob.Reason;
 import ringpull.core.limits.FoldedLog;
 import ringpull.core.limits.MemoryBudget;
@@ -102,35 +106,21 @@ final class XorbAnswer {
         switch (delivery) {
             case Delivery.Complete(BlobFile file, String _) -> {
                 try (file) {
-                    if (!isIntact(checked(file))) {
-                        return false;
-                    }
-                    sendVerified(file);
+                    return sendVerified(checked(file), Optional.empty());
                 }
             }
-            case Delivery.Arriving(Fetch fetch) -> sendArriving(fetch);
+            case Delivery.Arriving(Fetch fetch) -> {
+                return sendArriving(fetch);
+            }
             case Delivery.PassThrough(var stream) -> {
                 stream.close();
                 throw failed(Reason.STORE_FULL, "the store is full: check [store] quota and min_free, and the pins");
             }
             case Delivery.Nowhere(Reason reason, String detail) -> throw failed(reason, detail);
         }
-        return true;
     }
 
-    private boolean isIntact(BlobFile file) throws IOException, InterruptedException {
-        long at = bytes.offset();
-        while (at < bytes.end()) {
-            long end = context.verifier().verifiedEnd(file, new ByteRange(at, bytes.end() - at));
-            if (end <= at) {
-                return false;
-            }
-            at = end;
-        }
-        return true;
-    }
-
-    private void sendArriving(Fetch fetch) throws Refusal, Abort, IOException, InterruptedException {
+    private boolean sendArriving(Fetch fetch) throws Refusal, Abort, IOException, InterruptedException {
         downloads.keepGrant(context.blobs(), blob, fetch);
         fetch.willRead();
         boolean mayBeEarly = bytes.end() < sizeBytes && downloads.mayRecordMore();
@@ -138,11 +128,10 @@ final class XorbAnswer {
             while (true) {
                 changes.watch(bytes.offset());
                 Fetch.State state = fetch.state(); // read first: the values of a finished download are final
-                if (fetch.isVerified()) {
+                if (state == Fetch.State.VERIFIED) {
                     try (BlobFile file = fetch.open()) {
-                        sendVerified(checked(file));
+                        return sendVerified(checked(file), fetch.storedVersion());
                     }
-                    return;
                 }
                 if (state == Fetch.State.FAILED) {
                     throw failed(fetch.failureReason(), fetch.failureDetail());
@@ -154,7 +143,7 @@ final class XorbAnswer {
                     try (BlobFile file = fetch.open()) {
                         sendEarly(checked(file), fetch);
                     }
-                    return;
+                    return true;
                 }
                 changes.await(keepAlive());
             }
@@ -170,18 +159,30 @@ final class XorbAnswer {
         return file;
     }
 
-    private void sendVerified(BlobFile file) throws Refusal, Abort, IOException, InterruptedException {
+    private boolean sendVerified(BlobFile file, Optional<FileVersion> downloaded)
+            throws Refusal, Abort, IOException, InterruptedException {
+        CheckedRead read = context.verifier().open(file, downloaded);
+        var _ = read.refresh();
+        if (!read.isIntact(bytes)) {
+            read.repair();
+            return false;
+        }
         if (bytes.end() == sizeBytes) {
             confirmEarlyBytes(file);
         }
         startBody();
+        long last = bytes.end() - 1;
         for (long batch = bytes.offset(); batch < bytes.end(); batch += BATCH_BYTES) {
             List<Reply.Frame> frames = new ArrayList<>();
             for (long at = batch; at < Math.min(bytes.end(), batch + BATCH_BYTES); at += Xorbs.FRAME_BYTES) {
-                frames.add(new Reply.Frame(header(at), frame(at)));
+                frames.add(new Reply.Frame(header(at), frame(at).upTo(last)));
             }
             reply.send(file, frames);
         }
+        byte[] end = file.read(bytes.from(last));
+        var _ = StoredBody.confirm(read, blob.digest(), bytes, context);
+        reply.send(ByteBuffer.wrap(end));
+        return true;
     }
 
     private void confirmEarlyBytes(BlobFile verified) throws Refusal, IOException, InterruptedException {
@@ -213,6 +214,10 @@ final class XorbAnswer {
                     }
                 }
                 hasher.update(buffer.array(), start, buffer.limit() - start);
+                if (frame(at).end() == bytes.end() && fetch.state() == Fetch.State.VERIFIED) {
+                    var _ = StoredBody.confirm(
+                            context.verifier().open(file, fetch.storedVersion()), blob.digest(), bytes, context);
+                }
                 if (frame(at).end() == bytes.end()
                         && !early.add(new EarlyXorbs.Sent(bytes, Digest.ofBytes(hasher.digest()), fetch))) {
                     throw new Abort(

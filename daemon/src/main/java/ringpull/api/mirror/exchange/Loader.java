@@ -1,0 +1,61 @@
+package ringpull.api.mirror.exchange;
+
+import io.netty.handler.codec.http.HttpHeaderNames;
+import io.netty.handler.codec.http.HttpHeaderValues;
+import io.netty.handler.codec.http.HttpHeaders;
+import io.netty.handler.codec.http.HttpRequest;
+import io.netty.handler.codec.http.HttpVersion;
+import java.util.List;
+
+/**
+ * What a model loader's request allows.
+ *
+ * @param sizeBytes of the file, as the hub reports it
+ * @param mayReadPart whether a small range may be sent without the download of the whole file, and so without its verification
+ */
+public record Loader(long sizeBytes, KeepAlive keepAlive, boolean mayReadPart) {
+    private static final String PYTHON = "hf_hub/";
+    private static final String RUST = "hf-hub/";
+
+    /** These have no timeout, or one that every received byte restarts. Other clients may limit the total time for headers. */
+    private static final List<String> PATIENT = List.of(PYTHON, RUST, "git-lfs/", "llama-cpp", "curl/", "Wget/");
+
+    private static final List<String> PROXY_HEADERS =
+            List.of("Via", "Forwarded", "X-Forwarded-For", "X-Forwarded-Proto");
+
+    /** What keeps the loader from timing out until the file is verified. */
+    public enum KeepAlive {
+        /** Single bytes of the headers. The loader receives no unverified byte. */
+        HEADERS,
+        /** Single unverified bytes of the body. */
+        BYTES,
+        /** Unverified pieces of the body that fill a proxy's buffer. */
+        PIECES
+    }
+
+    /** @param isSigned whether a signature policy enforces the file's digest */
+    public static Loader of(HttpRequest request, RequestedRange range, long sizeBytes, boolean isSigned) {
+        String agent = request.headers().get(HttpHeaderNames.USER_AGENT, "");
+        KeepAlive direct = PATIENT.stream().anyMatch(agent::contains) ? KeepAlive.HEADERS : KeepAlive.BYTES;
+        // Rust's hf-hub reads whole files, after a request for byte 0. The last range of hf_transfer is one byte too
+        // long.
+        boolean readsAll = range instanceof RequestedRange.From(long _, long last)
+                && (last == sizeBytes || (last > 0 && agent.contains(RUST)));
+        return new Loader(
+                sizeBytes,
+                isProxied(request, agent) ? KeepAlive.PIECES : direct,
+                range.isBounded() && !readsAll && !isSigned);
+    }
+
+    /** A proxy forwards only complete headers. */
+    private static boolean isProxied(HttpRequest request, String agent) {
+        HttpHeaders headers = request.headers();
+        // Python's libraries send both of these headers, and a proxy removes the second. hf_transfer sends neither.
+        boolean lostHeader = agent.contains(PYTHON)
+                && headers.contains(HttpHeaderNames.ACCEPT_ENCODING)
+                && !headers.containsValue(HttpHeaderNames.CONNECTION, HttpHeaderValues.KEEP_ALIVE, true);
+        return lostHeader
+                || request.protocolVersion().equals(HttpVersion.HTTP_1_0)
+                || PROXY_HEADERS.stream().anyMatch(headers::contains);
+    }
+}

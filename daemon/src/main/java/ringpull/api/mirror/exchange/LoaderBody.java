@@ -1,0 +1,177 @@
+package ringpull.api.mirror.exchange;
+
+import com.google.common.util.concurrent.Uninterruptibles;
+import io.netty.handler.codec.http.HttpHeaders;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.security.MessageDigest;
+import java.util.Optional;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+import ringpull.core.blob.BlobFile;
+import ringpull.core.blob.ByteRange;
+import ringpull.core.blob.Digest;
+import ringpull.core.config.Config;
+import ringpull.core.limits.ClientShare;
+import ringpull.fetch.Delivery;
+import ringpull.fetch.Fetch;
+
+/**
+ * The response to a model loader. Until {@link #begin}, a thread of its own has the reply, and keeps the loader from timing out. If
+ * that needs unverified bytes, nothing follows them unless they equal the verified ones.
+ */
+final class LoaderBody implements AutoCloseable {
+    private static final int PIECE_BYTES = 8 << 10;
+
+    /** A piece is at most this fraction of the remaining bytes, so that they last. */
+    private static final int PIECES_MIN = 256;
+
+    private final WantedBlob wanted;
+    private final Loader loader;
+    private final RequestedRange.Selection selection;
+    private final Reply reply;
+    private final ExchangeContext context;
+    private final CountDownLatch stopped = new CountDownLatch(1);
+    private final MessageDigest sent = Digest.hasher();
+    private final MessageDigest verified = Digest.hasher();
+    private final Thread thread;
+    private volatile @Nullable Fetch download;
+    private volatile boolean isBroken;
+    private ByteBuffer unsent = ByteBuffer.allocate(0);
+
+    private boolean hasBegun;
+
+    /** The number of verified bytes that were sent, or compared with those that were. */
+    private long verifiedBytes;
+
+    /** The loader has received keep-alive bytes that differ from the verified file. */
+    static final class WrongBytes extends IOException {
+        WrongBytes() {
+            super("the keep-alive bytes sent to a client differ from the verified blob");
+        }
+    }
+
+    LoaderBody(WantedBlob wanted, Loader loader, Exchange exchange, ExchangeContext context) throws Refusal {
+        this.wanted = wanted;
+        this.loader = loader;
+        this.selection = wanted.select(loader.sizeBytes());
+        this.reply = exchange.reply();
+        this.context = context;
+        long beganNanos =
+                exchange.headersDueNanos() - context.handoff().headerWait().toNanos();
+        this.thread =
+                Thread.ofVirtual().name("mirror-keep-alive").start(ClientShare.inherit(() -> keepAlive(beganNanos)));
+    }
+
+    /** Records where the following bytes come from. */
+    void from(Delivery delivery) {
+        reply.from(delivery);
+        download = delivery instanceof Delivery.Arriving(Fetch fetch) ? fetch : null;
+    }
+
+    /** The bytes that {@link #send} still needs. */
+    ByteRange rest() {
+        return selection.bytes().from(selection.bytes().offset() + verifiedBytes);
+    }
+
+    /** Ends the wait, and completes the headers. Further calls do nothing. */
+    void begin(String mediaType) throws ClientGone, InterruptedException {
+        if (hasBegun) {
+            return;
+        }
+        hasBegun = true;
+        close();
+        if (isBroken) {
+            throw new ClientGone("disconnected while it waited", null);
+        }
+        if (!reply.started() || loader.keepAlive() == Loader.KeepAlive.HEADERS) {
+            wanted.start(reply, wanted.type(mediaType), loader.sizeBytes(), selection);
+        }
+    }
+
+    /** Takes and consumes the next verified bytes. */
+    void send(ByteBuffer bytes) throws IOException, InterruptedException {
+        int early = (int) Math.min(bytes.remaining(), reply.sentBytes() - verifiedBytes);
+        verifiedBytes += bytes.remaining();
+        if (early > 0) {
+            verified.update(bytes.slice(bytes.position(), early));
+            bytes.position(bytes.position() + early);
+            if (verifiedBytes >= reply.sentBytes() && !MessageDigest.isEqual(sent.digest(), verified.digest())) {
+                throw new WrongBytes();
+            }
+        }
+        reply.send(bytes);
+    }
+
+    private void keepAlive(long beganNanos) {
+        long lastNanos = beganNanos;
+        try {
+            while (!stopped.await(lastNanos + wanted.maxWait().toNanos() - System.nanoTime(), TimeUnit.NANOSECONDS)) {
+                boolean isFirst = lastNanos == beganNanos;
+                lastNanos = System.nanoTime();
+                if (loader.keepAlive() == Loader.KeepAlive.HEADERS) {
+                    reply.sendHeadersSlowly(selection.status(), headers());
+                } else {
+                    sendPiece(isFirst);
+                }
+            }
+        } catch (ClientGone | InterruptedException e) {
+            isBroken = true;
+        }
+    }
+
+    private HttpHeaders headers() {
+        return wanted.headers(BlobHeaders.UNKNOWN_TYPE, loader.sizeBytes(), selection);
+    }
+
+    /** @param isFirst whether the headers can wait for another round, so that a failure still gets its status */
+    private void sendPiece(boolean isFirst) throws ClientGone, InterruptedException {
+        ByteRange rest = selection.bytes().from(selection.bytes().offset() + reply.sentBytes());
+        if (!unsent.hasRemaining() && rest.length() > 1) {
+            unsent = read(rest.upTo(Math.min(rest.offset() + PIECE_BYTES, rest.end() - 1)))
+                    .orElse(unsent);
+        }
+        if (stopped.getCount() == 0 || (isFirst && !unsent.hasRemaining())) {
+            return;
+        }
+        if (!reply.started()) {
+            reply.start(selection.status(), headers());
+        }
+        int most = loader.keepAlive() == Loader.KeepAlive.BYTES
+                ? 1
+                : Math.clamp(rest.length() / PIECES_MIN, 1, PIECE_BYTES);
+        byte[] piece = new byte[Math.min(most, unsent.remaining())];
+        unsent.get(piece);
+        sent.update(piece);
+        reply.send(ByteBuffer.wrap(piece));
+    }
+
+    private Optional<ByteBuffer> read(ByteRange bytes) throws InterruptedException {
+        Fetch fetch = download;
+        if (fetch != null && context.handoff().mode() != Config.HandoffMode.VERIFIED) {
+            long arrivedEnd = fetch.arrivedEnd(bytes.offset());
+            if (arrivedEnd > bytes.offset()) {
+                try (BlobFile file = fetch.open()) {
+                    return Optional.of(ByteBuffer.wrap(file.read(bytes.upTo(arrivedEnd))));
+                } catch (IOException e) {
+                    return Optional.empty(); // the download has discarded its file
+                }
+            }
+            fetch.want(bytes.offset());
+        }
+        return new ClientKeepAlive(wanted, context).originPiece(loader.sizeBytes(), bytes.offset(), bytes.end());
+    }
+
+    @Override
+    public void close() {
+        stopped.countDown();
+        try {
+            thread.join();
+        } catch (InterruptedException e) {
+            thread.interrupt();
+            Uninterruptibles.joinUninterruptibly(thread);
+            Thread.currentThread().interrupt();
+        }
+    }
+}

@@ -1,0 +1,61 @@
+package ringpull.core.blob;
+
+import java.io.FileDescriptor;
+import java.io.IOException;
+import java.lang.reflect.Field;
+import java.lang.reflect.Method;
+import java.nio.channels.ClosedChannelException;
+import java.nio.channels.FileChannel;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.FileTime;
+import java.util.Map;
+import java.util.Objects;
+
+/**
+ * The state of a blob's file. Every write changes it.
+ *
+ * @param key identifies the inode
+ * @param changed the ctime, which no program can set. Adding or removing a hard link advances it too
+ */
+public record FileVersion(Object key, FileTime modified, FileTime changed) {
+    public static FileVersion of(Path file) throws IOException {
+        Map<String, Object> all = Files.readAttributes(file, "unix:fileKey,lastModifiedTime,ctime");
+        return new FileVersion(
+                Objects.requireNonNull(all.get("fileKey")),
+                (FileTime) Objects.requireNonNull(all.get("lastModifiedTime")),
+                (FileTime) Objects.requireNonNull(all.get("ctime")));
+    }
+
+    /** Also works for a file that has been evicted, renamed or replaced since it was opened. */
+    public static FileVersion of(BlobFile file) throws IOException {
+        if (!file.channel().isOpen()) {
+            throw new ClosedChannelException();
+        }
+        return of(Path.of("/proc/self/fd/" + Descriptors.number(file.channel())));
+    }
+
+    /** Java has no fstat(2) for a channel. */
+    private static final class Descriptors {
+        private static final Field DESCRIPTOR;
+        private static final Method NUMBER;
+
+        static {
+            try {
+                DESCRIPTOR = Class.forName("sun.nio.ch.FileChannelImpl").getDeclaredField("fd");
+                DESCRIPTOR.setAccessible(true);
+                NUMBER = Class.forName("sun.nio.ch.IOUtil").getMethod("fdVal", FileDescriptor.class);
+            } catch (ReflectiveOperationException e) {
+                throw new LinkageError("this Java runtime hides the descriptors of files: use Java 25", e);
+            }
+        }
+
+        static int number(FileChannel channel) throws IOException {
+            try {
+                return (int) NUMBER.invoke(null, DESCRIPTOR.get(channel));
+            } catch (ReflectiveOperationException e) {
+                throw new IOException("cannot get the descriptor of a file", e);
+            }
+        }
+    }
+}

@@ -1,0 +1,204 @@
+package ringpull.api.mirror.exchange;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.TreeMap;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+import ringpull.api.mirror.Content;
+import ringpull.api.mirror.RawClient;
+import ringpull.api.mirror.ScriptedFetch;
+import ringpull.api.mirror.TestMirror;
+import ringpull.catalog.hub.Hub;
+import ringpull.core.blob.Reason;
+import ringpull.core.config.Config;
+import ringpull.fetch.Delivery;
+import ringpull.origin.hub.HubAnswer;
+
+/** Model loaders check no hash, and keep what they have received. */
+class LoaderAnswerTest {
+    private static final Duration INTERVAL = Duration.ofMillis(20);
+    private static final int SIZE = 3_000_000;
+    private static final String FILE = "/hf/team/model/resolve/main/weights";
+    private static final String PYTHON = "User-Agent: hf_hub/0.26.5; python/3.12";
+    private static final String WAITING = "X-Ringpull-Wait: ...";
+
+    private final Content weights = Content.random(1, SIZE);
+    private final Content wrong = Content.random(2, SIZE);
+
+    @TempDir
+    Path directory;
+
+    private TestMirror mirror(Config.HandoffMode mode, Duration interval) throws IOException {
+        TestMirror mirror = new TestMirror(directory, new Config.Handoff(mode, TestMirror.LONG, interval));
+        HubAnswer answer = new HubAnswer(
+                200, new TreeMap<>(), Optional.of(new HubAnswer.HubFile(weights.digest(), SIZE)), new byte[0]);
+        mirror.hub.answers(_ -> new Hub.Response(answer, Optional.empty()));
+        return mirror;
+    }
+
+    private TestMirror mirror() throws IOException {
+        return mirror(Config.HandoffMode.AUTO, INTERVAL);
+    }
+
+    private ScriptedFetch arriving(TestMirror mirror, Content content) throws IOException {
+        ScriptedFetch fetch = new ScriptedFetch(directory, content).sizeKnown("");
+        mirror.blobs.put(weights.digest(), _ -> new Delivery.Arriving(fetch));
+        return fetch;
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "hf_hub/0.26.5, ''",
+        "hf_hub/0.36.2, bytes=0-1048575",
+        "hf-hub/0.4.3, bytes=1000-",
+        "curl/8.0, bytes=5-9"
+    })
+    void aLoaderGetsNoByteOfAFileThatFailsVerification(String agent, String range) throws Exception {
+        try (TestMirror mirror = mirror();
+                RawClient loader = mirror.connect()) {
+            ScriptedFetch fetch = arriving(mirror, wrong).release(2 << 20);
+            loader.get(FILE, "User-Agent: " + agent, "Range: " + range);
+
+            assertThat(loader.readThrough(WAITING)).contains("content-length: ").doesNotContain("\r\n\r\n");
+            fetch.fail(Reason.ORIGIN_INCONSISTENT, "another digest");
+
+            assertThat(loader.readRest().bytes()).asString().matches("\\.*");
+        }
+    }
+
+    @Test
+    void theHeadersEndWhenTheFileIsVerifiedAndTheConnectionStaysUsable() throws Exception {
+        try (TestMirror mirror = mirror();
+                RawClient loader = mirror.connect()) {
+            ScriptedFetch fetch = arriving(mirror, weights);
+            loader.get(FILE, PYTHON, "Accept-Encoding: gzip", "Connection: keep-alive", "Range: bytes=1000-");
+
+            assertThat(loader.readThrough(WAITING)).startsWith("HTTP/1.1 206 ").contains("bytes 1000-2999999/3000000");
+            mirror.blobs.wrongBytesLeft(weights.digest(), "to another client");
+            fetch.verify();
+
+            assertThat(loader.readThrough("\r\n\r\n")).matches("\\.*\r\n\r\n");
+            assertThat(loader.read(SIZE - 1000)).isEqualTo(weights.slice(1000, SIZE));
+            assertThat(loader.get(FILE, PYTHON).readHead().status()).isEqualTo(200);
+            assertThat(loader.read(SIZE)).isEqualTo(weights.bytes());
+        }
+    }
+
+    @Test
+    void aFailureEarlyInTheWaitStillGetsItsStatusAndMessage() throws Exception {
+        try (TestMirror mirror = mirror(Config.HandoffMode.AUTO, Duration.ofSeconds(2));
+                RawClient loader = mirror.connect()) {
+            ScriptedFetch fetch = arriving(mirror, weights);
+
+            assertThat(loader.get(FILE, PYTHON).read(1)).asString().isEqualTo("H");
+            fetch.fail(Reason.UNREACHABLE, "the storage is down");
+
+            assertThat(loader.readThrough("\r\n\r\n"))
+                    .startsWith("TTP/1.1 429 ")
+                    .contains("the storage is down");
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"User-Agent: other", PYTHON + "\r\nVia: 1.1 proxy", PYTHON + "\r\nAccept-Encoding: gzip"})
+    void aClientThatMayNotWaitForHeadersGetsTheFirstBytesEarly(String headers) throws Exception {
+        try (TestMirror mirror = mirror();
+                RawClient loader = mirror.connect()) {
+            ScriptedFetch fetch = arriving(mirror, weights).arrive(weights.bytes());
+
+            assertThat(loader.get(FILE, headers).readHead().status()).isEqualTo(200);
+            assertThat(loader.read(3)).isEqualTo(weights.slice(0, 3));
+            fetch.verify();
+
+            assertThat(loader.read(SIZE - 3)).isEqualTo(weights.slice(3, SIZE));
+        }
+    }
+
+    @Test
+    void nothingFollowsWrongEarlyBytesAndTheirClientMustStartOver() throws Exception {
+        try (TestMirror mirror = mirror();
+                RawClient loader = mirror.connect();
+                RawClient again = mirror.connect()) {
+            ScriptedFetch fetch = arriving(mirror, weights).arrive(wrong.bytes());
+            assertThat(loader.get(FILE).readHead().status()).isEqualTo(200);
+            assertThat(loader.read(3)).isEqualTo(wrong.slice(0, 3));
+
+            fetch.verify();
+            byte[] rest = loader.readRest().bytes();
+
+            assertThat(rest).isEqualTo(wrong.slice(3, 3 + rest.length));
+            assertThat(again.get(FILE, "Range: bytes=3-").readHead().status()).isEqualTo(200);
+            assertThat(again.readRest().bytes()).isEmpty();
+            assertThat(mirror.get(FILE).body()).isEqualTo(weights.bytes());
+        }
+    }
+
+    @Test
+    void suchAClientCannotCompleteAResumeIfVerificationFailsMeanwhile() throws Exception {
+        try (TestMirror mirror = mirror();
+                RawClient loader = mirror.connect()) {
+            ScriptedFetch fetch = arriving(mirror, weights).release(1 << 20);
+            assertThat(loader.get(FILE, "Range: bytes=1000-").readHead().status())
+                    .isEqualTo(206);
+
+            mirror.blobs.wrongBytesLeft(weights.digest(), "a test");
+            fetch.verify();
+
+            assertThat(loader.readRest().bytes().length).isLessThan(SIZE - 1000);
+        }
+    }
+
+    @Test
+    void earlyBytesComeOnlyFromTheOriginIfTheConfigurationRequiresIt() throws Exception {
+        try (TestMirror mirror = mirror(Config.HandoffMode.VERIFIED, INTERVAL);
+                RawClient loader = mirror.connect()) {
+            mirror.blobs.keepAliveFrom(offset -> Optional.of(ByteBuffer.wrap(weights.slice((int) offset, SIZE))));
+            ScriptedFetch fetch = arriving(mirror, weights).arrive(wrong.bytes());
+
+            assertThat(loader.get(FILE).readHead().status()).isEqualTo(200);
+            assertThat(loader.read(3)).isEqualTo(weights.slice(0, 3));
+            fetch.verify();
+
+            assertThat(loader.read(SIZE - 3)).isEqualTo(weights.slice(3, SIZE));
+        }
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "hf_hub/2.8.0, 2999000-2999999, true",
+        "hf_hub/0.36.2, 2999000-3000000, false",
+        "hf-hub/0.4.3, 0-0, true",
+        "hf-hub/0.4.3, 0-999, false"
+    })
+    void onlyAReaderOfPartsGetsASmallRangeWithoutTheWholeFile(String agent, String range, boolean isPart)
+            throws Exception {
+        try (TestMirror mirror = mirror();
+                RawClient loader = mirror.connect()) {
+            mirror.blobs.complete(directory, weights, "");
+
+            loader.get(FILE, "User-Agent: " + agent, "Range: bytes=" + range).readHead();
+
+            assertThat(mirror.blobs.requests())
+                    .map(request -> request.part().isPresent())
+                    .containsExactly(isPart);
+        }
+    }
+
+    @Test
+    void theEndpointMayEndWithASlash() throws Exception {
+        try (TestMirror mirror = mirror()) {
+            mirror.blobs.complete(directory, weights, "");
+
+            assertThat(mirror.get(FILE.replace("/hf/", "/hf//")).body()).isEqualTo(weights.bytes());
+        }
+    }
+}
