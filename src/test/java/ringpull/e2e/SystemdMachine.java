@@ -287,7 +287,8 @@ final class SystemdMachine implements AutoCloseable {
 
         String java() {
             return Path.of(System.getProperty("java.home"), "bin", "java")
-                    + " -XX:+UseSerialGC -Xmx256m --enable-native-access=ALL-UNNAMED -cp " + String.join(":", entries);
+                    + " -XX:+UseSerialGC -Xmx256m --enable-native-access=ALL-UNNAMED"
+                    + " --add-opens=java.base/sun.nio.ch=ALL-UNNAMED -cp " + String.join(":", entries);
         }
     }
 }

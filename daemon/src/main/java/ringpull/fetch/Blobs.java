@@ -95,11 +95,6 @@ public interface Blobs {
         return false;
     }
 
-    /** Whether data for this blob has recently failed verification. */
-    default boolean isRefuted(Digest digest) {
-        return false;
-    }
-
     /** Reports that a client received corrupt data for this blob. */
     default void wrongBytesLeft(Digest digest, String why) {}
 }

@@ -436,11 +436,6 @@ public final class Fetcher implements Blobs, AutoCloseable {
     }
 
     @Override
-    public boolean isRefuted(Digest digest) {
-        return suspects.isNeverEarly(digest);
-    }
-
-    @Override
     public void wrongBytesLeft(Digest digest, String why) {
         suspects.neverEarly(digest);
         wrongBytes.left(digest, why);

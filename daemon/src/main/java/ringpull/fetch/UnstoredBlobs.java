@@ -46,7 +46,9 @@ final class UnstoredBlobs {
     void read(BlobTrace trace, long sizeBytes, ByteRange bytes, Reader reader, Blobs.Sink sink)
             throws FetchFailed, IOException, InterruptedException {
         Ladder ladder = pass(new Key(trace.digest(), sizeBytes)).await(reader, trace);
-        try (var _ = ClientShare.current().acquire(ClientShare.Work.UNSTORED_READ)) {
+        ClientShare.Work work =
+                bytes.length() == sizeBytes ? ClientShare.Work.UNSTORED_FILE : ClientShare.Work.UNSTORED_READ;
+        try (var _ = ClientShare.current().acquire(work)) {
             CheckedChunks chunks = new CheckedChunks(new LadderVerification(trace.digest(), ladder), bytes, sink);
             for (int mismatches = 0; mismatches < MISMATCHES_MAX; mismatches++) {
                 try {

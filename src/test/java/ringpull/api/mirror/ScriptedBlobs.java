@@ -93,11 +93,6 @@ public final class ScriptedBlobs implements Blobs, ExchangeContext.DiskVerifier 
     }
 
     @Override
-    public boolean isRefuted(Digest digest) {
-        return !wrong.isEmpty();
-    }
-
-    @Override
     public void wrongBytesLeft(Digest digest, String why) {
         wrong.add(why);
     }

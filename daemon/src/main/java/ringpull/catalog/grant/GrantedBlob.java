@@ -83,11 +83,6 @@ public final class GrantedBlob implements Blobs, AutoCloseable {
     }
 
     @Override
-    public boolean isRefuted(Digest digest) {
-        return blobs.isRefuted(name);
-    }
-
-    @Override
     public void wrongBytesLeft(Digest digest, String why) {
         blobs.wrongBytesLeft(name, why);
     }

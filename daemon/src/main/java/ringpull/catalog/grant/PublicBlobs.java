@@ -390,11 +390,6 @@ public final class PublicBlobs implements Blobs {
     }
 
     @Override
-    public boolean isRefuted(Digest digest) {
-        return blobs.isRefuted(digest);
-    }
-
-    @Override
     public void wrongBytesLeft(Digest digest, String why) {
         blobs.wrongBytesLeft(digest, why);
     }

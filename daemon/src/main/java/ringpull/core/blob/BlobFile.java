@@ -4,6 +4,7 @@ import java.io.EOFException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
+import java.security.MessageDigest;
 
 /**
  * An open file that contains a blob. The receiver must close it. Unlinking the file does not affect readers.
@@ -13,6 +14,8 @@ import java.nio.channels.FileChannel;
  * @param channel open for reading; use positional reads only, never the channel's own position
  */
 public record BlobFile(Digest digest, long sizeBytes, FileChannel channel) implements AutoCloseable {
+    private static final int STEP_BYTES = 64 << 10;
+
     /**
      * Reads a small blob into memory, without verifying it.
      *
@@ -43,6 +46,15 @@ public record BlobFile(Digest digest, long sizeBytes, FileChannel channel) imple
             }
         }
         return bytes.flip();
+    }
+
+    /** The SHA-256 of a range. */
+    public Digest hash(ByteRange range) throws IOException {
+        MessageDigest hasher = Digest.hasher();
+        for (long at = range.offset(); at < range.end(); at += STEP_BYTES) {
+            hasher.update(read(range.from(at).upTo(at + STEP_BYTES)));
+        }
+        return Digest.ofBytes(hasher.digest());
     }
 
     @Override

@@ -38,7 +38,9 @@ public final class ClientShare {
         DOWNLOAD,
         /** A connection to an origin that serves this client alone. */
         ORIGIN_CONNECTION,
-        /** A read of a blob that does not fit into the store, with about 3 MiB of buffers. */
+        /** A response with a whole blob that does not fit into the store. It has about 3 MiB of buffers. */
+        UNSTORED_FILE,
+        /** Any other read of such a blob. huggingface_hub leaves a whole response unread while hf_transfer reads the ranges. */
         UNSTORED_READ,
         /** Reading and hashing stored chunks. A share may use every hash thread, but cannot queue more work than that. */
         VERIFICATION
@@ -52,7 +54,7 @@ public final class ClientShare {
             int slots = switch (work) {
                 case DOWNLOAD -> (int) Math.round(DOWNLOADS_MAX * fraction);
                 case ORIGIN_CONNECTION -> (int) Math.round(ORIGIN_CONNECTIONS_MAX * fraction);
-                case UNSTORED_READ -> (int) Math.ceil(UNSTORED_READS_MAX * fraction);
+                case UNSTORED_FILE, UNSTORED_READ -> (int) Math.ceil(UNSTORED_READS_MAX * fraction);
                 case VERIFICATION -> Pools.workers();
             };
             free.put(work, new Semaphore(slots, true));

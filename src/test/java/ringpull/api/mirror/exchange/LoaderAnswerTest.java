@@ -125,35 +125,55 @@ class LoaderAnswerTest {
 
     @Test
     void nothingFollowsWrongEarlyBytesAndTheirClientMustStartOver() throws Exception {
-        try (TestMirror mirror = mirror();
+        try (TestMirror mirror = mirror(Config.HandoffMode.AUTO, Duration.ofSeconds(3));
                 RawClient loader = mirror.connect();
                 RawClient again = mirror.connect()) {
             ScriptedFetch fetch = arriving(mirror, weights).arrive(wrong.bytes());
             assertThat(loader.get(FILE).readHead().status()).isEqualTo(200);
-            assertThat(loader.read(3)).isEqualTo(wrong.slice(0, 3));
+            assertThat(loader.read(1)).isEqualTo(wrong.slice(0, 1));
 
             fetch.verify();
             byte[] rest = loader.readRest().bytes();
 
-            assertThat(rest).isEqualTo(wrong.slice(3, 3 + rest.length));
-            assertThat(again.get(FILE, "Range: bytes=3-").readHead().status()).isEqualTo(200);
+            assertThat(rest).isEqualTo(wrong.slice(1, 1 + rest.length));
+            mirror.blobs.complete(directory, weights, "");
+            assertThat(again.get(FILE, "Range: bytes=1-").readHead().status()).isEqualTo(200);
             assertThat(again.readRest().bytes()).isEmpty();
             assertThat(mirror.get(FILE).body()).isEqualTo(weights.bytes());
         }
     }
 
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void theEarlyBytesOfAFailedDownloadAreComparedBeforeAResume(boolean wereWrong) throws Exception {
+        try (TestMirror mirror = mirror();
+                RawClient loader = mirror.connect();
+                RawClient again = mirror.connect()) {
+            ScriptedFetch fetch = arriving(mirror, weights).arrive((wereWrong ? wrong : weights).bytes());
+            loader.get(FILE).readHead();
+            int kept = loader.read(3).length;
+            fetch.fail(Reason.UNREACHABLE, "the storage is down");
+            kept += loader.readRest().bytes().length;
+            mirror.blobs.complete(directory, weights, "");
+
+            again.get(FILE, "Range: bytes=" + kept + "-", "Connection: close").readHead();
+
+            assertThat(again.readRest().bytes()).isEqualTo(wereWrong ? new byte[0] : weights.slice(kept, SIZE));
+        }
+    }
+
     @Test
-    void suchAClientCannotCompleteAResumeIfVerificationFailsMeanwhile() throws Exception {
+    void aDownloadThatFailsVerificationIsRepeatedOnce() throws Exception {
         try (TestMirror mirror = mirror();
                 RawClient loader = mirror.connect()) {
-            ScriptedFetch fetch = arriving(mirror, weights).release(1 << 20);
-            assertThat(loader.get(FILE, "Range: bytes=1000-").readHead().status())
-                    .isEqualTo(206);
+            ScriptedFetch fetch = arriving(mirror, wrong).release(2 << 20);
+            loader.get(FILE, PYTHON).readThrough(WAITING);
 
-            mirror.blobs.wrongBytesLeft(weights.digest(), "a test");
-            fetch.verify();
+            mirror.blobs.complete(directory, weights, "");
+            fetch.fail(Reason.ORIGIN_INCONSISTENT, "another digest");
 
-            assertThat(loader.readRest().bytes().length).isLessThan(SIZE - 1000);
+            loader.readThrough("\r\n\r\n");
+            assertThat(loader.read(SIZE)).isEqualTo(weights.bytes());
         }
     }
 

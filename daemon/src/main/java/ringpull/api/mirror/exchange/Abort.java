@@ -14,11 +14,4 @@ public final class Abort extends Exception {
     public Reason reason() {
         return reason;
     }
-
-    /** The client resumes a file of which it may have received wrong bytes. */
-    static Abort unsafeResume() {
-        return new Abort(
-                Reason.ORIGIN_INCONSISTENT,
-                "an earlier copy of this file failed verification, so the client must download it from the first byte");
-    }
 }

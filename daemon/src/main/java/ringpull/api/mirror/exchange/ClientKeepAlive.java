@@ -2,10 +2,12 @@ package ringpull.api.mirror.exchange;
 
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import ringpull.core.blob.BlobFile;
+import ringpull.core.blob.ByteRange;
 import ringpull.core.blob.Digest;
 import ringpull.core.limits.ClientShare;
 import ringpull.core.limits.FoldedLog;
@@ -48,9 +50,12 @@ final class ClientKeepAlive {
 
     /** Returns the next bytes from an authenticated origin; empty if none sends them in time. */
     Optional<ByteBuffer> originPiece(long sizeBytes, long offset, long end) throws InterruptedException {
-        long timeoutNanos = Math.max(
-                wanted.maxWait().toNanos() / ORIGIN_TIMEOUT_DIVISOR,
-                context.timeouts().nanos(Wait.CLIENT_CALL_MIN));
+        return originPiece(sizeBytes, offset, end, wanted.maxWait().dividedBy(ORIGIN_TIMEOUT_DIVISOR));
+    }
+
+    Optional<ByteBuffer> originPiece(long sizeBytes, long offset, long end, Duration timeout)
+            throws InterruptedException {
+        long timeoutNanos = Math.max(timeout.toNanos(), context.timeouts().nanos(Wait.CLIENT_CALL_MIN));
         Optional<ByteBuffer> piece = Optional.empty();
         try {
             piece = Tasks.inTime("mirror-keep-alive", () -> readOrigin(sizeBytes, offset), _ -> {}, timeoutNanos)
@@ -81,9 +86,7 @@ final class ClientKeepAlive {
     /** Whether the pieces that were sent match the verified file. */
     boolean matches(BlobFile file) throws IOException {
         for (Piece piece : sent) {
-            ByteBuffer bytes = ByteBuffer.allocate(piece.length);
-            while (bytes.hasRemaining() && file.channel().read(bytes, piece.offset + bytes.position()) > 0) {}
-            if (!Digest.of(bytes.flip()).equals(piece.hash)) {
+            if (!file.hash(new ByteRange(piece.offset, piece.length)).equals(piece.hash)) {
                 return false;
             }
         }

@@ -25,7 +25,8 @@ public record ExchangeContext(
         Journal journal,
         AccessLog accessLog,
         Timeouts timeouts,
-        AbortedBlobs aborted) {
+        AbortedBlobs aborted,
+        UnconfirmedBytes unconfirmed) {
     /** Verifies complete blobs on disk before their bytes are sent. Thread-safe. */
     public interface DiskVerifier {
         /** @param downloaded a version of the file that was just verified as a whole */
@@ -40,12 +41,22 @@ public record ExchangeContext(
             Journal journal,
             AccessLog accessLog,
             Timeouts timeouts) {
-        this(blobs, verifier, handoff, meters, journal, accessLog, timeouts, new AbortedBlobs(System::nanoTime));
+        this(
+                blobs,
+                verifier,
+                handoff,
+                meters,
+                journal,
+                accessLog,
+                timeouts,
+                new AbortedBlobs(System::nanoTime),
+                new UnconfirmedBytes());
     }
 
     /** Returns a context that reads other blobs, such as a private one that the client was granted. */
     public ExchangeContext with(Blobs other) {
-        return new ExchangeContext(other, verifier, handoff, meters, journal, accessLog, timeouts, aborted);
+        return new ExchangeContext(
+                other, verifier, handoff, meters, journal, accessLog, timeouts, aborted, unconfirmed);
     }
 
     /** Returns how much longer to wait for headers in an overloaded ring. After a 404, every client would add its own download to the load. */

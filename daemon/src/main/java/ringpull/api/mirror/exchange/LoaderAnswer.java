@@ -2,14 +2,18 @@ package ringpull.api.mirror.exchange;
 
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.security.MessageDigest;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
 import ringpull.core.blob.BlobFile;
 import ringpull.core.blob.ByteRange;
 import ringpull.core.blob.Chunk;
+import ringpull.core.blob.Digest;
 import ringpull.core.blob.FileVersion;
 import ringpull.core.blob.Reason;
 import ringpull.core.files.FileProblem;
+import ringpull.fetch.Blobs;
 import ringpull.fetch.Delivery;
 import ringpull.fetch.Fetch;
 import ringpull.fetch.FetchFailed;
@@ -20,13 +24,19 @@ import ringpull.fetch.range.PartStream;
  * and append to it later, so an aborted response would not protect them. The response waits for as long as the download runs.
  */
 final class LoaderAnswer {
-    /** A blob is requested again if it is damaged, was evicted, or does not fit into the store. */
+    /** A blob is requested again if it is wrong, damaged, was evicted, or does not fit into the store. */
     private static final int DELIVERIES_MAX = 4;
 
     private final WantedBlob wanted;
     private final Loader loader;
     private final Exchange exchange;
     private final ExchangeContext context;
+
+    /** Whether a download has failed verification. It is repeated once. */
+    private boolean wasWrong;
+
+    /** The loader's partial file may contain keep-alive bytes that were wrong. */
+    private static final class UnsafeResume extends IOException {}
 
     LoaderAnswer(WantedBlob wanted, Loader loader, Exchange exchange, ExchangeContext context) {
         this.wanted = wanted;
@@ -44,9 +54,7 @@ final class LoaderAnswer {
             sendMany();
             return;
         }
-        if (isUnsafeResume()) {
-            throw restart();
-        }
+
         try (LoaderBody body = new LoaderBody(wanted, loader, exchange, context)) {
             Optional<Refusal> failure = attempt(body, loader.mayReadPart());
             for (int count = 1; failure.isPresent(); count++) {
@@ -55,6 +63,8 @@ final class LoaderAnswer {
                 }
                 failure = attempt(body, false);
             }
+        } catch (UnsafeResume e) {
+            throw restart();
         } catch (LoaderBody.WrongBytes e) {
             context.blobs().wrongBytesLeft(wanted.digest(), String.valueOf(e.getMessage()));
             throw new Abort(Reason.ORIGIN_INCONSISTENT, String.valueOf(e.getMessage()));
@@ -69,8 +79,12 @@ final class LoaderAnswer {
     /** Sends as much as one delivery allows. Returns the cause if that is not all, and another may help. */
     private Optional<Refusal> attempt(LoaderBody body, boolean mayReadPart)
             throws Refusal, Abort, IOException, InterruptedException {
-        if (!mayReadPart && sendUnstored(body)) {
-            return Optional.empty();
+        try {
+            if (!mayReadPart && sendUnstored(body)) {
+                return Optional.empty();
+            }
+        } catch (FetchFailed e) {
+            return retryOrFail(e.reason(), e.detail());
         }
         Delivery delivery = context.blobs()
                 .deliver(mayReadPart ? wanted.blob() : wanted.blob().whole());
@@ -83,7 +97,7 @@ final class LoaderAnswer {
             }
             case Delivery.Arriving(Fetch fetch) -> {
                 if (!awaitStored(fetch)) {
-                    return retryIfFull(fetch.failureReason(), fetch.failureDetail());
+                    return retryOrFail(fetch.failureReason(), fetch.failureDetail());
                 }
                 BlobFile file;
                 try {
@@ -107,16 +121,19 @@ final class LoaderAnswer {
             }
             case Delivery.PassThrough(var stream) -> {
                 stream.close();
-                return retryIfFull(Reason.STORE_FULL, "the store is full");
+                return retryOrFail(Reason.STORE_FULL, "the store is full");
             }
             case Delivery.Nowhere(Reason reason, String detail) -> {
-                return retryIfFull(reason, detail);
+                return retryOrFail(reason, detail);
             }
         }
     }
 
-    private Optional<Refusal> retryIfFull(Reason reason, String detail) throws Refusal {
-        if (reason != Reason.STORE_FULL) {
+    private Optional<Refusal> retryOrFail(Reason reason, String detail) throws Refusal {
+        boolean isWrong = reason == Reason.ORIGIN_INCONSISTENT || reason == Reason.UNPROVEN;
+        if (isWrong && !wasWrong) {
+            wasWrong = true;
+        } else if (reason != Reason.STORE_FULL) {
             throw wanted.unknown(reason, detail);
         }
         return Optional.of(wanted.unknown(reason, detail));
@@ -135,8 +152,10 @@ final class LoaderAnswer {
             BlobFile file, Optional<FileVersion> downloaded, String mediaType, LoaderBody body)
             throws Refusal, Abort, IOException, InterruptedException {
         checkSize(file.sizeBytes());
-        if (isUnsafeResume()) {
-            throw Abort.unsafeResume();
+        for (UnconfirmedBytes.Sent sent : kept()) {
+            if (!file.hash(sent.bytes()).equals(sent.hash())) {
+                throw new UnsafeResume();
+            }
         }
         ByteRange rest = body.rest();
         long end = new StoredBody(file, downloaded, rest, context).copy(body, () -> body.begin(mediaType));
@@ -145,17 +164,27 @@ final class LoaderAnswer {
                 : Optional.of(wanted.unknown(Reason.DAMAGED, "a chunk on disk is damaged, and could not be repaired"));
     }
 
-    private boolean sendUnstored(LoaderBody body) throws Refusal, IOException, InterruptedException {
-        try {
-            return context.blobs()
-                    .streamVerified(wanted.blob().whole(), loader.sizeBytes(), body.rest(), (bytes, _, _) -> {
-                        exchange.record().unstored();
-                        body.begin("");
-                        body.send(bytes);
-                    });
-        } catch (FetchFailed e) {
-            throw wanted.unknown(e.reason(), e.detail());
+    /** Returns false if the file may fit into the store. */
+    private boolean sendUnstored(LoaderBody body) throws FetchFailed, IOException, InterruptedException {
+        for (UnconfirmedBytes.Sent sent : kept()) {
+            MessageDigest hash = Digest.hasher();
+            if (!readUnstored(sent.bytes(), (bytes, _, _) -> hash.update(bytes))) {
+                return false;
+            }
+            if (!Digest.ofBytes(hash.digest()).equals(sent.hash())) {
+                throw new UnsafeResume();
+            }
         }
+        return readUnstored(body.rest(), (bytes, _, _) -> {
+            exchange.record().unstored();
+            body.begin("");
+            body.send(bytes);
+        });
+    }
+
+    private boolean readUnstored(ByteRange bytes, Blobs.Sink sink)
+            throws FetchFailed, IOException, InterruptedException {
+        return context.blobs().streamVerified(wanted.blob().whole(), loader.sizeBytes(), bytes, sink);
     }
 
     private void checkSize(long sizeBytes) throws Refusal {
@@ -177,11 +206,11 @@ final class LoaderAnswer {
         new BlobAnswer(context).send(wanted, exchange.reply());
     }
 
-    /** Whether the loader's partial file may contain wrong keep-alive bytes. */
-    private boolean isUnsafeResume() {
-        return loader.keepAlive() != Loader.KeepAlive.HEADERS
-                && wanted.range().isResume()
-                && context.blobs().isRefuted(wanted.digest());
+    /** The unverified bytes that the loader may have from earlier responses. */
+    private List<UnconfirmedBytes.Sent> kept() {
+        return loader.keepAlive() == Loader.KeepAlive.HEADERS
+                ? List.of()
+                : context.unconfirmed().before(wanted.digest(), wanted.range().firstByte(loader.sizeBytes()));
     }
 
     /**
@@ -189,11 +218,15 @@ final class LoaderAnswer {
      * first byte. A client that ignores the status has nothing to append, and fails on the truncated body.
      */
     private Abort restart() throws ClientGone, InterruptedException {
-        wanted.start(
-                exchange.reply(),
-                BlobHeaders.UNKNOWN_TYPE,
-                loader.sizeBytes(),
-                RequestedRange.Selection.whole(loader.sizeBytes()));
-        return Abort.unsafeResume();
+        if (!exchange.reply().started()) {
+            wanted.start(
+                    exchange.reply(),
+                    BlobHeaders.UNKNOWN_TYPE,
+                    loader.sizeBytes(),
+                    RequestedRange.Selection.whole(loader.sizeBytes()));
+        }
+        return new Abort(
+                Reason.ORIGIN_INCONSISTENT,
+                "the client may have kept wrong bytes of this file, so it must download it from the first byte");
     }
 }

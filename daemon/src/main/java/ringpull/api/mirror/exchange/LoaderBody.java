@@ -40,7 +40,9 @@ final class LoaderBody implements AutoCloseable {
     private volatile boolean isBroken;
     private ByteBuffer unsent = ByteBuffer.allocate(0);
 
+    private long earlyBytes;
     private boolean hasBegun;
+    private UnconfirmedBytes.@Nullable Sent unconfirmed;
 
     /** The number of verified bytes that were sent, or compared with those that were. */
     private long verifiedBytes;
@@ -81,7 +83,7 @@ final class LoaderBody implements AutoCloseable {
             return;
         }
         hasBegun = true;
-        close();
+        stop();
         if (isBroken) {
             throw new ClientGone("disconnected while it waited", null);
         }
@@ -92,13 +94,18 @@ final class LoaderBody implements AutoCloseable {
 
     /** Takes and consumes the next verified bytes. */
     void send(ByteBuffer bytes) throws IOException, InterruptedException {
-        int early = (int) Math.min(bytes.remaining(), reply.sentBytes() - verifiedBytes);
+        long offset = rest().offset();
         verifiedBytes += bytes.remaining();
-        if (early > 0) {
-            verified.update(bytes.slice(bytes.position(), early));
-            bytes.position(bytes.position() + early);
-            if (verifiedBytes >= reply.sentBytes() && !MessageDigest.isEqual(sent.digest(), verified.digest())) {
-                throw new WrongBytes();
+        UnconfirmedBytes.Sent early = unconfirmed;
+        if (early != null) {
+            int length = (int) Math.min(bytes.remaining(), early.bytes().end() - offset);
+            verified.update(bytes.slice(bytes.position(), length));
+            bytes.position(bytes.position() + length);
+            if (offset + length == early.bytes().end()) {
+                if (!Digest.ofBytes(verified.digest()).equals(early.hash())) {
+                    throw new WrongBytes();
+                }
+                unconfirmed = null;
             }
         }
         reply.send(bytes);
@@ -127,7 +134,7 @@ final class LoaderBody implements AutoCloseable {
 
     /** @param isFirst whether the headers can wait for another round, so that a failure still gets its status */
     private void sendPiece(boolean isFirst) throws ClientGone, InterruptedException {
-        ByteRange rest = selection.bytes().from(selection.bytes().offset() + reply.sentBytes());
+        ByteRange rest = selection.bytes().from(selection.bytes().offset() + earlyBytes);
         if (!unsent.hasRemaining() && rest.length() > 1) {
             unsent = read(rest.upTo(Math.min(rest.offset() + PIECE_BYTES, rest.end() - 1)))
                     .orElse(unsent);
@@ -144,6 +151,7 @@ final class LoaderBody implements AutoCloseable {
         byte[] piece = new byte[Math.min(most, unsent.remaining())];
         unsent.get(piece);
         sent.update(piece);
+        earlyBytes += piece.length;
         reply.send(ByteBuffer.wrap(piece));
     }
 
@@ -160,11 +168,19 @@ final class LoaderBody implements AutoCloseable {
             }
             fetch.want(bytes.offset());
         }
-        return new ClientKeepAlive(wanted, context).originPiece(loader.sizeBytes(), bytes.offset(), bytes.end());
+        return new ClientKeepAlive(wanted, context)
+                .originPiece(loader.sizeBytes(), bytes.offset(), bytes.end(), wanted.maxWait());
     }
 
     @Override
     public void close() {
+        if (!hasBegun) {
+            stop();
+        }
+        Optional.ofNullable(unconfirmed).ifPresent(context.unconfirmed()::add);
+    }
+
+    private void stop() {
         stopped.countDown();
         try {
             thread.join();
@@ -172,6 +188,12 @@ final class LoaderBody implements AutoCloseable {
             thread.interrupt();
             Uninterruptibles.joinUninterruptibly(thread);
             Thread.currentThread().interrupt();
+        }
+        if (earlyBytes > 0) {
+            unconfirmed = new UnconfirmedBytes.Sent(
+                    wanted.digest(),
+                    new ByteRange(selection.bytes().offset(), earlyBytes),
+                    Digest.ofBytes(sent.digest()));
         }
     }
 }

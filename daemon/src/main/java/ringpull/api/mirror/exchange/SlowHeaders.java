@@ -55,6 +55,10 @@ final class SlowHeaders extends ChannelOutboundHandlerAdapter {
     @Override
     public void write(ChannelHandlerContext context, Object message, ChannelPromise promise) {
         ByteBuf encoded = (ByteBuf) message;
+        if (!encoded.isReadable()) {
+            var _ = context.write(encoded, promise); // the response was aborted
+            return;
+        }
         var _ = context.write(
                 encoded.skipBytes(hasStatus() ? encoded.readableBytes() - END.length() : steps.get()), promise);
         context.pipeline().remove(this);

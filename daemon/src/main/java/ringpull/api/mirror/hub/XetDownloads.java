@@ -2,7 +2,6 @@ package ringpull.api.mirror.hub;
 
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
-import java.security.MessageDigest;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;
@@ -149,14 +148,7 @@ final class XetDownloads {
         record Sent(ByteRange bytes, Digest hash, Fetch from) {
             /** If the download that sent these bytes was verified, they are correct. Otherwise their hash is compared. */
             boolean matches(BlobFile verified) throws IOException {
-                if (from.isVerified()) {
-                    return true;
-                }
-                MessageDigest hasher = Digest.hasher();
-                for (long at = bytes.offset(); at < bytes.end(); at += Xorbs.FRAME_BYTES) {
-                    hasher.update(verified.read(new ByteRange(at, Math.min(Xorbs.FRAME_BYTES, bytes.end() - at))));
-                }
-                return Digest.ofBytes(hasher.digest()).equals(hash);
+                return from.isVerified() || verified.hash(bytes).equals(hash);
             }
         }
 
