@@ -315,6 +315,18 @@ class PullToTest {
     }
 
     @Test
+    void noLayerIsAddedToAFileOfAnotherVersion() throws Exception {
+        assertExit(pull(layer(RAW, utf8("old"), "b")), 0);
+        String later = layer(RAW, utf8("later"), "later");
+
+        assertExit(pull(layer(RAW, utf8("a"), "a"), layer(RAW, utf8("new"), "b"), later), 1);
+        assertThat(written()).containsExactly("b");
+
+        assertExit(pull(layer(DOCKER + "dir.tar", tar("a", "b", "c"), ""), later), 1);
+        assertThat(written()).containsExactly("b");
+    }
+
+    @Test
     void partFilesOfAKilledPullAreRemovedEvenIfNothingIsWritten() throws IOException {
         String file = layer(RAW, utf8("a"), "sub/a");
         assertExit(pull(file), 0);

@@ -96,7 +96,10 @@ class ImageFolderTest extends FolderFixture {
         Files.writeString(to.resolve("replaced"), "mine");
         Files.delete(to.resolve("start"));
         assertFails(tryPull(image, "--path=models"), 1, "replaced exists with different content");
-        assertThat(tree()).hasSameSizeAs(expected).contains("replaced=mine", "start=#!");
+        assertThat(tree())
+                .hasSize(expected.size() - 1)
+                .contains("replaced=mine")
+                .doesNotContain("start=#!");
     }
 
     @Test

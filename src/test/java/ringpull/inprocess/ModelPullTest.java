@@ -120,8 +120,8 @@ class ModelPullTest extends LocalRingFixture {
         Files.delete(temp.resolve("b/empty.json"));
         assertThat(pull(second, "", 1, NAME, "--to=" + temp + "/b", "--exclude=*.pth")
                         .err())
-                .contains("1 of 4 files", "config.json exists with different content");
-        assertThat(temp.resolve("b/empty.json")).isEmptyFile();
+                .contains("2 of 4 files", "config.json exists with different content");
+        assertThat(temp.resolve("b/empty.json")).doesNotExist();
         assertThat(pull(second, "", 5, NAME, "--include=*.gguf").err()).contains("patterns");
         pull(second, "", 2, "registry.test/a/b", "--include=*.gguf");
         for (String pattern : List.of("*.pth", "original/")) {

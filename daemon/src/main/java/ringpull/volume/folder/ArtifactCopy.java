@@ -2,6 +2,8 @@ package ringpull.volume.folder;
 
 import com.google.common.collect.Sets;
 import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -32,6 +34,9 @@ public final class ArtifactCopy implements AutoCloseable {
     private final Progress progress;
     private boolean isFull;
 
+    /** Why the current list adds no more files to the folder; empty while no existing file is in the way. */
+    private String conflict = "";
+
     /** Receives the progress of each layer. */
     public interface Progress {
         /** @param bytes written so far */
@@ -58,6 +63,17 @@ public final class ArtifactCopy implements AutoCloseable {
         this.progress = progress;
     }
 
+    /** Whether a folder has an entry with a file's name. */
+    public static boolean exists(Path folder, String name) {
+        try {
+            RelativePath path = RelativePath.parse(name);
+            return !path.equals(RelativePath.TOP)
+                    && Files.exists(folder.resolve(path.toString()), LinkOption.NOFOLLOW_LINKS);
+        } catch (IllegalArgumentException e) {
+            return false; // writing it reports that
+        }
+    }
+
     /** See {@link LayerWriter#mayReuse}. */
     ArtifactCopy reusing(List<Path> folders) {
         writer.mayReuse(folders);
@@ -81,7 +97,7 @@ public final class ArtifactCopy implements AutoCloseable {
     }
 
     /**
-     * Layers whose files exist already are compared with them, and not downloaded.
+     * Layers whose files exist already are compared with them, and not downloaded. If one differs, no file is added.
      *
      * @throws IOException if the files cannot fit on the target's file system
      */
@@ -105,14 +121,24 @@ public final class ArtifactCopy implements AutoCloseable {
         }
     }
 
-    /** Like {@link #run(Entry, ArtifactSource.Content)} for many files, each of which is opened when its turn comes. */
+    /** Like {@link #run(Entry, ArtifactSource.Content)} for many files, each of which is opened when its turn comes. Existing ones come first. */
     public List<PlacedLayer> run(List<Map.Entry<Entry, ArtifactSource.Content>> files)
             throws IOException, InterruptedException {
         List<PlacedLayer> placed = new ArrayList<>();
         try (TargetFolder.Turn _ = lock(UUID.randomUUID().toString());
                 WriteQueue queue = new WriteQueue(written -> placed.add(report(written)))) {
-            for (Map.Entry<Entry, ArtifactSource.Content> file : files) {
-                ArtifactLayer layer = file.getKey().layer();
+            Map<Boolean, List<Map.Entry<Entry, ArtifactSource.Content>>> byExistence = files.stream()
+                    .collect(Collectors.partitioningBy(
+                            file -> exists(target.path(), file.getKey().layer().name())));
+            conflict = "";
+            for (Map.Entry<Entry, ArtifactSource.Content> file : byExistence.getOrDefault(true, List.of())) {
+                placed.add(write(file.getKey().layer(), _ -> file.getValue()));
+                if (placed.getLast().state().isFailure()) {
+                    noteConflict(placed.getLast().path());
+                }
+            }
+            for (Map.Entry<Entry, ArtifactSource.Content> file : byExistence.getOrDefault(false, List.of())) {
+                ArtifactLayer layer = unlessConflict(file.getKey().layer());
                 if (isSmallFile(layer) && writer.needs(layer)) {
                     queue.add(writer.prepare(layer, _ -> file.getValue()));
                 } else {
@@ -175,6 +201,14 @@ public final class ArtifactCopy implements AutoCloseable {
         }
         Set<Entry> missing = Sets.newIdentityHashSet();
         entries.stream().filter(entry -> writer.needs(entry.layer())).forEach(missing::add);
+        conflict = "";
+        if (!missing.isEmpty()) {
+            entries.stream()
+                    .map(Entry::layer)
+                    .filter(writer::conflicts)
+                    .findFirst()
+                    .ifPresent(layer -> noteConflict(layer.name()));
+        }
         source.expect(entries.stream()
                 .filter(entry -> missing.contains(entry) || writer.replaces(entry.layer()))
                 .flatMap(entry -> entry.contents().stream())
@@ -185,7 +219,7 @@ public final class ArtifactCopy implements AutoCloseable {
         try (WriteQueue queue = new WriteQueue(written -> placed.add(report(written)))) {
             for (Entry entry : entries) {
                 target.checkLock();
-                ArtifactLayer layer = entry.layer();
+                ArtifactLayer layer = unlessConflict(entry.layer());
                 LayerWriter.Download download = blob -> source.get(entry.content(blob));
                 if (isAnyOrder && !isFull && missing.contains(entry) && isSmallFile(layer)) {
                     queue.add(writer.prepare(layer, download));
@@ -199,6 +233,18 @@ public final class ArtifactCopy implements AutoCloseable {
             queue.flush();
         }
         return placed;
+    }
+
+    private void noteConflict(String path) {
+        if (conflict.isEmpty()) {
+            conflict = path + " may be from another version";
+        }
+    }
+
+    private ArtifactLayer unlessConflict(ArtifactLayer layer) {
+        return conflict.isEmpty() || !writer.needs(layer)
+                ? layer
+                : ArtifactLayer.skipped(layer.part(), layer.name(), conflict);
     }
 
     /** False if two files claim one path. The first must then get it. */
@@ -232,6 +278,7 @@ public final class ArtifactCopy implements AutoCloseable {
 
     private PlacedLayer report(LayerWriter.Written written) {
         isFull |= written.ranOutOfSpace();
+        written.conflict().ifPresent(this::noteConflict);
         PlacedLayer ended = written.ranOutOfSpace() ? written.layer().withAdvice(ELSEWHERE) : written.layer();
         progress.ended(ended);
         return ended;

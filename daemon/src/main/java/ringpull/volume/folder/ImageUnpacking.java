@@ -9,6 +9,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.LongConsumer;
@@ -68,7 +69,7 @@ final class ImageUnpacking {
         this.output = new Unpacking(target, RelativePath.TOP, RelativePath.TOP);
     }
 
-    /** If this fails, everything that it has created is removed again. */
+    /** If this fails, or an existing file differs, everything that it has created is removed again. */
     Unpacking run() throws IOException, DigestMismatch, InterruptedException {
         boolean isComplete = false;
         try (Descriptor folder = target.enter(List.of())) {
@@ -78,8 +79,15 @@ final class ImageUnpacking {
             readAgain(folder);
             target.syncFileSystem();
             target.checkLock();
-            ImageFolder.walk(tree, top, this::place);
-            isComplete = true;
+            ImageFolder.walk(tree, top, (path, node) -> {
+                if (node instanceof File file && !copies.containsKey(file)) {
+                    output.differs(path);
+                }
+            });
+            if (output.conflict().isEmpty()) {
+                ImageFolder.walk(tree, top, this::place);
+            }
+            isComplete = output.conflict().isEmpty();
             return output;
         } finally {
             if (!isComplete) {
@@ -192,10 +200,8 @@ final class ImageUnpacking {
             case ImageTree.Link(String link) -> output.symbolicLink(path, link);
             case ImageTree.Special _ -> output.skip(path, "is a device or a pipe: choose a path without it");
             case File file -> {
-                Copy copy = copies.get(file);
-                if (copy == null) {
-                    output.skip(path, Unpacking.DIFFERS);
-                } else if (!copy.isPart()) {
+                Copy copy = Objects.requireNonNull(copies.get(file));
+                if (!copy.isPart()) {
                     output.hardLink(path, RelativePath.parse(copy.path()));
                 } else if (output.rename(target.path().resolve(copy.path()), path)) {
                     copies.put(file, new Copy(path.toString(), false, file.mode));

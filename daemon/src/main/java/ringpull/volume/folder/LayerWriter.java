@@ -77,6 +77,22 @@ final class LayerWriter {
         }
     }
 
+    /** Whether an existing file is in the way of this layer. For packed layers, only {@link #write} finds that out. */
+    boolean conflicts(ArtifactLayer layer) {
+        try {
+            RelativePath path = RelativePath.parse(layer.name());
+            Optional<Path> there = target.find(path)
+                    .filter(_ -> layer.form() == Form.FILE && !path.names().isEmpty());
+            return there.isPresent()
+                    && !digests.matches(there.get(), layer.part())
+                    && !isReplaceable(path, there.get());
+        } catch (IllegalArgumentException e) {
+            return false;
+        } catch (IOException e) {
+            return true; // it cannot be compared
+        }
+    }
+
     private Optional<Path> findReusable(ArtifactLayer layer, RelativePath path) {
         for (Path folder : reusable) {
             Path file = folder.resolve(path.toString());
@@ -104,24 +120,36 @@ final class LayerWriter {
         }
     }
 
-    /** @param ranOutOfSpace whether the layer failed because the disk is too full */
-    record Written(PlacedLayer layer, boolean ranOutOfSpace) {}
+    /**
+     * @param ranOutOfSpace whether the layer failed because the disk is too full
+     * @param conflict an existing file that has other content
+     */
+    record Written(PlacedLayer layer, boolean ranOutOfSpace, Optional<String> conflict) {
+        static Written of(PlacedLayer file) {
+            return new Written(file, false, Optional.of(file.path()).filter(_ -> file.state() == State.DIFFERS));
+        }
+
+        static Written of(ImagePart part, RelativePath path, Unpacking unpacked) {
+            return new Written(
+                    PlacedLayer.of(part, path.toString(), unpacked.state(), unpacked.note()),
+                    false,
+                    unpacked.conflict());
+        }
+    }
 
     private interface Step {
-        PlacedLayer run() throws IOException, DigestMismatch, InterruptedException;
+        Written run() throws IOException, DigestMismatch, InterruptedException;
     }
 
     /** @param progress receives the number of bytes written so far */
     Written write(ArtifactLayer layer, Download download, LongConsumer progress) throws InterruptedException {
         ImagePart part = layer.part();
         return attempt(layer, () -> switch (layer.form()) {
-            case SKIPPED -> PlacedLayer.skipped(layer);
-            case FILE, COMPRESSED_FILE -> file(layer, download, progress);
+            case SKIPPED -> Written.of(PlacedLayer.skipped(layer));
+            case FILE, COMPRESSED_FILE -> Written.of(file(layer, download, progress));
             case ARCHIVE, RELATIVE_ARCHIVE -> archive(layer, download, progress);
-            case IMAGE -> {
-                Unpacking unpacked = new ImageUnpacking(target, layer, download, progress).run();
-                yield PlacedLayer.of(part, RelativePath.TOP.toString(), unpacked.state(), unpacked.note());
-            }
+            case IMAGE ->
+                Written.of(part, RelativePath.TOP, new ImageUnpacking(target, layer, download, progress).run());
         });
     }
 
@@ -138,7 +166,7 @@ final class LayerWriter {
             Descriptor folder = target.enter(path.folders());
             return () -> {
                 try (folder) {
-                    return attempt(layer, () -> create(layer, path, folder, read, _ -> {}, NewFile::place));
+                    return attempt(layer, () -> Written.of(create(layer, path, folder, read, _ -> {}, NewFile::place)));
                 }
             };
         } catch (IllegalArgumentException | IOException e) {
@@ -158,7 +186,7 @@ final class LayerWriter {
 
     private Written attempt(ArtifactLayer layer, Step step) throws InterruptedException {
         try {
-            return new Written(step.run(), false);
+            return step.run();
         } catch (IllegalArgumentException | IOException | DigestMismatch e) {
             return failed(layer, e);
         }
@@ -174,7 +202,8 @@ final class LayerWriter {
         State state = failure instanceof FileAlreadyExistsException ? State.DIFFERS : State.FAILED;
         return new Written(
                 PlacedLayer.of(layer.part(), layer.name(), state, String.valueOf(why)),
-                failure instanceof FreeSpace.Exhausted);
+                failure instanceof FreeSpace.Exhausted,
+                Optional.empty());
     }
 
     private PlacedLayer file(ArtifactLayer layer, Download download, LongConsumer progress)
@@ -284,7 +313,7 @@ final class LayerWriter {
         }
     }
 
-    private PlacedLayer archive(ArtifactLayer layer, Download download, LongConsumer progress)
+    private Written archive(ArtifactLayer layer, Download download, LongConsumer progress)
             throws IOException, DigestMismatch, InterruptedException {
         ImagePart part = layer.part();
         RelativePath path = RelativePath.parse(layer.name());
@@ -307,6 +336,6 @@ final class LayerWriter {
                 }
             }
         }
-        return PlacedLayer.of(part, path.toString(), unpacking.state(), unpacking.note());
+        return Written.of(part, path, unpacking);
     }
 }

@@ -18,8 +18,6 @@ import ringpull.volume.folder.PlacedLayer.State;
 
 /** Unpacks one archive into a folder. Existing files are never changed. */
 final class Unpacking {
-    static final String DIFFERS = "exists with different content, and was not changed";
-
     private static final int ENTRIES_MAX = 1_000_000;
     private static final int STEP_BYTES = 1 << 16;
 
@@ -48,6 +46,7 @@ final class Unpacking {
     private int written;
     private int same;
     private int left;
+    private Optional<String> conflict = Optional.empty();
 
     /**
      * @param top the folder that all files must be in
@@ -60,7 +59,7 @@ final class Unpacking {
     }
 
     /**
-     * Unpacks and verifies the archive. If that fails, everything that it has created is removed again.
+     * Unpacks and verifies the archive. If that fails, or an existing file differs, everything that it has created is removed again.
      *
      * @throws IllegalArgumentException if an entry is outside the top folder
      */
@@ -73,7 +72,7 @@ final class Unpacking {
             if (files > SINGLE_SYNCS_MAX) {
                 target.syncFileSystem();
             }
-            isComplete = true;
+            isComplete = conflict.isEmpty();
         } finally {
             if (!isComplete) {
                 undo();
@@ -84,6 +83,8 @@ final class Unpacking {
     /** Removes everything that it has created. */
     void undo() {
         created.reversed().forEach(this::remove);
+        left += written;
+        written = 0;
     }
 
     private void remove(String name) {
@@ -219,6 +220,10 @@ final class Unpacking {
         try (Descriptor folder = enter(path.folders())) {
             Path there = folder.path().resolve(path.name());
             if (!Files.exists(there, LinkOption.NOFOLLOW_LINKS)) {
+                if (conflict.isPresent()) {
+                    left++;
+                    return;
+                }
                 FreeSpace.check(folder, ENTRY_BYTES);
                 maker.make(folder, there);
                 remember(path);
@@ -230,7 +235,7 @@ final class Unpacking {
                     TargetFolder.sync(there);
                 }
             } else {
-                skip(path, DIFFERS);
+                differs(path);
             }
         }
     }
@@ -260,6 +265,17 @@ final class Unpacking {
             }
             return expected.length == 0 && existing.read() < 0;
         }
+    }
+
+    /** From now on, files are only compared, because the folder may have another version. */
+    void differs(RelativePath path) {
+        conflict = conflict.or(() -> Optional.of(path.toString()));
+        skip(path, "exists with different content, and was not changed");
+    }
+
+    /** The first existing file that has other content. */
+    Optional<String> conflict() {
+        return conflict;
     }
 
     void skip(RelativePath path, String why) {
