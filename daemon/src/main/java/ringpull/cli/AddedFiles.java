@@ -8,6 +8,7 @@ import java.nio.file.Files;
 import java.util.Optional;
 import ringpull.api.client.CommandFailed;
 import ringpull.core.blob.Digest;
+import ringpull.host.os.Consistency;
 import ringpull.host.os.Descriptor;
 import ringpull.jobs.local.AddClient;
 import ringpull.v1.ImagePullEvent;
@@ -19,6 +20,7 @@ final class AddedFiles {
     private final AddClient port;
     private final Optional<PrintWriter> out;
     private final boolean terminal;
+    private final Consistency.Finder mounts = new Consistency.Finder();
 
     /** Called before each file. */
     interface Space {
@@ -71,6 +73,7 @@ final class AddedFiles {
         file.checkUnchanged(file.path()); // opening a pipe would block until it has a writer
         Optional<PullView> view = out.map(lines -> new PullView(lines, terminal, System::nanoTime));
         try (Descriptor open = Descriptor.open(file.path())) {
+            mounts.of(open).dropStalePages(open);
             Digest digest = port.add(open, bytes -> view.ifPresent(bar -> bar.show(progress(file, bytes))));
             file.checkUnchanged(open.path());
             return digest;

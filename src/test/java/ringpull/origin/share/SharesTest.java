@@ -5,20 +5,25 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.FileTime;
 import java.time.Duration;
+import java.time.Instant;
 import java.time.InstantSource;
 import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.CountDownLatch;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import ringpull.core.blob.ByteRange;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.Source;
 import ringpull.core.limits.Timeouts;
+import ringpull.host.os.Consistency;
 import ringpull.host.os.Descriptor;
 import ringpull.host.os.FileStatus;
 import ringpull.host.os.RawDescriptors;
@@ -31,6 +36,7 @@ import ringpull.transport.Await;
 
 class SharesTest {
     private static final int MIB = 1 << 20;
+    private static final ShareMount NFS = new ShareMount("0:41", "nfs", Consistency.COHERENT);
     private static final byte[] BYTES = OriginContract.random(6 * MIB + 5);
 
     /** By this clock, no file has just changed. */
@@ -99,10 +105,11 @@ class SharesTest {
             24 20 0:43 / /my rw - fuse.ceph x rw,user_id=0,group_id=0
             """;
 
-        assertThat(ShareMount.in(table, Path.of("/my data"))).contains(new ShareMount("0:41", "nfs"));
-        assertThat(ShareMount.in(table, Path.of("/my data/bobby"))).contains(new ShareMount("0:41", "nfs"));
+        assertThat(ShareMount.in(table, Path.of("/my data"))).contains(NFS);
+        assertThat(ShareMount.in(table, Path.of("/my data/bobby"))).contains(NFS);
         assertThat(ShareMount.in(table, Path.of("/my data/bob/x"))).isEmpty();
-        assertThat(ShareMount.in(table, Path.of("/my"))).contains(new ShareMount("0:43", "fuse.ceph"));
+        assertThat(ShareMount.in(table, Path.of("/my")))
+                .contains(new ShareMount("0:43", "fuse.ceph", Consistency.STALE_PAGES));
     }
 
     @Test
@@ -121,8 +128,48 @@ class SharesTest {
 
             assertThat(real.inode()).isEqualTo(Files.getAttribute(path, "unix:ino"));
             assertThat(FileTime.from(real.changed())).isEqualTo(Files.getAttribute(path, "unix:ctime"));
-            assertThat(ShareFile.version(root, "nfs", path, bound))
-                    .isNotEqualTo(ShareFile.version(root, "nfs", path, real));
+            assertThat(ShareFile.version(root, NFS, path, bound))
+                    .isNotEqualTo(ShareFile.version(root, NFS, path, real));
+        }
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "lustre, a@tcp:/b, COHERENT",
+        "nfs4, s3fs, COHERENT",
+        "fuse.juicefs, JuiceFS:a, STALE_PAGES",
+        "unknown, '', STALE_PAGES",
+        "fuse.gcsfuse, bucket, NO_CTIME",
+        "fuse, mountpoint-s3, NO_CTIME",
+        "fuse, blobfuse2, NO_CTIME"
+    })
+    void aFileSystemIsKnownByItsTypeOrItsProgram(String type, String source, Consistency expected) {
+        assertThat(ShareMount.in("20 1 0:9 / / rw - " + type + " " + source + " rw", root)
+                        .map(ShareMount::consistency))
+                .contains(expected);
+    }
+
+    @Test
+    void earlierReleasesHaveTheSameVersionOnlyIfTheirCachedReadsAreSafe() {
+        FileStatus status = new FileStatus(1, 2, 0, 3, Instant.EPOCH, Instant.EPOCH, false);
+        String text = "share nfs 1 2 3 1970-01-01T00:00:00Z 1970-01-01T00:00:00Z /s\0/s/w";
+        Digest released = Digest.of(text.getBytes(StandardCharsets.UTF_8));
+        ShareMount stale = new ShareMount("0:41", "nfs", Consistency.STALE_PAGES);
+
+        assertThat(ShareFile.version(Path.of("/s"), NFS, Path.of("/s/w"), status))
+                .isEqualTo(released);
+        assertThat(ShareFile.version(Path.of("/s"), stale, Path.of("/s/w"), status))
+                .isNotEqualTo(released);
+    }
+
+    @Test
+    void uncachedReadsNeedNoAlignment(@TempDir Path disk) throws IOException {
+        try (Descriptor file = Descriptor.open(Files.write(disk.resolve("weights"), BYTES))) {
+            for (int offset : List.of(0, 7, MIB - 1, BYTES.length - 70_001)) {
+                ByteBuffer read = ByteBuffer.allocate(70_001);
+                file.fillUncached(read, offset);
+                assertThat(read.flip()).isEqualTo(ByteBuffer.wrap(BYTES, offset, 70_001));
+            }
         }
     }
 
@@ -206,8 +253,12 @@ class SharesTest {
     void aShareThatDoesNotAnswerFailsThePullSoThatAnotherNodeCanLead() throws IOException {
         Path path = file();
         try (Descriptor file = Descriptor.open(path)) {
-            OpenFile hung =
-                    new OpenFile(file, new Shares.Share(root, _ -> {}, Duration.ZERO), path, FileStatus.of(file));
+            OpenFile hung = new OpenFile(
+                    file,
+                    new Shares.Share(root, _ -> {}, Duration.ZERO),
+                    path,
+                    FileStatus.of(file),
+                    Consistency.COHERENT);
 
             assertThatThrownBy(hung::checkUnchanged).hasMessageContaining(root + " has not answered");
             assertThatThrownBy(() -> new ShareStream(hung, MIB, 0, MIB).read(ByteBuffer.allocate(1)))
@@ -222,7 +273,8 @@ class SharesTest {
         CountDownLatch failed = new CountDownLatch(1);
         try (Descriptor file = Descriptor.open(path)) {
             Shares.Share hung = new Shares.Share(root, _ -> asked.countDown(), Duration.ofHours(1));
-            ShareStream stream = new ShareStream(new OpenFile(file, hung, path, FileStatus.of(file)), MIB, 0, MIB);
+            ShareStream stream = new ShareStream(
+                    new OpenFile(file, hung, path, FileStatus.of(file), Consistency.COHERENT), MIB, 0, MIB);
             Thread reader = Thread.startVirtualThread(() -> {
                 try {
                     stream.read(ByteBuffer.allocate(1));

@@ -1,6 +1,7 @@
 package ringpull.host.os;
 
 import java.io.IOException;
+import java.lang.foreign.Arena;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.charset.Charset;
@@ -34,11 +35,16 @@ public final class Descriptor implements AutoCloseable {
     private static final int CURRENT_FOLDER = -100;
     private static final int FOLLOW_LINK = 0x400;
     private static final int GET_FLAGS = 3;
+    private static final int SET_FLAGS = 4;
+    private static final int DONT_NEED = 4;
     private static final int ADD_SEALS = 1033;
     private static final int GET_SEALS = 1034;
     private static final int SEALED = 01 | 02 | 04 | 010; // seal, shrink, grow, write
     private static final int MEMORY_FLAGS = 01 | 02; // close on exec, seals allowed
     private static final long CLONE_RANGE = 0x4020940DL;
+
+    /** A multiple of the page size on all processors, and so of the alignment that direct reads need. */
+    private static final int ALIGNMENT_BYTES = 64 << 10;
 
     private final int number;
     private boolean closed;
@@ -269,6 +275,33 @@ public final class Descriptor implements AutoCloseable {
         }
     }
 
+    /**
+     * Like {@link #fill}, but bypasses the page cache if the file system has direct reads. Takes any buffer and offset. Leaves O_DIRECT
+     * set, also for other processes that have this descriptor.
+     */
+    public void fillUncached(ByteBuffer buffer, long offset) throws IOException {
+        if (Libc.INSTANCE.fcntl(number, SET_FLAGS, direct(System.getProperty("os.arch"))) != 0) {
+            fill(buffer, offset);
+            return;
+        }
+        int start = (int) (offset % ALIGNMENT_BYTES);
+        int end = start + buffer.remaining();
+        try (Arena arena = Arena.ofConfined()) {
+            ByteBuffer aligned = arena.allocate(
+                            (long) Math.ceilDiv(end, ALIGNMENT_BYTES) * ALIGNMENT_BYTES, ALIGNMENT_BYTES)
+                    .asByteBuffer();
+            while (aligned.position() < end && read(aligned, offset - start + aligned.position()) > 0) {
+                // A read may be short.
+            }
+            buffer.put(aligned.slice(start, Math.clamp(aligned.position(), start, end) - start));
+        }
+    }
+
+    /** Drops the file from the page cache, except for pages that are dirty or mapped. */
+    public void dropCache() {
+        Libc.INSTANCE.posix_fadvise(number, 0, 0, DONT_NEED);
+    }
+
     @Override
     public synchronized void close() {
         if (!closed) {
@@ -290,6 +323,8 @@ public final class Descriptor implements AutoCloseable {
         long fgetxattr(int descriptor, String name, @Out byte[] value, long size);
 
         int syncfs(int descriptor);
+
+        int posix_fadvise(int descriptor, long offset, long length, int advice);
 
         int memfd_create(String name, int flags);
 

@@ -10,6 +10,7 @@ import java.util.concurrent.Future;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import ringpull.host.os.Consistency;
 import ringpull.host.os.Descriptor;
 import ringpull.host.os.FileStatus;
 
@@ -25,13 +26,16 @@ final class OpenFile implements AutoCloseable {
     final FileStatus status;
 
     private final Descriptor file;
+    private final Consistency consistency;
+    private volatile boolean isCacheDropped;
 
     /** This and the next are guarded by the monitor. */
     private int calls;
 
     private boolean isClosed;
 
-    OpenFile(Descriptor file, Shares.Share share, Path path, FileStatus status) {
+    OpenFile(Descriptor file, Shares.Share share, Path path, FileStatus status, Consistency consistency) {
+        this.consistency = consistency;
         this.file = file;
         this.share = share;
         this.path = path;
@@ -41,12 +45,24 @@ final class OpenFile implements AutoCloseable {
     /** Begins to fill the buffer. The result is ready to be read. */
     Future<ByteBuffer> read(ByteBuffer buffer, long offset) {
         return submit(() -> {
-            file.fill(buffer, offset);
+            fill(buffer, offset);
             if (buffer.hasRemaining()) {
                 throw changed();
             }
             return buffer.flip();
         });
+    }
+
+    private void fill(ByteBuffer buffer, long offset) throws IOException {
+        if (consistency == Consistency.COHERENT) {
+            file.fill(buffer, offset);
+            return;
+        }
+        if (!isCacheDropped) { // for file systems that refuse or ignore O_DIRECT
+            file.dropCache();
+            isCacheDropped = true;
+        }
+        file.fillUncached(buffer, offset);
     }
 
     /** Asks the server, and fails if the file has changed. */

@@ -13,6 +13,7 @@ import ringpull.core.blob.Digest;
 import ringpull.core.blob.ImageName;
 import ringpull.core.blob.PrivateNames;
 import ringpull.core.blob.Source;
+import ringpull.host.os.Consistency;
 import ringpull.host.os.FileStatus;
 import ringpull.origin.OriginException;
 import ringpull.origin.OriginStream;
@@ -57,9 +58,11 @@ final class ShareFile implements RemoteFile, RemoteFile.Opener {
     }
 
     /** Equal on all nodes. */
-    static Digest version(Path root, String fileSystemType, Path path, FileStatus status) {
-        String text = "share " + fileSystemType + " " + status.inode() + " " + status.owner() + " " + status.sizeBytes()
-                + " " + status.modified() + " " + status.changed() + " " + root + "\0" + path;
+    static Digest version(Path root, ShareMount mount, Path path, FileStatus status) {
+        // Release 0.4.0 reads through the page cache, so its records and reads of such a file must not be used.
+        String type = mount.consistency() == Consistency.COHERENT ? mount.type() : "uncached " + mount.type();
+        String text = "share " + type + " " + status.inode() + " " + status.owner() + " " + status.sizeBytes() + " "
+                + status.modified() + " " + status.changed() + " " + root + "\0" + path;
         return Digest.of(text.getBytes(StandardCharsets.UTF_8));
     }
 

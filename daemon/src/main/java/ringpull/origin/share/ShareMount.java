@@ -9,6 +9,7 @@ import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
+import ringpull.host.os.Consistency;
 
 /**
  * The mount that has a share's path. It is read from a mount table, so the share itself may hang or be closed to the daemon.
@@ -16,11 +17,11 @@ import java.util.stream.Stream;
  * @param device as {@code major:minor}
  * @param type without a version, so that it is equal on all nodes
  */
-record ShareMount(String device, String type) {
+record ShareMount(String device, String type, Consistency consistency) {
     /** The unit's sandbox may hide a share, such as /home, from the daemon's own table. */
     private static final List<Path> TABLES = List.of(Path.of("/proc/self/mountinfo"), Path.of("/proc/1/mountinfo"));
 
-    private static final Pattern LINE = Pattern.compile("\\d+ \\d+ (\\d+:\\d+) \\S+ (\\S+) .*? - (\\S+) \\S* (\\S+)");
+    private static final Pattern LINE = Pattern.compile("\\d+ \\d+ (\\d+:\\d+) \\S+ (\\S+) .*? - (\\S+) (\\S*) (\\S+)");
     private static final Pattern ESCAPE = Pattern.compile("\\\\([0-7]{3})");
     private static final Pattern MOUNTED_BY_USER = Pattern.compile("(?:^|,)user_id=[1-9]");
 
@@ -47,8 +48,11 @@ record ShareMount(String device, String type) {
                 .filter(line -> line.matches() && (root + "/").startsWith(point(line)))
                 .reduce((earlier, later) ->
                         point(later).length() >= point(earlier).length() ? later : earlier)
-                .filter(line -> !MOUNTED_BY_USER.matcher(line.group(4)).find())
-                .map(line -> new ShareMount(line.group(1), line.group(3).replaceFirst("\\d+$", "")));
+                .filter(line -> !MOUNTED_BY_USER.matcher(line.group(5)).find())
+                .map(line -> new ShareMount(
+                        line.group(1),
+                        line.group(3).replaceFirst("\\d+$", ""),
+                        Consistency.of(line.group(3), line.group(4))));
     }
 
     /** Ends with a slash. */

@@ -21,6 +21,7 @@ import ringpull.core.blob.Digest;
 import ringpull.core.limits.Caches;
 import ringpull.core.limits.Timeouts;
 import ringpull.core.limits.Wait;
+import ringpull.host.os.Consistency;
 import ringpull.host.os.Descriptor;
 import ringpull.host.os.FileStatus;
 import ringpull.origin.url.RemoteFile;
@@ -111,6 +112,11 @@ public final class Shares {
     }
 
     private String admit(Descriptor file, Share share, Path path, ShareMount mount) throws IOException {
+        if (mount.consistency() == Consistency.NO_CTIME) {
+            throw new IOException(
+                    "its file system (" + mount.type() + ") has no reliable ctime, so it cannot be shared:"
+                            + " copy the files with pull --to, or name the bucket itself");
+        }
         FileStatus status = OpenFile.status(file, path);
         if (!status.isRegular()) {
             throw new IOException("it is not a regular file");
@@ -118,10 +124,13 @@ public final class Shares {
         if (status.isEncrypted()) {
             throw new IOException("it is encrypted, so opening it does not prove the right to its content: use cp");
         }
-        Digest version = ShareFile.version(share.root, mount.type(), path, status);
+        Digest version = ShareFile.version(share.root, mount, path, status);
         long settledNanos = settledNanos(version, status.changed());
         String ticket = UUID.randomUUID().toString();
-        tickets.put(ticket, new ShareFile(new OpenFile(file, share, path, status), version, settledNanos, origin));
+        tickets.put(
+                ticket,
+                new ShareFile(
+                        new OpenFile(file, share, path, status, mount.consistency()), version, settledNanos, origin));
         return ticket;
     }
 

@@ -1,0 +1,65 @@
+package ringpull.host.os;
+
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/** How reliably a file system shows that a file has changed. See docs/design/shares.md. */
+public enum Consistency {
+    /** A change sets the ctime, and invalidates the file's cached pages. */
+    COHERENT,
+
+    /** A change is assumed to set the ctime, but this node may keep the old pages. */
+    STALE_PAGES,
+
+    /** A file can change while all its attributes stay the same. */
+    NO_CTIME;
+
+    private static final Pattern COHERENT_TYPES =
+            Pattern.compile("(?:nfs|lustre|gpfs|ceph|ext|xfs|btrfs|zfs|tmpfs|overlay)\\d*");
+
+    private static final Pattern TYPES_WITHOUT_CTIME = Pattern.compile(
+            "fuse\\.(?:rclone|s3fs|gcsfuse|goofys|geesefs|mountpoint-s3|blobfuse2?|sshfs)|vfat|msdos|exfat");
+
+    /** @param source the mount's source, which names the program of a FUSE mount without a subtype */
+    public static Consistency of(String type, String source) {
+        if (TYPES_WITHOUT_CTIME
+                .matcher(type.equals("fuse") ? "fuse." + source : type)
+                .matches()) {
+            return NO_CTIME;
+        }
+        return COHERENT_TYPES.matcher(type).matches() ? COHERENT : STALE_PAGES;
+    }
+
+    /** Drops the pages that may be from an earlier version of the file, unless a process has mapped them. */
+    public void dropStalePages(Descriptor file) {
+        if (this != COHERENT) {
+            file.dropCache();
+        }
+    }
+
+    /** Finds the consistency of open files in this process's mount table. Used by one thread. */
+    public static final class Finder {
+        private static final Pattern MOUNT = Pattern.compile("(?md)^\\d+ \\d+ (\\d+:\\d+) .*? - (\\S+) (\\S*) ");
+
+        private final Map<String, Consistency> byDevice = new HashMap<>();
+
+        public Consistency of(Descriptor file) throws IOException {
+            String device = FileStatus.device(file);
+            if (!byDevice.containsKey(device)) { // opening the file may have triggered an automount
+                Matcher mount =
+                        MOUNT.matcher(Files.readString(Path.of("/proc/self/mountinfo"), StandardCharsets.ISO_8859_1));
+                while (mount.find()) {
+                    byDevice.put(mount.group(1), Consistency.of(mount.group(2), mount.group(3)));
+                }
+            }
+            // The table lacks the devices of Btrfs subvolumes and of an overlay's layers.
+            return byDevice.computeIfAbsent(device, _ -> COHERENT);
+        }
+    }
+}
