@@ -255,6 +255,32 @@ class CsiDriverTest extends CsiFixture {
     }
 
     @Test
+    void aBucketThatChangesDuringItsDownloadIsMountedOnlyByTheRetry() throws Exception {
+        System.setProperty("aws.disableEc2Metadata", "true");
+        try (ObjectStore store = new ObjectStore()) {
+            store.objects.put("m/a", CONFIG);
+            store.rule = request -> {
+                if (request.isDownload()) {
+                    store.objects.putIfAbsent("m/late", WEIGHTS);
+                }
+                return "";
+            };
+            String endpoint = "http://" + store.host();
+            LocalNode node = ring.join(withHub(ring.config("n1"), "[[registry]]\nname = '" + store.host() + "'"));
+            drive(node, "team-a=s3://models/m/*", "*=" + endpoint);
+            NodePublishVolumeRequest.Builder volume =
+                    kubelet.volume("a", "s3://models/m/").putVolumeContext("endpoint", endpoint);
+
+            assertThat(publish(Code.FAILED_PRECONDITION, volume)).contains("changed during the pull");
+
+            publish(Code.OK, volume);
+            assertThat(files(kubelet.target("a"))).containsExactlyInAnyOrder("a", "late");
+        } finally {
+            System.clearProperty("aws.disableEc2Metadata");
+        }
+    }
+
+    @Test
     void anAllowedNameOpensOnlyItsOwnVersions() throws Exception {
         LocalNode node = grow(1).getFirst();
         List<String> versions = new ArrayList<>();

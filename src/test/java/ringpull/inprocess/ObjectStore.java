@@ -112,7 +112,11 @@ final class ObjectStore implements AutoCloseable {
         Matcher token = Pattern.compile("continuation-token=(\\d+)").matcher(query);
         int first = token.find() ? Integer.parseInt(token.group(1)) : 0;
         StringBuilder page = new StringBuilder("<ListBucketResult><EncodingType>url</EncodingType>");
-        objects.entrySet().stream()
+        String prefix = URLDecoder.decode(query.replaceFirst(".*prefix=([^&]*).*|.*", "$1"), StandardCharsets.UTF_8);
+        List<Map.Entry<String, byte[]>> listed = objects.entrySet().stream()
+                .filter(object -> object.getKey().startsWith(prefix))
+                .toList();
+        listed.stream()
                 .skip(first)
                 .limit(PAGE)
                 .forEach(object -> page.append(
@@ -125,7 +129,7 @@ final class ObjectStore implements AutoCloseable {
                                         checksummed.contains(object.getKey())
                                                 ? "<ChecksumAlgorithm>SHA256</ChecksumAlgorithm>"
                                                 : "")));
-        if (first + PAGE < objects.size()) {
+        if (first + PAGE < listed.size()) {
             page.append("<IsTruncated>true</IsTruncated><NextContinuationToken>" + (first + PAGE)
                     + "</NextContinuationToken>");
         }

@@ -30,6 +30,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import ringpull.cli.Ran;
 import ringpull.core.blob.Digest;
+import ringpull.core.config.Config;
 import ringpull.origin.OriginContract;
 import ringpull.origin.s3.S3Objects;
 import ringpull.origin.s3.S3Session;
@@ -251,6 +252,108 @@ class ObjectStoresTest extends LocalRingFixture {
                 .isEqualTo(71);
     }
 
+    /** Replaces a file with one of the same size, from the first request for it until the folder is listed again. */
+    private void replaceBetweenListings(String key) {
+        byte[] listed = utf8("old");
+        byte[] other = utf8("new");
+        store.objects.put(key, listed);
+        store.rule = request -> {
+            if (request.key().equals(key)) {
+                store.objects.put(key, other);
+            } else if (request.text().matches(".*prefix=m/[&\\[].*")) {
+                store.objects.put(key, listed);
+            }
+            return "";
+        };
+    }
+
+    @ParameterizedTest
+    @CsvSource({"true, false", "true, true", "false, false"})
+    void aFileIsReadOnlyAsItWasListed(boolean hasTags, boolean hasChecksum) throws Exception {
+        store.hasTags = hasTags;
+        if (hasChecksum) {
+            store.checksummed.add("m/b");
+        }
+        replaceBetweenListings("m/b");
+        LocalNode node = node("64 MiB");
+
+        for (String command : List.of(
+                "pull --atomic --to=" + to, "pull --to=" + temp + "/plain", "pull", "pin", "pull --everywhere")) {
+            Ran ran = node.run((command + " " + FOLDER).split(" ", -1));
+            assertThat(ran.exitCode()).as(command).isOne();
+            assertThat(ran.err()).contains(FOLDER + "b changed during the pull");
+        }
+
+        assertThat(to).doesNotExist();
+        assertThat(temp.resolve("plain/b")).doesNotExist();
+        assertThat(folders(node)).isEmpty();
+    }
+
+    @Test
+    void anOrdinaryUserReadsAFileOnlyAsItWasListed() throws Exception {
+        replaceBetweenListings("m/b");
+        Path socket = Config.Users.socket(
+                members(true, "[users]\ngroups = ['*']").getFirst().socket());
+
+        assertThat(Ran.against(socket, "pull", "--to=" + to, FOLDER).exitCode()).isOne();
+
+        assertThat(to.toFile().list()).containsExactly("a");
+    }
+
+    @Test
+    void prefetchReadsAFileOnlyAsItWasListed() throws Exception {
+        replaceBetweenListings("m/b");
+
+        LocalNode node = ring.start(ring.config("n1")
+                .more("[prefetch]\nmodels = ['" + FOLDER + "']\n[[registry]]\nname = '" + store.host() + "'"));
+
+        Await.until("it reports the change", () -> node.run("status").out().contains(FOLDER + "b"));
+        assertThat(folders(node)).isEmpty();
+    }
+
+    /** With the smaller store, the last file is downloaded while it is written. */
+    @ParameterizedTest
+    @ValueSource(strings = {"64 MiB", "8 MiB"})
+    void aFolderThatChangesDuringItsLastDownloadIsNotPublished(String quota) throws Exception {
+        LocalNode node = node(quota);
+        pull(node, 0, "--atomic", FOLDER);
+        store.objects.put("m/z", new byte[9 * MIB]);
+        store.rule = request -> {
+            if (request.isDownload() && request.key().equals("m/z")) {
+                store.objects.putIfAbsent("m/late", utf8("late"));
+            }
+            return "";
+        };
+
+        assertThat(pull(node, 1, "--atomic", FOLDER).err()).contains(FOLDER + " changed");
+        assertThat(to.toFile().list()).containsExactly("a");
+
+        pull(node, 0, "--atomic", FOLDER);
+        assertThat(to.toFile().list()).containsExactlyInAnyOrder("a", "late", "z");
+    }
+
+    @Test
+    void aSecondPullAddsNothingToTheFilesOfAnotherVersion() throws Exception {
+        LocalNode node = node("64 MiB");
+        store.rule = request -> {
+            if (request.isDownload()) {
+                store.objects.putIfAbsent("m/0", utf8("new"));
+            }
+            return "";
+        };
+        assertThat(pull(node, 1, FOLDER).err()).contains(FOLDER + " changed");
+        store.objects.putAll(Map.of("m/a", utf8("A"), "m/z", utf8("new")));
+
+        assertThat(pull(node, 1, FOLDER).err()).contains("a exists with different content", "empty it");
+        String url = "http://" + store.host() + "/models/m/";
+        pull(node, 1, url + "0", url + "a");
+        assertThat(to.toFile().list()).containsExactly("a");
+
+        Files.writeString(to.resolve("a"), "A");
+        pull(node, 0, FOLDER);
+        assertThat(to.toFile().list()).containsExactlyInAnyOrder("0", "a", "z");
+    }
+
     @Test
     void withoutETagsTheTimeTellsVersionsOfOneSizeApart() throws Exception {
         store.hasTags = false;
@@ -465,7 +568,12 @@ class ObjectStoresTest extends LocalRingFixture {
         assertThat(pull(node, 1, FOLDER + "a").err()).contains("403 AccessDenied", "--request-payer requester");
         pull(node, 0, FOLDER + "a", FOLDER, "--request-payer", "requester");
 
-        assertThat(store.requests.getLast().text()).containsPattern("x-amz-signedheaders=host[&\\[]");
+        assertThat(store.requests.stream()
+                        .filter(ObjectStore.Request::isDownload)
+                        .findFirst()
+                        .orElseThrow()
+                        .text())
+                .containsPattern("x-amz-signedheaders=host[&\\[]");
     }
 
     /** Only the proxy knows the store's name. */

@@ -15,6 +15,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import ringpull.BesideOthers;
 import ringpull.api.client.CommandFailed;
 import ringpull.api.client.ControlClient;
@@ -172,6 +174,28 @@ class SharedFoldersTest {
 
         assertThat(LocalRing.outcomeOf(pull).err()).contains(share + " changed during the pull");
         assertThat(to).doesNotExist();
+    }
+
+    /** The command copies more than 1,000 small files itself, and the conflict may be on either side. */
+    @ParameterizedTest
+    @CsvSource({"2, weights.safetensors", "1001, weights.safetensors", "1001, sample-999"})
+    void nothingIsAddedToAFileOfAnotherVersion(int samples, String old) throws IOException, InterruptedException {
+        for (int i = 0; i < samples; i++) {
+            Files.writeString(share.resolve("sample-" + i), "new");
+        }
+        Path model = Files.createDirectory(temp.resolve("model"));
+        Files.writeString(model.resolve(old), "old");
+        LocalNode node = grow(1, "").getFirst();
+
+        Ran withDaemon = node.run("pull", "--to", to("model"), "file://" + share);
+        node.kill();
+        Ran without = node.run("pull", "--to", to("model"), "file://" + share);
+
+        for (Ran ran : List.of(withDaemon, without)) {
+            assertThat(ran.exitCode()).isEqualTo(ExitCode.FAILED);
+            assertThat(ran.err()).contains(old + " exists");
+        }
+        assertThat(model.toFile().list()).containsExactly(old);
     }
 
     @Test

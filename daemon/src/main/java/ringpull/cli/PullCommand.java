@@ -14,6 +14,7 @@ import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -34,6 +35,7 @@ import ringpull.v1.ResolveRequest;
 import ringpull.v1.RolloutRequest;
 import ringpull.v1.TaskOptions;
 import ringpull.volume.pull.FilesAhead;
+import ringpull.volume.pull.ListingCheck;
 import ringpull.volume.pull.PullReport;
 import ringpull.volume.pull.PullTarget;
 import ringpull.volume.pull.S3Folder;
@@ -144,13 +146,13 @@ final class PullCommand extends ControlCommand {
 
     private @Nullable List<String> typedNames;
 
-    private final Map<Reference.Shared, List<PullTarget>> sharedFolders = new HashMap<>();
+    /** The listings that have not had their final check. */
+    private final List<ListingCheck> listings = new ArrayList<>();
 
     /** Whether one line at the end counts the files of a listed folder. */
     private boolean hasTotal;
 
-    /** The last target that the daemon pulls. */
-    private @Nullable PullTarget last;
+    private int failed;
 
     /** The target that is being pulled. */
     private PullTarget target = PullTarget.of("", false);
@@ -218,31 +220,39 @@ final class PullCommand extends ControlCommand {
         err().println("ringpull: the daemon is not running, so this command copies the files itself");
         try (S3Lister lister = s3.lister(environment)) {
             List<PullTarget> all = targets(lister);
-            to.prepare(all, platform, err());
+            to.prepare(all, this::checkListings, platform, err());
             copyDirectly(all, Path.of("/dev/null"));
+            checkListings();
         } finally {
             to.close();
         }
         return true;
     }
 
-    /** Copies the small files of a data set on a shared file system, and returns the other targets. */
-    private List<PullTarget> copySmallFiles(ControlClient daemon, List<PullTarget> all) throws CommandFailed {
-        List<PullTarget> small = to.isWanted() ? ShareLister.tooSmall(all) : List.of();
-        if (small.isEmpty()) {
-            return all;
+    /** Selects the files of shared file systems that this command copies itself, and says why. */
+    private List<PullTarget> directFiles(List<PullTarget> all) {
+        List<PullTarget> unshared = ShareLister.withoutCtime(all);
+        if (!unshared.isEmpty()) {
+            err().println("ringpull: the file system of " + unshared.getFirst().name()
+                    + " has no reliable ctime, so it is not shared:"
+                    + " this command copies its files directly. To share a bucket, name the bucket itself");
         }
-        ShareLister.check(daemon, all);
-        err().println("ringpull: this command copies " + small.size()
-                + " small files itself, so each node reads them from the server. To share them, pack"
-                + " them into one squashfs file");
-        copyDirectly(small, Path.of(daemon.status().getStoreDirectory()));
-        return all.stream().filter(Predicate.not(Set.copyOf(small)::contains)).toList();
+        List<PullTarget> small = ShareLister.tooSmall(without(all, unshared));
+        if (!small.isEmpty()) {
+            err().println("ringpull: this command copies " + small.size()
+                    + " small files itself, so each node reads them from the server. To share them, pack"
+                    + " them into one squashfs file");
+        }
+        return Stream.concat(unshared.stream(), small.stream()).toList();
     }
 
-    private void checkSharedFolders() throws CommandFailed {
-        for (Map.Entry<Reference.Shared, List<PullTarget>> folder : sharedFolders.entrySet()) {
-            ShareLister.checkUnchanged(folder.getKey(), files.filter(), folder.getValue());
+    private static List<PullTarget> without(List<PullTarget> all, List<PullTarget> some) {
+        return all.stream().filter(Predicate.not(Set.copyOf(some)::contains)).toList();
+    }
+
+    private void checkListings() throws CommandFailed {
+        while (!listings.isEmpty()) {
+            listings.removeLast().run();
         }
     }
 
@@ -250,7 +260,7 @@ final class PullCommand extends ControlCommand {
         PullView view = new PullView(out(), terminal, System::nanoTime);
         Placed placed;
         try {
-            placed = to.copyDirectly(shared, store, this::checkSharedFolders, json() ? _ -> {} : view::show);
+            placed = to.copyDirectly(shared, store, json() ? _ -> {} : view::show);
         } finally {
             view.end();
         }
@@ -316,20 +326,40 @@ final class PullCommand extends ControlCommand {
 
     private int pullAll(ControlClient daemon, List<PullTarget> all) throws CommandFailed {
         squashfs.prepare(all, into.isWanted() || to.isWanted());
-        to.prepare(all, platform, err());
+        to.prepare(all, this::checkListings, platform, err());
         newer.await(daemon, all, to::version, err());
         if (all.stream().anyMatch(PullTarget::isModel)) {
             token = hubToken(environment);
         }
-        int failed = 0;
-        List<PullTarget> pulled = copySmallFiles(daemon, all);
+        ShareLister.check(daemon, to.isWanted() ? without(all, ShareLister.withoutCtime(all)) : all);
+        List<PullTarget> direct = to.isWanted() ? directFiles(all) : List.of();
+        List<PullTarget> pulled = without(all, direct);
         hasTotal = to.isWanted()
                 && !json()
                 && pulled.size() > 1
                 && pulled.stream().allMatch(file -> file.listedBytes().isPresent());
-        last = pulled.isEmpty() ? null : pulled.getLast();
-        try (FilesAhead ahead = FilesAhead.of(daemon, pulled, to.isWanted(), ResolveRequest.getDefaultInstance())) {
-            for (PullTarget next : pulled) {
+        // Existing files are compared first, so that nothing is added to the files of another version.
+        List<PullTarget> existing = pulled.stream().filter(to::has).toList();
+        pullEach(daemon, existing, all.size() == 1);
+        if (!direct.isEmpty()) {
+            copyDirectly(direct, Path.of(daemon.status().getStoreDirectory()));
+        }
+        pullEach(daemon, without(pulled, existing), all.size() == 1);
+        to.sync();
+        checkListings();
+        if (hasTotal) {
+            line(to.total(all.size() - failed, all.size()));
+        }
+        if (failed > 0) {
+            throw new CommandFailed(ExitCode.FAILED, failed + " of " + all.size() + " pulls failed");
+        }
+        return ExitCode.DONE;
+    }
+
+    /** Continues after a failure, unless the source has changed or the folder may have another version. */
+    private void pullEach(ControlClient daemon, List<PullTarget> targets, boolean isOnlyTarget) throws CommandFailed {
+        try (FilesAhead ahead = FilesAhead.of(daemon, targets, to.isWanted(), ResolveRequest.getDefaultInstance())) {
+            for (PullTarget next : targets) {
                 target = next;
                 ahead.advance();
                 try {
@@ -340,21 +370,24 @@ final class PullCommand extends ControlCommand {
                     }
                     String why =
                             e.getMessage() + next.advice(e, !token.isEmpty()) + NameArgument.hint(daemon, next.name());
-                    if (all.size() == 1) {
+                    if (isOnlyTarget) {
                         throw new CommandFailed(e.exitCode(), more.location(next.name()) + why);
                     }
-                    failed++;
-                    err().println("ringpull: " + more.location(next.name()) + next.name() + ": " + why);
+                    noteFailure(next, more.location(next.name()) + next.name() + ": " + why);
                 }
             }
         }
-        if (hasTotal) {
-            line(to.total(all.size() - failed, all.size()));
+    }
+
+    private void noteFailure(PullTarget file, String message) throws CommandFailed {
+        if (to.has(file)) {
+            throw new CommandFailed(ExitCode.FAILED, message + to.stopped());
         }
-        if (failed > 0) {
-            throw new CommandFailed(ExitCode.FAILED, failed + " of " + all.size() + " pulls failed");
+        failed++;
+        err().println("ringpull: " + message);
+        if (file.listedBytes().isPresent()) {
+            checkListings();
         }
-        return ExitCode.DONE;
     }
 
     private List<PullTarget> targets(S3Lister lister) throws CommandFailed {
@@ -366,12 +399,13 @@ final class PullCommand extends ControlCommand {
         if (into.isWanted() && to.isWanted()) {
             throw new CommandFailed(ExitCode.WRONG_USAGE, "use either --into or --to, not both");
         }
+        listings.clear();
         List<PullTarget> all = new ArrayList<>();
         for (String typed : typedNames()) {
             String name = squashfs.name(typed);
             if (Reference.parse(name) instanceof Reference.Shared shared) {
                 List<PullTarget> listed = ShareLister.list(shared, files.filter());
-                sharedFolders.put(shared, listed);
+                listings.add(() -> ShareLister.checkUnchanged(shared, files.filter(), listed));
                 all.addAll(listed);
             } else if (!(Reference.parse(name) instanceof Reference.S3 objects)) {
                 all.add(PullTarget.of(name, to.isWanted() || sha256.isWanted()));
@@ -380,6 +414,7 @@ final class PullCommand extends ControlCommand {
             } else {
                 S3Folder folder = S3Folder.list(lister, objects.text(), files.filter());
                 folders.put(folder.name(), folder);
+                listings.add(() -> folder.checkUnchanged(lister));
                 all.addAll(folder.files());
             }
         }
@@ -507,9 +542,6 @@ final class PullCommand extends ControlCommand {
             Consumer<ImagePullEvent> events,
             Consumer<ImagePullEvent.Blob> onBlob)
             throws CommandFailed {
-        if (target.equals(last) && report.failed() == 0) {
-            checkSharedFolders();
-        }
         return to.isWanted() && report.failed() == 0 ? to.copy(daemon, sent, report, events, onBlob) : Optional.empty();
     }
 

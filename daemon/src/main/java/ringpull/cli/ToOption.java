@@ -34,6 +34,7 @@ import ringpull.volume.folder.PlacedLayer;
 import ringpull.volume.pull.DaemonLayers;
 import ringpull.volume.pull.FolderPull;
 import ringpull.volume.pull.ListedFile;
+import ringpull.volume.pull.ListingCheck;
 import ringpull.volume.pull.PullReport;
 import ringpull.volume.pull.PullTarget;
 
@@ -62,6 +63,7 @@ final class ToOption implements AutoCloseable {
 
     private List<PullTarget> targets = List.of();
     private String platform = "";
+    private ListingCheck listings = () -> {};
     private @Nullable PlacedView view;
 
     /** These are opened when the first name needs them, and serve all names of the command. */
@@ -84,7 +86,8 @@ final class ToOption implements AutoCloseable {
     }
 
     /** Checks the options and the folder, before any wait or download. */
-    void prepare(List<PullTarget> all, String wantedPlatform, PrintWriter err) throws CommandFailed {
+    void prepare(List<PullTarget> all, ListingCheck beforeCommit, String wantedPlatform, PrintWriter err)
+            throws CommandFailed {
         if (isAtomic && folder.isEmpty()) {
             throw new CommandFailed(ExitCode.WRONG_USAGE, "--atomic needs --to");
         }
@@ -99,6 +102,7 @@ final class ToOption implements AutoCloseable {
             return;
         }
         targets = all;
+        listings = beforeCommit;
         platform = wantedPlatform;
         view = new PlacedView(folder.get(), err);
         if (!isAtomic && AtomicFolder.isOne(folder.get())) {
@@ -189,31 +193,47 @@ final class ToOption implements AutoCloseable {
                 : folder.orElseThrow() + " has " + written + " of " + files + " files";
     }
 
-    interface Check {
-        void run() throws CommandFailed;
+    /** Whether the target is a single file that the folder has already, so that its pull only compares it. */
+    boolean has(PullTarget file) {
+        return !isAtomic
+                && (file.isFile() || file.shared().isPresent())
+                && folder.filter(path -> ArtifactCopy.exists(path, file.file())).isPresent();
     }
 
-    /** Copies files of a shared file system without the daemon, before any other target. */
-    PullCommand.Placed copyDirectly(
-            List<PullTarget> files, Path store, Check beforeCommit, Consumer<ImagePullEvent.Blob> onBlob)
+    /** The end of the message if a command stops at a file that the folder {@link #has}. */
+    String stopped() {
+        return ". No further files were written, because " + folder.orElseThrow()
+                + " may hold another version: empty it, or use --atomic with a new path";
+    }
+
+    /** Makes the listed files durable. One sync serves all of them. */
+    void sync() throws CommandFailed {
+        try {
+            if (copy != null && !isAtomic) {
+                copy.sync();
+            }
+        } catch (IOException e) {
+            throw failed(e);
+        }
+    }
+
+    /** Copies files of a shared file system without the daemon, before any other target is written. */
+    PullCommand.Placed copyDirectly(List<PullTarget> files, Path store, Consumer<ImagePullEvent.Blob> onBlob)
             throws CommandFailed {
         view().showIn(onBlob);
         try {
             if (isAtomic) {
                 link = new AtomicFolder(folder.orElseThrow());
                 link.lock(view()::waits);
+                copy = link.stage(idOfNames(), store, view());
+            } else if (copy == null) {
+                copy = new ArtifactCopy(folder.orElseThrow(), store, view());
             }
-            copy = link == null
-                    ? new ArtifactCopy(folder.orElseThrow(), store, view())
-                    : link.stage(idOfNames(), store, view());
             List<PlacedLayer> placed = ListedFile.copyAll(files, copy);
             copy.sync();
             succeeded = isComplete(placed) ? files.size() : 0;
-            if (succeeded == targets.size()) {
-                beforeCommit.run();
-            }
             if (link != null && succeeded == targets.size()) {
-                link.commit(keep.orElse(KEEP), view()::note);
+                commit(link);
             }
             return view().placed("", true, placed);
         } catch (InterruptedException e) {
@@ -269,10 +289,7 @@ final class ToOption implements AutoCloseable {
                             caller(daemon, name.get(), pull.report().root()));
         }
         List<PlacedLayer> placed = pull.writeTo(copy);
-        // One sync serves all files of a listed folder.
-        if (target.equals(targets.getLast())
-                || target.listedBytes().isEmpty()
-                || targets.getLast().listedBytes().isEmpty()) {
+        if (target.listedBytes().isEmpty()) {
             copy.sync();
         }
         return Optional.of(placed);
@@ -339,9 +356,14 @@ final class ToOption implements AutoCloseable {
         List<PlacedLayer> placed = pull.writeTo(copy);
         if (isComplete(placed) && ++succeeded == targets.size()) {
             copy.sync();
-            link.commit(keep.orElse(KEEP), view()::note);
+            commit(link);
         }
         return Optional.of(placed);
+    }
+
+    private void commit(AtomicFolder staged) throws IOException {
+        listings.run();
+        staged.commit(keep.orElse(KEEP), view()::note);
     }
 
     private Digest idOfNames() {

@@ -282,14 +282,15 @@ final class ControlService extends ControlGrpc.ControlImplBase {
     @Override
     public void resolve(ResolveRequest request, StreamObserver<ImagePullEvent> observer) {
         String namespace = request.getTenantNamespace();
-        ConnectionPins.granted().namespace = namespace;
+        Granted granted = ConnectionPins.granted();
+        granted.namespace = namespace;
         Turns turns =
                 namespace.isEmpty() ? resolveTurns : namespaces.of(namespace).resolves();
         inTurn(
                 observer,
                 new Queue(resolves, List.of(turns), ""),
                 false,
-                (content, events) -> events.finish(content.resolve(request)));
+                (content, events) -> events.finish(UrlVersions.addTo(content.resolve(request), granted)));
     }
 
     @Override

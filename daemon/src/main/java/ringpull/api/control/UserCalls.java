@@ -55,7 +55,9 @@ final class UserCalls extends HandlerRegistry {
         HoldersReply.Blob digest size_bytes role platform note holders holders_total file
         HoldersReply.Holder member id rack zone size_bytes present_bytes complete self
         ResolveRequest name platform url digest renews include exclude hub_token tenant_docker_config copy
-        Contents id name version note files repository manifests available_bytes
+        ResolveRequest wants_url_version
+        Contents id name version note files repository manifests available_bytes url_version
+        Contents.UrlVersion size_bytes validator
         Contents.ManifestsEntry key value
         Contents.File path digest size_bytes reason note
         FetchRequest id blob may_bypass_store more_digests

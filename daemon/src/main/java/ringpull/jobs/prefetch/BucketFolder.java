@@ -22,6 +22,7 @@ import ringpull.core.files.PathFilter;
 import ringpull.origin.OriginException;
 import ringpull.origin.s3.S3Objects;
 import ringpull.origin.s3.S3Session;
+import ringpull.origin.url.RemoteFile;
 import ringpull.store.BlobStore;
 import ringpull.store.NamedContent;
 import ringpull.store.PinOwner;
@@ -99,8 +100,13 @@ final class BucketFolder {
         Caller.Link link = new Caller.Link(file.url(), Optional.of(() -> renewedUrl(file)));
         Caller caller = new Caller(Optional.empty(), filter, "", Optional.empty(), Optional.of(link), _ -> {});
         try (Resolved resolved = catalog.resolve(new Reference.S3(file.name()), caller)) {
+            RemoteFile remote = ((Resolved.Web) resolved).file();
+            Optional<Digest> digest = file.digest();
+            if (digest.isEmpty()) {
+                file.checkListed(remote.version());
+            }
             PartProgress end = catalog.urlFiles()
-                    .pull(((Resolved.Web) resolved).file(), file.name(), file.digest(), owner, UrlFiles.Progress.NONE)
+                    .pull(remote, file.name(), digest, owner, UrlFiles.Progress.NONE)
                     .parts()
                     .getFirst();
             if (end.state() == PartProgress.State.FAILED) {

@@ -18,6 +18,7 @@ import org.jspecify.annotations.Nullable;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.ImageName;
 import ringpull.core.blob.Reference;
+import ringpull.origin.url.RemoteFile;
 import ringpull.origin.url.StatedDigest;
 import ringpull.origin.url.UrlNames;
 import software.amazon.awssdk.core.exception.SdkException;
@@ -63,10 +64,19 @@ public final class S3Objects {
         String path = name.key();
         try {
             S3Objects objects = new S3Objects(session, name.bucket(), path);
-            return path.isEmpty() || path.endsWith("/") ? objects.folder() : List.of(objects.single());
+            return objects.isFolder() ? objects.folder() : List.of(objects.single());
         } catch (SdkException e) {
             throw S3Errors.failed(Reference.S3.of(name.bucket(), path).text(), e, session.login());
         }
+    }
+
+    private boolean isFolder() {
+        return path.isEmpty() || path.endsWith("/");
+    }
+
+    /** The message for a file or a folder that is no longer as it was listed. */
+    public static String changed(String name) {
+        return name + " changed during the pull: pull it again when its upload has ended";
     }
 
     /** The version of a folder with these files. It is no digest of a blob. */
@@ -101,12 +111,8 @@ public final class S3Objects {
                 throw e;
             }
         });
-        return new File(
-                path,
-                Objects.requireNonNullElse(head.contentLength(), 0L),
-                validator(head.eTag(), head.lastModified()),
-                false,
-                digest(head));
+        RemoteFile.Version version = versionOf(head);
+        return new File(path, version.sizeBytes(), version.validator(), false, digest(head));
     }
 
     private HeadObjectResponse head(S3Client client, String key) {
@@ -130,12 +136,7 @@ public final class S3Objects {
     private List<File> folder() throws IOException, InterruptedException {
         Map<String, File> files = new LinkedHashMap<>();
         Set<String> tokens = new HashSet<>();
-        // XML cannot carry every character of a key.
-        ListObjectsV2Request.Builder request = ListObjectsV2Request.builder()
-                .bucket(bucket)
-                .prefix(path)
-                .encodingType(EncodingType.URL)
-                .requestPayer(payer());
+        ListObjectsV2Request.Builder request = listing(path);
         Function<S3Client, ListObjectsV2Response> next = client -> client.listObjectsV2(request.build());
         while (tokens.size() < PAGES_MAX) {
             ListObjectsV2Response page = tokens.isEmpty() ? store.first(next) : store.call(next);
@@ -162,6 +163,20 @@ public final class S3Objects {
         }
         throw new IOException("the listing of " + name(path) + " has more than " + PAGES_MAX
                 + " pages: pull its subfolders separately");
+    }
+
+    private ListObjectsV2Request.Builder listing(String prefix) {
+        // XML cannot carry every character of a key.
+        return ListObjectsV2Request.builder()
+                .bucket(bucket)
+                .prefix(prefix)
+                .encodingType(EncodingType.URL)
+                .requestPayer(payer());
+    }
+
+    private static RemoteFile.Version versionOf(HeadObjectResponse head) {
+        return new RemoteFile.Version(
+                Objects.requireNonNullElse(head.contentLength(), 0L), validator(head.eTag(), head.lastModified()));
     }
 
     private File listed(S3Object object) {
@@ -219,10 +234,47 @@ public final class S3Objects {
             return UrlNames.of(url(), sizeBytes, validator);
         }
 
-        /** The SHA-256 that the store verified at the upload, if there is one. May send a request. */
-        public Optional<Digest> digest() throws InterruptedException {
+        private RemoteFile.Version version() {
+            return new RemoteFile.Version(sizeBytes, validator);
+        }
+
+        /**
+         * Fails unless the version that the store has just sent is the listed one. Some stores list other ETags than they send, so
+         * after a difference this file is listed again.
+         */
+        public void checkListed(RemoteFile.Version sent) throws IOException, InterruptedException {
+            RemoteFile.Version quoted = new RemoteFile.Version(sent.sizeBytes(), validator(sent.validator(), null));
             try {
-                return mayHaveDigest ? S3Objects.digest(store.call(client -> head(client, key))) : known;
+                if (!sent.equals(version()) && !quoted.equals(version()) && !isStillListed()) {
+                    throw new IOException(changed(name()));
+                }
+            } catch (SdkException e) {
+                throw S3Errors.failed(name(), e, session.login());
+            }
+        }
+
+        private boolean isStillListed() throws InterruptedException {
+            if (!isFolder()) {
+                return versionOf(store.call(client -> head(client, key))).equals(version());
+            }
+            return store.call(client -> client.listObjectsV2(listing(key).build())).contents().stream()
+                    .anyMatch(object ->
+                            object.key().equals(key) && listed(object).version().equals(version()));
+        }
+
+        /**
+         * The SHA-256 that the store verified at the upload of the listed version, if there is one. May send a request.
+         *
+         * @throws IOException if the file has changed
+         */
+        public Optional<Digest> digest() throws IOException, InterruptedException {
+            if (!mayHaveDigest) {
+                return known;
+            }
+            try {
+                HeadObjectResponse head = store.call(client -> head(client, key));
+                checkListed(versionOf(head));
+                return S3Objects.digest(head);
             } catch (SdkException e) {
                 return Optional.empty(); // the download reports a problem that lasts
             }

@@ -36,6 +36,7 @@ import ringpull.volume.pull.DaemonLayers;
 import ringpull.volume.pull.FilesAhead;
 import ringpull.volume.pull.PullReport;
 import ringpull.volume.pull.PullTarget;
+import ringpull.volume.pull.ShareLister;
 
 /** Downloads the blobs of one mount, pins them for it, and reads them from the store's files. Used by one thread. */
 final class MountBlobs implements ArtifactSource, ArtifactLinks.Originals, AutoCloseable {
@@ -78,6 +79,7 @@ final class MountBlobs implements ArtifactSource, ArtifactLinks.Originals, AutoC
     Downloaded download() throws IOException, InterruptedException {
         List<PullReport> reports = new ArrayList<>();
         List<Entry> entries = new ArrayList<>();
+        ShareLister.check(daemon, source.targets());
         // A check of a folder's total size would count the files that another mount has pinned twice.
         try (FilesAhead ahead = FilesAhead.of(daemon, source.targets(), true, source.options())) {
             for (PullTarget target : source.targets()) {
@@ -94,6 +96,7 @@ final class MountBlobs implements ArtifactSource, ArtifactLinks.Originals, AutoC
                 reports.add(report);
             }
         }
+        source.listing().run();
         PullReport first = reports.getFirst();
         if (source.sha256()
                 .filter(digest -> !digest.toString().equals(first.root()))

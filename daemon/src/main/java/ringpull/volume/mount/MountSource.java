@@ -9,7 +9,9 @@ import ringpull.core.blob.Digest;
 import ringpull.core.blob.Reference;
 import ringpull.core.files.PathFilter;
 import ringpull.v1.ResolveRequest;
+import ringpull.volume.pull.ListingCheck;
 import ringpull.volume.pull.PullTarget;
+import ringpull.volume.pull.S3Folder;
 import ringpull.volume.pull.S3Lister;
 import ringpull.volume.pull.ShareLister;
 
@@ -21,7 +23,8 @@ import ringpull.volume.pull.ShareLister;
  * @param options the fields that all of its pulls share
  * @param sha256 the digest that a single file must have
  */
-public record MountSource(String name, List<PullTarget> targets, ResolveRequest options, Optional<Digest> sha256) {
+public record MountSource(
+        String name, List<PullTarget> targets, ResolveRequest options, Optional<Digest> sha256, ListingCheck listing) {
 
     /**
      * @param options has the platform and the caller's credentials
@@ -34,6 +37,11 @@ public record MountSource(String name, List<PullTarget> targets, ResolveRequest 
             case Reference.S3 _ -> s3.list(reference.text(), filter);
             case Reference.Shared shared -> ShareLister.list(shared, filter);
             default -> List.of(PullTarget.of(name, true));
+        };
+        ListingCheck listing = switch (reference) {
+            case Reference.S3 _ -> () -> new S3Folder(reference.text(), filter, targets).checkUnchanged(s3);
+            case Reference.Shared shared -> () -> ShareLister.checkUnchanged(shared, filter, targets);
+            default -> () -> {};
         };
         PullTarget first = targets.getFirst();
         ResolveRequest.Builder request = options.toBuilder();
@@ -53,14 +61,14 @@ public record MountSource(String name, List<PullTarget> targets, ResolveRequest 
         if (!options.hasTenantDockerConfig()) {
             digest.ifPresent(given -> request.setDigest(given.toString()));
         }
-        return new MountSource(name, targets, request.build(), digest);
+        return new MountSource(name, targets, request.build(), digest, listing);
     }
 
     /** See {@link PullTarget#withPath}. */
     public MountSource withPath(String path) throws CommandFailed {
         return path.isEmpty()
                 ? this
-                : new MountSource(name, List.of(targets.getFirst().withPath(path)), options, sha256);
+                : new MountSource(name, List.of(targets.getFirst().withPath(path)), options, sha256, listing);
     }
 
     /** Whether the name or the environment may have given credentials for a file. The daemon knows that for other sources. */

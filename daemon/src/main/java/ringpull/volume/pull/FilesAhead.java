@@ -46,7 +46,6 @@ public final class FilesAhead implements AutoCloseable {
      */
     public static FilesAhead of(ControlClient daemon, List<PullTarget> targets, boolean copies, ResolveRequest options)
             throws CommandFailed {
-        ShareLister.check(daemon, targets);
         List<Long> sizes = targets.stream()
                 .flatMap(target -> target.listedBytes().stream())
                 .toList();

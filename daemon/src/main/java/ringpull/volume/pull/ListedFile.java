@@ -12,6 +12,7 @@ import org.jspecify.annotations.Nullable;
 import ringpull.api.client.CommandFailed;
 import ringpull.api.client.ExitCode;
 import ringpull.core.manifest.ImagePart;
+import ringpull.host.os.Consistency;
 import ringpull.host.os.Descriptor;
 import ringpull.host.os.FileStatus;
 import ringpull.volume.folder.ArtifactCopy;
@@ -24,10 +25,10 @@ import ringpull.volume.folder.PlacedLayer;
  *
  * @param name its path in the target folder
  */
-public record ListedFile(Path path, String name, FileStatus status) {
-    static ListedFile of(Path path, String name) throws IOException {
+public record ListedFile(Path path, String name, FileStatus status, Consistency consistency) {
+    static ListedFile of(Path path, String name, Consistency.Finder mounts) throws IOException {
         try (Descriptor file = open(path)) {
-            return new ListedFile(path, name, FileStatus.of(file));
+            return new ListedFile(path, name, FileStatus.of(file), mounts.of(file));
         }
     }
 
@@ -78,6 +79,8 @@ public record ListedFile(Path path, String name, FileStatus status) {
             public InputStream open() throws IOException {
                 Descriptor file = ListedFile.this.open();
                 opened = file;
+                checkUnchanged(file);
+                consistency.dropStalePages(file);
                 return new FilterInputStream(Files.newInputStream(file.path())) {
                     @Override
                     public int read(byte[] bytes, int offset, int length) throws IOException {

@@ -17,6 +17,7 @@ import ringpull.catalog.hub.ModelName;
 import ringpull.core.blob.Reason;
 import ringpull.core.blob.Reference;
 import ringpull.origin.s3.S3Objects;
+import ringpull.origin.url.RemoteFile;
 import ringpull.v1.Contents;
 import ringpull.v1.FetchRequest;
 import ringpull.v1.ImagePullEvent;
@@ -37,6 +38,9 @@ public record PullTarget(
     /** How a loader names a model. As an image, it is a repository on Docker Hub. */
     private static final Pattern LIKE_MODEL =
             Pattern.compile("(?:(?:huggingface|hf)\\.co/)?((?!localhost/)[\\w-]+/[\\w.-]+)");
+
+    /** These daemons refuse an ordinary user who asks for a URL's version. With them, only the final listing finds a change. */
+    private static final Pattern WITHOUT_URL_VERSIONS = Pattern.compile("0\\.[0-4]\\.");
 
     private PullTarget(String name, Reference reference, Optional<S3Objects.File> object, String file) {
         this(name, reference, object, file, Optional.empty());
@@ -150,7 +154,7 @@ public record PullTarget(
     }
 
     /**
-     * Resolves the name. A URL of S3 is signed now.
+     * Resolves the name. A URL of S3 is signed now. Fails if a listed file has changed.
      *
      * @param options the fields that come from the command's options
      */
@@ -170,13 +174,39 @@ public record PullTarget(
             if (request.getDigest().isEmpty()) {
                 object.get().digest().ifPresent(digest -> request.setDigest(digest.toString()));
             }
-            request.setUrl(object.get().url()).setRenews(true);
+            // A digest identifies the version already.
+            request.setUrl(object.get().url())
+                    .setRenews(true)
+                    .setWantsUrlVersion(request.getDigest().isEmpty());
+            Contents contents = resolveObject(daemon, request, renewing(daemon, listener));
+            if (contents.hasUrlVersion()) {
+                Contents.UrlVersion sent = contents.getUrlVersion();
+                object.get().checkListed(new RemoteFile.Version(sent.getSizeBytes(), sent.getValidator()));
+            }
+            return contents;
+        } catch (CommandFailed e) {
+            throw e;
         } catch (IOException e) {
             throw new CommandFailed(ExitCode.FAILED, String.valueOf(e.getMessage()));
         } catch (InterruptedException e) {
             throw new CommandFailed(ExitCode.FAILED, "interrupted");
         }
-        return daemon.resolve(request.build(), listener);
+    }
+
+    private static Contents resolveObject(
+            ControlClient daemon, ResolveRequest.Builder request, Consumer<ImagePullEvent> listener)
+            throws CommandFailed {
+        try {
+            return daemon.resolve(request.build(), listener);
+        } catch (CommandFailed e) {
+            if (!request.getWantsUrlVersion()
+                    || !WITHOUT_URL_VERSIONS
+                            .matcher(daemon.status().getVersion())
+                            .lookingAt()) {
+                throw e;
+            }
+            return daemon.resolve(request.clearWantsUrlVersion().build(), listener);
+        }
     }
 
     /** Starts to download all that {@link #resolve} has returned. A URL of S3 is signed again whenever the daemon asks for that. */
@@ -186,11 +216,15 @@ public record PullTarget(
                 .setId(contents.getId())
                 .setMayBypassStore(mayBypassStore)
                 .build();
-        return daemon.fetch(request, listener.andThen(event -> {
+        return daemon.fetch(request, renewing(daemon, listener));
+    }
+
+    private Consumer<ImagePullEvent> renewing(ControlClient daemon, Consumer<ImagePullEvent> listener) {
+        return listener.andThen(event -> {
             if (event.hasExpired()) {
                 daemon.renewUrl(event.getExpired(), renewedUrl(object.orElseThrow()));
             }
-        }));
+        });
     }
 
     private static String renewedUrl(S3Objects.File object) {

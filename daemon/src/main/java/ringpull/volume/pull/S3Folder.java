@@ -42,13 +42,16 @@ public record S3Folder(String name, PathFilter filter, List<PullTarget> files) {
      * @param digests by the name of each file, all of which this connection has pulled
      */
     public String record(ControlClient daemon, S3Lister lister, Map<String, String> digests) throws CommandFailed {
-        if (!list(lister, name, filter).version().equals(version())) {
-            throw new CommandFailed(
-                    ExitCode.FAILED,
-                    name + " changed during the pull: run the command again when its upload has ended");
-        }
+        checkUnchanged(lister);
         send(daemon, recordedName(), digests);
         return version();
+    }
+
+    /** See {@link ListingCheck}. A single object is one version anyway. */
+    public void checkUnchanged(S3Lister lister) throws CommandFailed {
+        if (isFolder() && !list(lister, name, filter).version().equals(version())) {
+            throw new CommandFailed(ExitCode.FAILED, S3Objects.changed(name));
+        }
     }
 
     /** A whole bucket may be written without the slash. */

@@ -19,6 +19,7 @@ import ringpull.api.client.ControlClient;
 import ringpull.api.client.ExitCode;
 import ringpull.core.blob.Reference;
 import ringpull.core.files.PathFilter;
+import ringpull.host.os.Consistency;
 
 /** Lists the files of a {@code file://} name, with the rights of this process. It follows symbolic links. */
 public final class ShareLister extends SimpleFileVisitor<Path> {
@@ -33,6 +34,7 @@ public final class ShareLister extends SimpleFileVisitor<Path> {
     private final Path top;
     private final PathFilter filter;
     private final List<ListedFile> files = new ArrayList<>();
+    private final Consistency.Finder mounts = new Consistency.Finder();
 
     private ShareLister(Path top, PathFilter filter) {
         this.top = top;
@@ -100,18 +102,23 @@ public final class ShareLister extends SimpleFileVisitor<Path> {
         }
     }
 
-    /** The files that {@code --to} copies itself. The last target is never one of them, because its pull completes the folder. */
+    /** The files that {@code --to} copies itself, because the daemon refuses their file system. */
+    public static List<PullTarget> withoutCtime(List<PullTarget> targets) {
+        return targets.stream()
+                .filter(target -> target.shared()
+                        .filter(file -> file.consistency() == Consistency.NO_CTIME)
+                        .isPresent())
+                .toList();
+    }
+
+    /** The files that {@code --to} copies itself, because that is faster. */
     public static List<PullTarget> tooSmall(List<PullTarget> targets) {
         List<PullTarget> small = targets.stream()
                 .filter(target -> target.shared()
                         .filter(file -> file.status().sizeBytes() <= SMALL_BYTES_MAX)
                         .isPresent())
                 .toList();
-        return small.size() > SMALL_FILES_MAX
-                ? small.stream()
-                        .filter(target -> !target.equals(targets.getLast()))
-                        .toList()
-                : List.of();
+        return small.size() > SMALL_FILES_MAX ? small : List.of();
     }
 
     private String name(Path path) {
@@ -134,7 +141,7 @@ public final class ShareLister extends SimpleFileVisitor<Path> {
         if (files.size() == FILES_MAX) {
             throw new IOException(top + " has more than " + FILES_MAX + " files: select some with --include");
         }
-        files.add(ListedFile.of(path, name(path)));
+        files.add(ListedFile.of(path, name(path), mounts));
         return FileVisitResult.CONTINUE;
     }
 
