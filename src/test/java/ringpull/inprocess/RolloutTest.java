@@ -12,6 +12,7 @@ import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.Base64;
 import java.util.List;
 import java.util.Map;
@@ -19,6 +20,8 @@ import java.util.concurrent.Future;
 import org.junit.jupiter.api.Test;
 import ringpull.cli.Ran;
 import ringpull.core.blob.Digest;
+import ringpull.core.limits.Timeouts;
+import ringpull.core.limits.Wait;
 import ringpull.core.signature.TestSigner;
 import ringpull.transport.Await;
 
@@ -240,6 +243,13 @@ class RolloutTest extends HubRingFixture {
     }
 
     @Test
+    void aCommandRightAfterTheStartWaitsUntilTheNodeHasJoined() throws Exception {
+        ring.useTimeouts(Timeouts.STRETCHED.with(Wait.ELIGIBLE_AFTER, Duration.ofSeconds(2)));
+
+        assertEnds(ring.start(ring.config("new")).run("rm", "--everywhere", IMAGE), 5, "is not on any");
+    }
+
+    @Test
     void aNodeThatHasNotFoundItsRingRefusesToSpeakForIt() throws Exception {
         LocalNode lost = ring.start(ring.config("lost").joining("127.0.0.1:9"));
         image();
@@ -326,5 +336,46 @@ class RolloutTest extends HubRingFixture {
                 .filter(entry -> !entry.path("pinned_by").isEmpty())
                 .map(entry -> entry.path("name").asText())
                 .toList();
+    }
+
+    /** Starts a rollout, and returns when it has recorded the image on the fast node. */
+    private Future<Ran> rollOutUntilOnlySlowLacks(KnownBlob layer, LocalNode fast, SlowNode slow) throws Exception {
+        var _ = ring.image("v1", List.of(ring.blob(20), layer));
+        fast.pull(layer);
+        Future<Ran> rollout = ring.inBackground(() -> slow.node().run("pull", "--everywhere", "--json", IMAGE));
+        Await.until("the fast node is done", () -> names(fast).contains(IMAGE));
+        return rollout;
+    }
+
+    @Test
+    void aFinishedNodeHoldsTheContentUntilTheCommandEnds() throws Exception {
+        LocalNode fast = ring.join(ring.config("fast").quota("34 MiB"));
+        SlowNode slow = SlowNode.join(ring);
+        KnownBlob layer = ring.blob(SlowNode.BLOB_BYTES);
+        Future<Ran> rollout = rollOutUntilOnlySlowLacks(layer, fast, slow);
+        var _ = ring.image("v2", List.of(ring.blob(20), ring.blob(4 * MIB)));
+
+        assertThat(causes(fast.run("pull", "--on", "fast", "--json", APP + ":v2")))
+                .containsExactly("fast full");
+        slow.speedUp();
+
+        assertThat(causes(LocalRing.outcomeOf(rollout))).isEmpty();
+        assertThat(fast.storedFile(layer.digest())).exists();
+        fast.ringpull("pull", "--on", "fast", APP + ":v2");
+    }
+
+    @Test
+    void aFinishedNodeThatStopsBeforeTheEndIsReported() throws Exception {
+        LocalNode fast = node("fast", "");
+        SlowNode slow = SlowNode.join(ring);
+        Future<Ran> rollout = rollOutUntilOnlySlowLacks(ring.blob(SlowNode.BLOB_BYTES), fast, slow);
+
+        fast.stop();
+        slow.speedUp();
+
+        assertThat(causes(LocalRing.outcomeOf(rollout)))
+                .singleElement()
+                .asString()
+                .startsWith("fast ");
     }
 }

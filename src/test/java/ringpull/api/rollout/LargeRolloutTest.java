@@ -27,10 +27,13 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import ringpull.api.admin.OtherMembers;
 import ringpull.cluster.ring.Member;
 import ringpull.cluster.ring.MemberId;
 import ringpull.cluster.ring.Membership;
+import ringpull.core.blob.Digest;
 import ringpull.core.limits.Tasks;
 import ringpull.core.limits.Timeouts;
 import ringpull.core.limits.Wait;
@@ -124,7 +127,7 @@ class LargeRolloutTest {
 
     private RolloutEvent rollOut(Timeouts timeouts, Consumer<RolloutEvent> progress) throws InterruptedException {
         OtherMembers others = others(timeouts);
-        try (NodeTasks local = new NodeTasks((_, _, _) -> {}, timeouts)) {
+        try (NodeTasks local = new NodeTasks((_, _, _, _) -> {}, timeouts)) {
             return new Rollout(others.select("", false), others, local, timeouts, new Nothing())
                     .run(Optional.empty(), progress);
         }
@@ -186,6 +189,28 @@ class LargeRolloutTest {
         }
     }
 
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aNodeThatHoldsNothingIsCheckedAgainAtTheEnd(boolean hasEvicted) throws Exception {
+        AtomicInteger runs = new AtomicInteger();
+        NodeTasks.Work work = (_, _, progress, _) -> {
+            if (runs.incrementAndGet() > 1 && hasEvicted) {
+                progress.expect(1, Map.of(Digest.of(new byte[1]), 1L));
+                new CountDownLatch(1).await();
+            }
+        };
+        OtherMembers others = others(Timeouts.STRETCHED);
+        try (NodeTasks local = new NodeTasks(work, Timeouts.STRETCHED)) {
+            RolloutEvent end = new Rollout(
+                            others.select("node-0000", false), others, local, Timeouts.STRETCHED, new Nothing())
+                    .run(Optional.empty(), _ -> {});
+
+            assertThat(end.getMissedList())
+                    .hasSize(hasEvicted ? 1 : 0)
+                    .allMatch(node -> node.getDetail().contains("has lost the content"));
+        }
+    }
+
     private static final class Nothing implements Rollout.Content {
         @Override
         public List<RolloutEvent.Content> describe() {
@@ -227,7 +252,7 @@ class LargeRolloutTest {
         }
 
         private static void answer(StreamObserver<TaskState> caller, TaskState.Phase phase) {
-            caller.onNext(TaskState.newBuilder().setPhase(phase).build());
+            caller.onNext(TaskState.newBuilder().setPhase(phase).setIsHeld(true).build());
             caller.onCompleted();
         }
     }

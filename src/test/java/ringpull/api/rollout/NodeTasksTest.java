@@ -6,10 +6,12 @@ import java.time.Duration;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
+import ringpull.core.limits.TestClock;
 import ringpull.core.limits.Timeouts;
 import ringpull.core.limits.Wait;
 import ringpull.transport.Await;
 import ringpull.v1.RolloutTask;
+import ringpull.v1.TaskPoll;
 import ringpull.v1.TaskState;
 
 class NodeTasksTest {
@@ -19,13 +21,44 @@ class NodeTasksTest {
     private final AtomicInteger started = new AtomicInteger();
     private final AtomicInteger running = new AtomicInteger();
 
+    private final AtomicInteger held = new AtomicInteger();
+    private volatile boolean isStored = true;
+
+    private final class Counted implements TaskHold.Content {
+        @Override
+        public boolean isStored() {
+            return isStored;
+        }
+
+        @Override
+        public void release() {
+            held.decrementAndGet();
+        }
+    }
+
+    private static TaskPoll poll(long command, boolean releases) {
+        return TaskPoll.newBuilder()
+                .setId("a")
+                .setCommand(command)
+                .setRelease(releases)
+                .build();
+    }
+
+    private void finish(NodeTasks tasks, long command) throws InterruptedException {
+        mayEnd.countDown();
+        var _ = tasks.start("a", TASK, "n1");
+        Await.until("it has ended", () -> tasks.poll(poll(command, false)).getPhase() == TaskState.Phase.DONE);
+    }
+
     private NodeTasks tasks(Timeouts timeouts) {
         return new NodeTasks(
-                (_, _, _) -> {
+                (_, _, _, hold) -> {
                     running.incrementAndGet();
                     started.incrementAndGet();
                     try {
                         mayEnd.await();
+                        held.incrementAndGet();
+                        hold.accept(new Counted());
                     } finally {
                         running.decrementAndGet();
                     }
@@ -39,7 +72,7 @@ class NodeTasksTest {
             var _ = tasks.start("a", TASK, "n1");
             var _ = tasks.start("a", TASK, "n2");
             mayEnd.countDown();
-            Await.until("it has ended", () -> tasks.poll("a").getPhase() == TaskState.Phase.DONE);
+            Await.until("it has ended", () -> tasks.poll(poll(0, false)).getPhase() == TaskState.Phase.DONE);
             assertThat(started).hasValue(1);
 
             var _ = tasks.start("a", TASK, "n1");
@@ -54,7 +87,7 @@ class NodeTasksTest {
             var _ = tasks.start("a", TASK, "n1");
 
             Await.until("it was interrupted", () -> started.get() == 1 && running.get() == 0);
-            Await.until("it is unknown", () -> tasks.poll("a").getPhase() == TaskState.Phase.UNKNOWN);
+            Await.until("it is unknown", () -> tasks.poll(poll(0, false)).getPhase() == TaskState.Phase.UNKNOWN);
         }
     }
 
@@ -66,6 +99,36 @@ class NodeTasksTest {
             }
 
             assertThat(tasks.start("t8", TASK, "n1").getPhase()).isEqualTo(TaskState.Phase.FAILED);
+        }
+    }
+
+    @Test
+    void contentIsHeldUntilItsLastCommandEndsAndNotForAnEarlierRelease() throws Exception {
+        try (NodeTasks tasks = tasks(Timeouts.STRETCHED)) {
+            finish(tasks, 1);
+            finish(tasks, 2);
+            assertThat(tasks.poll(poll(2, true)).getIsHeld()).isTrue();
+            assertThat(held).hasValue(1);
+            assertThat(tasks.poll(poll(1, true)).getIsHeld()).isTrue();
+            assertThat(held).hasValue(0);
+
+            finish(tasks, 0);
+            assertThat(held).hasValue(0);
+        }
+    }
+
+    @Test
+    void aHoldExpiresAndALostBlobIsNotConfirmed() throws Exception {
+        TestClock clock = new TestClock(Timeouts.STRETCHED);
+        try (NodeTasks tasks = tasks(clock.timeouts())) {
+            finish(tasks, 1);
+            clock.advance(Wait.ROLLOUT_POLL);
+            Await.until("it is released", () -> held.get() == 0);
+            assertThat(tasks.poll(poll(1, true)).getIsHeld()).isFalse();
+
+            finish(tasks, 1);
+            isStored = false;
+            assertThat(tasks.poll(poll(1, true)).getPhase()).isEqualTo(TaskState.Phase.UNKNOWN);
         }
     }
 }

@@ -47,6 +47,7 @@ public final class OtherMembers {
 
     private static final int REPLY_BYTES_MAX = 8 << 20;
     private static final int DETAIL_CHARS_MAX = 300;
+    private static final long JOIN_POLL_MILLIS = 100;
 
     private final Membership ring;
     private final MemberCalls connections;
@@ -113,6 +114,7 @@ public final class OtherMembers {
      */
     public Selection select(String on, boolean removes) throws InterruptedException {
         requireCertificates();
+        awaitJoin();
         Optional<String> why = notJoined.get();
         if (why.isPresent()) {
             throw Status.FAILED_PRECONDITION
@@ -125,6 +127,20 @@ public final class OtherMembers {
             checkExclusions(selector);
         }
         return Selection.of(selector, ring, labels.get(), removes);
+    }
+
+    /** A command may follow a restart at once, as rm does after a change of {@code [urls] private}. */
+    private void awaitJoin() throws InterruptedException {
+        Deadline end = after(timeouts.of(Wait.ADMIN_JOIN));
+        while (notJoined.get().isPresent() && !isEligible() && !end.isExpired()) {
+            Thread.sleep(JOIN_POLL_MILLIS);
+        }
+    }
+
+    private boolean isEligible() {
+        return ring.members().stream()
+                .anyMatch(state -> state.eligible()
+                        && state.member().id().equals(ring.self().id()));
     }
 
     /** A mistyped exclusion would select the very nodes that it should spare. */

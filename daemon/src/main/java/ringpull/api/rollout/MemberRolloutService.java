@@ -40,7 +40,7 @@ public final class MemberRolloutService extends MemberRolloutsGrpc.MemberRollout
     public void poll(TaskPoll request, StreamObserver<TaskState> caller) {
         answers.send(caller, () -> {
             var _ = remote.admit(COMMAND, ControlPort.caller());
-            return tasks.poll(request.getId());
+            return tasks.poll(request);
         });
     }
 }

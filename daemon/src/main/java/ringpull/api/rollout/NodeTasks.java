@@ -7,17 +7,19 @@ import java.util.Map;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
+import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import ringpull.core.limits.Tasks;
 import ringpull.core.limits.Timeouts;
 import ringpull.core.limits.Wait;
 import ringpull.v1.RolloutTask;
+import ringpull.v1.TaskPoll;
 import ringpull.v1.TaskState;
 
 /**
  * The rollout tasks of this node. A task needs no open call, so the sender needs no connection to each of a thousand nodes. It is
- * cancelled when the sender stops polling it. Thread-safe.
+ * cancelled, or its content is released, when the sender stops polling it. Thread-safe.
  */
 public final class NodeTasks implements AutoCloseable {
     private static final Logger log = LoggerFactory.getLogger(NodeTasks.class);
@@ -36,41 +38,68 @@ public final class NodeTasks implements AutoCloseable {
     private boolean isClosed;
 
     interface Work {
-        void run(RolloutTask task, String sender, TaskProgress progress) throws TaskFailed, InterruptedException;
+        /** Passes the pinned content to the hold before it returns. */
+        void run(RolloutTask task, String sender, TaskProgress progress, Consumer<TaskHold.Content> hold)
+                throws TaskFailed, InterruptedException;
     }
 
     private final class Task {
         final TaskProgress progress = new TaskProgress();
         final CompletableFuture<TaskState> end = new CompletableFuture<>();
         final Thread supervisor;
+        final TaskHold hold;
         volatile long polledNanos = timeouts.clock().getAsLong();
 
-        Task(RolloutTask request, String sender) {
-            supervisor = Thread.ofVirtual().name("rollout-task").unstarted(() -> supervise(request, sender));
+        Task(String id, RolloutTask request, String sender, TaskHold hold) {
+            this.hold = hold;
+            supervisor = Thread.ofVirtual().name("rollout-task").unstarted(() -> supervise(id, request, sender));
         }
 
         boolean isAbandoned() {
             return timeouts.clock().getAsLong() - polledNanos > timeouts.nanos(Wait.ROLLOUT_POLL);
         }
 
-        private void supervise(RolloutTask request, String sender) {
+        private void supervise(String id, RolloutTask request, String sender) {
             Future<TaskState> running = Tasks.start("rollout-download", () -> run(request, sender));
             try {
                 while (!end.isDone() && !isAbandoned()) {
                     Tasks.within(POLL_WAIT, running, e -> new CancellationException())
                             .ifPresent(end::complete);
                 }
+                while (hold.isActive() && !isAbandoned()) {
+                    hold.awaitRelease(POLL_WAIT);
+                }
             } catch (InterruptedException e) {
                 Thread.currentThread().interrupt();
             } finally {
                 running.cancel(true);
+                finish(id);
+            }
+        }
+
+        /** A later run of the same task has taken the hold over. */
+        private void finish(String id) {
+            synchronized (NodeTasks.this) {
                 end.complete(TaskState.getDefaultInstance());
+                if (equals(tasks.get(id))) {
+                    hold.release();
+                }
+            }
+        }
+
+        private void keep(TaskHold.Content content) {
+            synchronized (NodeTasks.this) {
+                if (end.isDone()) {
+                    content.release(); // the task was cancelled
+                } else {
+                    hold.keep(content);
+                }
             }
         }
 
         private TaskState run(RolloutTask request, String sender) throws InterruptedException {
             try {
-                work.run(request, sender, progress);
+                work.run(request, sender, progress, this::keep);
                 return progress.state().setPhase(TaskState.Phase.DONE).build();
             } catch (TaskFailed e) {
                 log.info("a rollout that {} requested has failed here ({}): {}", sender, e.reason, e.getMessage());
@@ -93,7 +122,9 @@ public final class NodeTasks implements AutoCloseable {
 
     /** Joins a task that is running. One that has ended runs again, because its blobs may have been evicted since. */
     synchronized TaskState start(String id, RolloutTask request, String sender) {
-        tasks.values().removeIf(task -> task.end.isDone() && (task.isAbandoned() || tasks.size() >= KEPT_MAX));
+        tasks.values()
+                .removeIf(task ->
+                        task.end.isDone() && !task.hold.isActive() && (task.isAbandoned() || tasks.size() >= KEPT_MAX));
         Task task = tasks.get(id);
         if (task == null || task.end.isDone()) {
             if (isClosed) {
@@ -105,7 +136,15 @@ public final class NodeTasks implements AutoCloseable {
                         "failed",
                         RUNNING_MAX + " other rollouts are running there: try again later");
             }
-            task = new Task(request, sender);
+            if (task != null) {
+                task.supervisor.interrupt();
+            } else if (tasks.size() >= KEPT_MAX) {
+                return failed(
+                        TaskState.newBuilder(),
+                        "failed",
+                        KEPT_MAX + " other rollouts hold content there: try again later");
+            }
+            task = new Task(id, request, sender, task == null ? new TaskHold(timeouts) : task.hold);
             tasks.put(id, task);
             task.supervisor.start();
         }
@@ -113,16 +152,19 @@ public final class NodeTasks implements AutoCloseable {
         return task.progress.state().build();
     }
 
-    TaskState poll(String id) throws InterruptedException {
+    TaskState poll(TaskPoll poll) throws InterruptedException {
         Task task;
         synchronized (this) {
-            task = tasks.get(id);
+            task = tasks.get(poll.getId());
         }
         if (task == null) {
             return TaskState.getDefaultInstance();
         }
         task.polledNanos = timeouts.clock().getAsLong();
-        return Tasks.tryWithin(POLL_WAIT, task.end).orElse(task.progress.state().build());
+        return task.hold.answer(
+                poll,
+                Tasks.tryWithin(POLL_WAIT, task.end)
+                        .orElse(task.progress.state().build()));
     }
 
     private static TaskState failed(TaskState.Builder state, String reason, String detail) {

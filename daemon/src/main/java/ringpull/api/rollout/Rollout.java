@@ -4,15 +4,21 @@ import io.grpc.Channel;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.Semaphore;
+import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 import ringpull.api.admin.OtherMembers;
 import ringpull.api.admin.Selection;
 import ringpull.api.admin.TakePieces;
@@ -29,12 +35,18 @@ import ringpull.v1.TaskState;
 
 /**
  * Runs one rollout: it starts a task on each selected node, and polls it until it ends. Each node has a thread of its own, so none waits
- * for another. They share a limited number of connections.
+ * for another. They share a limited number of connections. A finished node holds the content while it is polled, and confirms at
+ * the end that it still has it.
  */
 final class Rollout {
+    private static final Logger log = LoggerFactory.getLogger(Rollout.class);
+
     private static final Duration REPORT_EVERY = Duration.ofMillis(500);
     private static final Duration RETRY_PAUSE = Duration.ofSeconds(1);
     private static final int SLOWEST_NAMED = 3;
+
+    /** A hold is renewed this many times before it would expire. */
+    private static final int RENEWALS = 4;
 
     /** A node forgets its task when it restarts. */
     private static final int STARTS_MAX = 3;
@@ -51,6 +63,9 @@ final class Rollout {
     private final Semaphore connections = new Semaphore(OtherMembers.CALLS_AT_ONCE, true);
     private final List<Node> nodes = new ArrayList<>();
     private final String ownName;
+    private final long command = ThreadLocalRandom.current().nextLong() | 1;
+    private final CountDownLatch ending = new CountDownLatch(1);
+    private volatile boolean isOver;
 
     /** This node's download for the copies. The first node that needs it runs it. */
     private final FutureTask<SentTask> copies;
@@ -91,18 +106,38 @@ final class Rollout {
         CountDownLatch running = new CountDownLatch(nodes.size());
         try (ExecutorService threads = Executors.newThreadPerTaskExecutor(
                 Thread.ofVirtual().name("rollout-", 0).factory())) {
+            Map<Node, Future<?>> work = new HashMap<>();
+            long lastNanos = timeouts.nanos(Wait.ROLLOUT_END);
             try {
-                nodes.forEach(node -> threads.execute(() -> node.run(running)));
+                nodes.forEach(node -> work.put(node, threads.submit(() -> node.run(running))));
                 long leftNanos = limitNanos;
                 while (leftNanos > 0 && running.getCount() > 0) {
                     progress.accept(event().build());
                     var _ = running.await(Math.min(leftNanos, REPORT_EVERY.toNanos()), TimeUnit.NANOSECONDS);
                     leftNanos = limitNanos - (System.nanoTime() - startNanos);
                 }
-                return result();
+                lastNanos = Math.max(lastNanos, leftNanos);
             } finally {
-                threads.shutdownNow();
+                end(threads, work, lastNanos);
             }
+        }
+        return result();
+    }
+
+    /** Stops waiting for the unfinished nodes, and lets the others confirm and release their content. */
+    private void end(ExecutorService threads, Map<Node, Future<?>> work, long nanos) throws InterruptedException {
+        try {
+            isOver = true;
+            work.forEach((node, thread) -> {
+                if (!node.isHolding) {
+                    thread.cancel(true);
+                }
+            });
+            ending.countDown();
+            threads.shutdown();
+            var _ = threads.awaitTermination(nanos, TimeUnit.NANOSECONDS);
+        } finally {
+            threads.shutdownNow();
         }
     }
 
@@ -154,19 +189,17 @@ final class Rollout {
                 .build();
     }
 
-    /** Nodes may still be working, so each is read once. */
     private RolloutEvent result() {
         RolloutEvent.Builder event = event().setFinal(true).clearSlowest().addAllLeft(selection.left());
         List<MissedNode> missed = new ArrayList<>(selection.missed());
         for (Node node :
                 nodes.stream().sorted(Comparator.comparing(one -> one.name)).toList()) {
-            boolean hasEnded = node.hasEnded;
             TaskState state = node.state;
-            if (!hasEnded) {
+            if (!node.hasEnded) {
                 missed.add(OtherMembers.missed(
                         node.name,
                         "timeout",
-                        node.hasAnswered
+                        node.hasAnswered && !node.isHolding
                                 ? "it had " + progress(node.name, state).getPercent() + " % when the time ran out"
                                 : "it had not answered when the time ran out"));
             } else if (node.failure.isPresent()) {
@@ -203,6 +236,7 @@ final class Rollout {
         final String name;
         volatile boolean isSelected;
         volatile boolean hasAnswered;
+        volatile boolean isHolding;
         volatile boolean hasEnded;
         volatile TaskState state = TaskState.getDefaultInstance();
         volatile Optional<MissedNode> failure = Optional.empty();
@@ -214,34 +248,97 @@ final class Rollout {
         /** Sets {@code isSelected}. */
         abstract void select() throws TaskFailed, InterruptedException;
 
-        /** Sets {@code state}, as does {@link #poll}. */
-        abstract void start(SentTask task) throws TaskFailed, InterruptedException;
+        abstract TaskState start(SentTask task) throws TaskFailed, InterruptedException;
 
-        abstract void poll(SentTask task) throws TaskFailed, InterruptedException;
+        abstract TaskState poll(TaskPoll poll) throws TaskFailed, InterruptedException;
+
+        private TaskState poll(SentTask task, boolean releases) throws TaskFailed, InterruptedException {
+            return poll(TaskPoll.newBuilder()
+                    .setId(task.id())
+                    .setCommand(command)
+                    .setRelease(releases)
+                    .build());
+        }
 
         void run(CountDownLatch running) {
             try {
                 select();
-                if (isSelected && !(first.isPresent() && carryOut(first.get(), !isDryRun))) {
-                    var _ = carryOut(copies(), false);
+                if (isSelected) {
+                    SentTask task = download();
+                    if (!isDryRun) {
+                        isHolding = true;
+                        running.countDown();
+                        hold(task);
+                        confirm(task);
+                    }
                 }
                 hasEnded = true;
             } catch (TaskFailed e) {
-                failure = Optional.of(OtherMembers.missed(name, e.reason, String.valueOf(e.getMessage())));
-                hasEnded = true;
+                // The timeout interrupts this node's download for the copies, which fails all that wait for it.
+                if (isHolding || !isOver) {
+                    failure = Optional.of(OtherMembers.missed(name, e.reason, String.valueOf(e.getMessage())));
+                    hasEnded = true;
+                }
             } catch (InterruptedException e) {
                 Thread.currentThread().interrupt();
+            } catch (RuntimeException e) {
+                log.error("a rollout failed unexpectedly", e);
             } finally {
-                running.countDown();
+                if (!isHolding) {
+                    running.countDown();
+                }
+            }
+        }
+
+        /** Returns the task that has succeeded. */
+        private SentTask download() throws TaskFailed, InterruptedException {
+            if (first.isPresent() && carryOut(first.get(), !isDryRun)) {
+                return first.get();
+            }
+            SentTask task = copies();
+            var _ = carryOut(task, false);
+            return task;
+        }
+
+        private void hold(SentTask task) throws InterruptedException {
+            while (!ending.await(timeouts.nanos(Wait.ROLLOUT_POLL) / RENEWALS, TimeUnit.NANOSECONDS)) {
+                try {
+                    if (poll(task, false).getPhase() == TaskState.Phase.UNKNOWN) {
+                        var _ = start(task);
+                    }
+                } catch (TaskFailed e) {
+                    // The node may be back before the end.
+                }
+            }
+        }
+
+        /** A node that has restarted, or runs release 0.4.0, has not held the content. Another run shows whether it lacks a blob. */
+        private void confirm(SentTask task) throws TaskFailed, InterruptedException {
+            if (poll(task, true).getIsHeld()) {
+                return;
+            }
+            TaskState again = start(task);
+            while (again.getPhase() == TaskState.Phase.RUNNING) {
+                again = poll(task, true);
+                if (again.getMissingBytes() > 0) {
+                    break;
+                }
+            }
+            if (again.getPhase() != TaskState.Phase.DONE) {
+                throw new TaskFailed(
+                        "failed",
+                        again.getMissingBytes() > 0 || again.getDetail().isEmpty()
+                                ? "it has lost the content since its download: run the command again, or use pin"
+                                : again.getDetail());
             }
         }
 
         /** Returns false if the node needs a copy instead. */
         private boolean carryOut(SentTask task, boolean mayCopy) throws TaskFailed, InterruptedException {
             for (int starts = 0; starts < STARTS_MAX; starts++) {
-                start(task);
+                state = start(task);
                 while (state.getPhase() == TaskState.Phase.RUNNING) {
-                    poll(task);
+                    state = poll(task, false);
                 }
                 if (state.getPhase() == TaskState.Phase.DONE) {
                     return true;
@@ -274,18 +371,19 @@ final class Rollout {
         }
 
         @Override
-        void start(SentTask task) {
-            state = tasks.start(task.id(), task.task(), "a command on this node");
+        TaskState start(SentTask task) {
+            return tasks.start(task.id(), task.task(), "a command on this node");
         }
 
         @Override
-        void poll(SentTask task) throws InterruptedException {
-            state = tasks.poll(task.id());
+        TaskState poll(TaskPoll poll) throws InterruptedException {
+            return tasks.poll(poll);
         }
     }
 
     private final class RemoteNode extends Node {
         private final Member member;
+        private TaskState answer = TaskState.getDefaultInstance();
 
         RemoteNode(Member member) {
             super(member.name());
@@ -302,16 +400,17 @@ final class Rollout {
         }
 
         @Override
-        void start(SentTask task) throws TaskFailed, InterruptedException {
-            state = TaskState.getDefaultInstance();
+        TaskState start(SentTask task) throws TaskFailed, InterruptedException {
+            answer = TaskState.getDefaultInstance();
             call(channel -> TakePieces.send(
-                    MemberRolloutsGrpc.newBlockingV2Stub(channel).start(), task.bytes(), reply -> state = reply));
+                    MemberRolloutsGrpc.newBlockingV2Stub(channel).start(), task.bytes(), reply -> answer = reply));
+            return answer;
         }
 
         @Override
-        void poll(SentTask task) throws TaskFailed, InterruptedException {
-            TaskPoll poll = TaskPoll.newBuilder().setId(task.id()).build();
-            call(channel -> state = MemberRolloutsGrpc.newBlockingStub(channel).poll(poll));
+        TaskState poll(TaskPoll poll) throws TaskFailed, InterruptedException {
+            call(channel -> answer = MemberRolloutsGrpc.newBlockingStub(channel).poll(poll));
+            return answer;
         }
 
         /** Retries while the member may only be restarting, or behind a busy link. */

@@ -8,6 +8,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Consumer;
 import ringpull.api.admin.Intake;
 import ringpull.catalog.image.ImageFailed;
 import ringpull.catalog.image.Images;
@@ -46,8 +47,22 @@ public record TaskRunner(
         Deliveries deliveries,
         InstantSource clock) {
 
+    private record Pinned(FileBlobStore store, PinOwner pins) implements TaskHold.Content {
+        @Override
+        public boolean isStored() {
+            return pins.pinned().keySet().stream()
+                    .allMatch(blob -> store.summary(blob).isPresent());
+        }
+
+        @Override
+        public void release() {
+            pins.close();
+        }
+    }
+
     /** @param sender describes who has asked for it, for the log */
-    void run(RolloutTask task, String sender, TaskProgress progress) throws TaskFailed, InterruptedException {
+    void run(RolloutTask task, String sender, TaskProgress progress, Consumer<TaskHold.Content> hold)
+            throws TaskFailed, InterruptedException {
         List<Resolved> names = new ArrayList<>();
         try (PinOwner pins = store.pinOwner()) {
             TaskOptions options = task.getOptions();
@@ -77,6 +92,10 @@ public record TaskRunner(
                 intake.adopt(copy.getRecordsList());
             }
             missing.forEach(deliveries::pulled);
+
+            PinOwner held = store.pinOwner();
+            held.pin(sizes(contents.stream().map(store.names()::asStored).toList()));
+            hold.accept(new Pinned(store, held));
         } catch (ImageFailed e) {
             throw TaskFailed.of(e.reason(), String.valueOf(e.getMessage()));
         } catch (StoreFull e) {

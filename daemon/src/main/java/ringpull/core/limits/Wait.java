@@ -261,12 +261,16 @@ public enum Wait {
     CLIENT_HEADERS(ofSeconds(27)),
     /** The least wait for the store or a keep-alive piece. Only tests with very short client timeouts need one. */
     CLIENT_CALL_MIN(Duration.ZERO),
+    /** A command for other members, while this node is joining its ring. */
+    ADMIN_JOIN(ofSeconds(15)),
     /** One member's response to a command. */
     ADMIN_CALL(ofSeconds(30)),
     /** All members' responses. The command line waits longer for the daemon. */
     ADMIN_CALLS(ofSeconds(100)),
-    /** The next poll of a rollout's task. Without one, the task is cancelled. */
+    /** The next poll of a rollout's task. Without one, the task is cancelled, and its content is released. */
     ROLLOUT_POLL(ofSeconds(60)),
+    /** The last poll of the finished nodes, when a rollout has timed out or was interrupted. */
+    ROLLOUT_END(ofSeconds(10)),
     /** Other members' traffic figures. */
     SAVINGS(ofSeconds(1)),
     /** A member's answer on whether it is still cordoned. */
