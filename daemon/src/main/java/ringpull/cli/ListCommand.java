@@ -24,9 +24,10 @@ import ringpull.v1.ListRequest;
         header = "List the images, models and files on this node.",
         description = {
             "Lists this node's content by name, with one line for each version. The columns show its kind (image,"
-                + " model, url, files), its digest or commit, its size, its last use, how many nodes hold all of it,"
-                + " and whether it is pinned, prefetched, mounted, private or incomplete. A blob that several names"
-                + " share counts toward the size of each.",
+                    + " model, url, files, or hidden for the files that ordinary users have pulled),"
+                    + " its digest or commit, its size, its last use, how many nodes hold all of it,"
+                    + " and whether it is pinned, prefetched, mounted, private or incomplete. A blob that several names"
+                    + " share counts toward the size of each.",
             "",
             "A model consists of the files that were requested through this node. It is partial, and not complete,"
                 + " unless those are known to be all of its files. Size and nodes then refer to the requested files."

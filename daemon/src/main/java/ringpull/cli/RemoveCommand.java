@@ -23,7 +23,8 @@ import ringpull.v1.RemoveRequest;
         name = "rm",
         header = "Remove images, models or files from this node, or from others.",
         description = {
-            "Removes every version of a name from the store, as ringpull ls NAME lists them. Blobs that other names"
+            "Removes every version of a name from the store, as ringpull ls NAME lists them. That includes what"
+                + " ordinary users have pulled, and copies of the same blobs that have no name. Blobs that other names"
                 + " need are kept. Nothing is removed from containerd, from a registry, or from the folder that files"
                 + " were added from.",
             "",
@@ -74,8 +75,8 @@ final class RemoveCommand extends ControlCommand {
         }
         if (json()) {
             ObjectNode json = Json.of(reply);
-            json.path("nodes")
-                    .forEach(node -> node.withObject("").remove("unknown")); // it is reported once, for all nodes
+            // Unknown names are reported once, for all nodes.
+            json.path("nodes").forEach(node -> node.withObject("").remove(List.of("unknown", "digests")));
             Json.print(out(), json);
         }
         Map<String, List<String>> removed = new LinkedHashMap<>();

@@ -27,7 +27,12 @@ public record NamedContent(String name, Kind kind, String version, List<Part> pa
         IMAGE,
         MODEL,
         URL,
-        FILES;
+        FILES,
+        /**
+         * Files of a URL or a share, whose name serves only to list and remove them. An ordinary user can give any name to any file, and
+         * other users must learn neither the name nor the digest.
+         */
+        HIDDEN;
 
         @Override
         public String toString() {
@@ -48,6 +53,9 @@ public record NamedContent(String name, Kind kind, String version, List<Part> pa
 
     /** Identifies this version of the name. Added files are the same under whichever path they arrive. */
     public String id() {
+        if (kind == Kind.HIDDEN) {
+            return kind + " " + name + " " + version;
+        }
         return kind == Kind.FILES && !(Reference.parse(name) instanceof Reference.Published)
                 ? version
                 : name + " " + version;
@@ -58,6 +66,10 @@ public record NamedContent(String name, Kind kind, String version, List<Part> pa
         Map<String, NamedContent> newest = new LinkedHashMap<>();
         records.forEach(content -> newest.putIfAbsent(content.name, content));
         return List.copyOf(newest.values());
+    }
+
+    public boolean isHidden() {
+        return kind == Kind.HIDDEN;
     }
 
     /** The same without parts. */
@@ -88,7 +100,7 @@ public record NamedContent(String name, Kind kind, String version, List<Part> pa
                         new Key(part.digest.content(), part.path),
                         part,
                         // A file of a URL has another name in the store if it has become private, or has a new ETag.
-                        (earlier, later) -> kind == Kind.URL ? later : earlier));
+                        (earlier, later) -> kind == Kind.URL || kind == Kind.HIDDEN ? later : earlier));
         return List.copyOf(all.values());
     }
 }

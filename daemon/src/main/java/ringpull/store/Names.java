@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.atomic.AtomicLong;
 import ringpull.core.blob.PrivateNames;
 import ringpull.v1.StoredName;
 
@@ -16,6 +17,7 @@ public final class Names {
     private final PrivateNames privateNames;
     private final CompleteBlobs complete;
     private final BlobSync sync;
+    final AtomicLong changes = new AtomicLong();
 
     Names(Path folder, PrivateNames privateNames, CompleteBlobs complete, BlobSync sync) throws IOException {
         this.folder = new NameFolder(folder, privateNames);
@@ -40,12 +42,17 @@ public final class Names {
                 .map(NamedContent.Part::digest)
                 .toList());
         record(content, true);
+        changes.incrementAndGet();
+    }
+
+    /** A counter that rises whenever a command has added, published or pinned content, before that command ends. */
+    public long changes() {
+        return changes.get();
     }
 
     private synchronized void record(NamedContent content, boolean isDurable) throws IOException {
         Optional<NamedContent> known = folder.read(content.id());
-        NamedContent all = known.map(earlier -> earlier.and(content)).orElse(content);
-        all = all.parts().size() > PARTS_MAX ? all.with(all.parts().subList(0, PARTS_MAX)) : all;
+        NamedContent all = limited(known.map(earlier -> earlier.and(content)).orElse(content));
         if (known.isEmpty() && !isDurable) {
             folder.writeUnsynced(all.id(), NameFolder.encode(all).build());
         } else if (isDurable
@@ -53,6 +60,19 @@ public final class Names {
                 || !known.orElseThrow().name().equals(all.name())) {
             folder.write(all.id(), NameFolder.encode(all).build()); // the known record may have been a durable one
         }
+    }
+
+    /** Writes a record in place of the known one, durably. Content without parts has no record. */
+    public synchronized void replace(NamedContent content) throws IOException {
+        if (content.parts().isEmpty()) {
+            forget(content);
+        } else {
+            folder.write(content.id(), NameFolder.encode(limited(content)).build());
+        }
+    }
+
+    private static NamedContent limited(NamedContent content) {
+        return content.parts().size() > PARTS_MAX ? content.with(content.parts().subList(0, PARTS_MAX)) : content;
     }
 
     /** Reads the {@link NamedContent#header} of every record. */

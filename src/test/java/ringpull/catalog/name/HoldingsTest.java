@@ -8,13 +8,16 @@ import java.time.Instant;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import ringpull.core.blob.Source;
+import ringpull.store.BlobSummary;
 import ringpull.store.NamedContent;
 import ringpull.store.PartialBlob;
 import ringpull.store.PinOwner;
+import ringpull.store.StoredBlob;
 import ringpull.store.TestBlob;
 import ringpull.store.memory.MemoryBlobStore;
 import ringpull.v1.NodeRemoval;
@@ -125,5 +128,33 @@ class HoldingsTest {
                     .map(entry -> entry.content().version())
                     .containsExactly(commit);
         }
+    }
+
+    @Test
+    void filesBeyondTheLimitOnNamesAreRemovedWithTheirBucketAndDisplaceNoOtherName() throws Exception {
+        base.store(store);
+        record("hf://a/b", "1", base);
+        try (NameRecorder names = NameRecorder.start(store, InstantSource.system())) {
+            for (int i = 0; i < 4; i++) {
+                TestBlob file = TestBlob.of(10 + i, 100);
+                file.store(store);
+                names.hidden("s3://bucket/data/" + i, file.digest(), file.size());
+                new Holdings(store).forgetObsolete(Instant.EPOCH, 1);
+            }
+        }
+
+        assertThat(store.names().headers()).map(NamedContent::name).hasSize(3).contains("hf://a/b", "s3://bucket/");
+        assertThat(remove("s3://bucket/").getBlobs()).isEqualTo(4);
+    }
+
+    @Test
+    void aCopyWithoutANameStaysIfItWasAdded() throws Exception {
+        base.store(store);
+        own.store(store);
+        store.noteSource(own.digest(), StoredBlob.ADDED);
+
+        var _ = new Removal(store, new Holdings(store), false, false).ofUnnamed(Set.of(base.digest(), own.digest()));
+
+        assertThat(store.blobs()).map(BlobSummary::digest).containsExactly(own.digest());
     }
 }

@@ -23,4 +23,7 @@ public final class NoArrivals implements Arrivals {
 
     @Override
     public void url(String url, Digest digest, long sizeBytes) {}
+
+    @Override
+    public void hidden(String url, Digest digest, long sizeBytes) {}
 }

@@ -4,14 +4,10 @@ import io.grpc.Status;
 import io.grpc.stub.StreamObserver;
 import java.io.IOException;
 import java.time.Duration;
-import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.LinkedHashMap;
-import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import ringpull.core.blob.Reference;
 import ringpull.jobs.load.Pause;
 import ringpull.v1.AdminGrpc;
@@ -25,7 +21,6 @@ import ringpull.v1.MemberAdminGrpc;
 import ringpull.v1.MissedNode;
 import ringpull.v1.NameAddedReply;
 import ringpull.v1.NameAddedRequest;
-import ringpull.v1.NodeRemoval;
 import ringpull.v1.PauseReply;
 import ringpull.v1.PauseRequest;
 import ringpull.v1.PinReply;
@@ -43,11 +38,6 @@ import ringpull.v1.SavingsRequest;
 
 /** Answers the command line, and passes commands with {@code --everywhere} or {@code --on} on to the other members. */
 public final class AdminService extends AdminGrpc.AdminImplBase {
-    /** Limits for what is kept of one member's reply. */
-    private static final int LINES_MAX = 16;
-
-    private static final int LINE_CHARS_MAX = 500;
-
     private final NodeAdmin node;
     private final Savings savings;
     private final Drain drain;
@@ -123,52 +113,12 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
                 onOthers.put(name, namesOnOthers(name));
             }
         }
-        RemoveReply.Builder reply = RemoveReply.newBuilder().setDryRun(request.getDryRun());
-        List<NodeRemoval> removals = new ArrayList<>();
-        Set<String> unknown = new LinkedHashSet<>(request.getNamesList());
-        if (selection.map(Selection::includesSelf).orElse(true)) {
-            removals.add(node.remove(request, "a command on this node"));
-            unknown.retainAll(removals.getFirst().getUnknownList());
-        }
-        if (selection.isPresent()) {
-            RemoveRequest sent = request.toBuilder()
-                    .clearNames()
-                    .addAllNames(
-                            onOthers.values().stream().flatMap(List::stream).toList())
-                    .build();
-            reply.addAllMissed(others.ask(
-                    selection.get(),
-                    channel -> MemberAdminGrpc.newBlockingStub(channel).remove(sent),
-                    (member, removal) -> {
-                        unknown.removeIf(
-                                name -> !removal.getUnknownList().containsAll(onOthers.getOrDefault(name, List.of())));
-                        removals.add(NodeRemoval.newBuilder()
-                                .setNode(member.name())
-                                .addAllNames(cut(removal.getNamesList()))
-                                .addAllRefusals(cut(removal.getRefusalsList()))
-                                .setBlobs(removal.getBlobs())
-                                .setFreedBytes(removal.getFreedBytes())
-                                .setSharedBytes(removal.getSharedBytes())
-                                .build());
-                    }));
-        }
-        removals.stream()
-                .filter(removal -> removal.getNamesCount() + removal.getRefusalsCount() > 0)
-                .sorted(Comparator.comparing(NodeRemoval::getNode))
-                .forEach(removal -> reply.addNodes(removal.toBuilder().clearUnknown()));
-        return reply.addAllUnknown(unknown).build();
+        return new RingRemoval(node, others).run(request, selection, onOthers);
     }
 
     /** On another node, the same path may stand for other files. */
     private List<String> namesOnOthers(String name) throws IOException {
         return Reference.parse(name) instanceof Reference.Added ? node.digestsOfAdded(name) : List.of(name);
-    }
-
-    private static List<String> cut(List<String> lines) {
-        return lines.stream()
-                .limit(LINES_MAX)
-                .map(line -> line.substring(0, Math.min(line.length(), LINE_CHARS_MAX)))
-                .toList();
     }
 
     @Override

@@ -31,6 +31,7 @@ import ringpull.catalog.name.Removal;
 import ringpull.cluster.ring.Holders;
 import ringpull.cluster.ring.MemberId;
 import ringpull.cluster.ring.Membership;
+import ringpull.cluster.swarm.wire.SwarmDecoder;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.Reference;
 import ringpull.core.blob.Source;
@@ -133,12 +134,13 @@ public final class NodeAdmin {
                             holdings.unnamed().filter(isSelected).count()))
                     .build();
         }
-        pattern.map(holdings::select).orElseGet(holdings::listed).forEach(entry -> {
-            if (reply.getEntriesCount() < ENTRIES_MAX) {
-                reply.addEntries(describe.apply(entry));
-            }
-            reply.setTotal(reply.getTotal() + 1);
-        });
+        holdings.withHidden(pattern.isPresent() ? pattern.get()::selects : holdings::isListed)
+                .forEach(entry -> {
+                    if (reply.getEntriesCount() < ENTRIES_MAX) {
+                        reply.addEntries(describe.apply(entry));
+                    }
+                    reply.setTotal(reply.getTotal() + 1);
+                });
         return reply.build();
     }
 
@@ -231,6 +233,9 @@ public final class NodeAdmin {
 
     /** @param caller who asked for it, for the log */
     synchronized NodeRemoval remove(RemoveRequest request, String caller) throws IOException {
+        if (request.getUnnamedCopiesCount() > 0) {
+            return removeCopies(request, caller);
+        }
         if (request.getNamesCount() > NAMES_MAX) {
             throw new IllegalArgumentException("one command removes at most " + NAMES_MAX + " names");
         }
@@ -254,6 +259,19 @@ public final class NodeAdmin {
                 removal.getBlobs(),
                 removal.getFreedBytes(),
                 removal.getRefusalsCount());
+        return removal;
+    }
+
+    private NodeRemoval removeCopies(RemoveRequest request, String caller) throws IOException {
+        NodeRemoval removal = new Removal(store, names.holdings(), request.getDryRun(), false)
+                .ofUnnamed(request.getUnnamedCopiesList().stream()
+                        .map(SwarmDecoder::digest)
+                        .collect(Collectors.toSet()))
+                .setNode(name())
+                .build();
+        if (removal.getBlobs() > 0 && !request.getDryRun()) {
+            log.info("rm, requested by {}: {} copies without a name", caller, removal.getBlobs());
+        }
         return removal;
     }
 

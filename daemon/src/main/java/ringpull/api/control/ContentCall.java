@@ -422,13 +422,8 @@ final class ContentCall {
                 : Optional.of(Catalog.parsed(() -> Digest.parse(request.getDigest())));
         var _ = Catalog.parsed(() -> UrlNames.latest(request.getName()));
         try {
-            Images.Pulled pulled = user.isPresent()
-                    ? sources.urls().pullUnlisted(file, request.getName(), digest, pins, call)
-                    : sources.urls().pull(file, request.getName(), digest, pins, call);
+            Images.Pulled pulled = pullAndName(file, request.getName(), digest);
             ImagePart part = pulled.parts().getFirst().part();
-            if (user.isEmpty()) { // a user could give any name to any file
-                sources.names().url(request.getName(), part.digest(), part.sizeBytes());
-            }
             if (part.digest().isPrivate() && pulled.parts().getFirst().state() != PartProgress.State.FAILED) {
                 granted.allowRead(part);
                 call.privateFile(part);
@@ -439,7 +434,7 @@ final class ContentCall {
             if (!call.mayBypassStore()) {
                 throw new ImageFailed(Reason.STORE_FULL, String.valueOf(e.getMessage()));
             }
-            FileInParts parts = new FileInParts(sources, pins, call, file, e.file());
+            FileInParts parts = new FileInParts(sources, pins, call, file, request.getName(), e.file());
             return parts.isPossible() ? parts.send() : unstored(e.source(), e.file());
         } catch (IOException e) {
             throw new ImageFailed(
@@ -451,6 +446,27 @@ final class ContentCall {
                     : "";
             throw new ImageFailed(e.reason(), e.getMessage() + advice);
         }
+    }
+
+    private Images.Pulled pullAndName(RemoteFile file, String name, Optional<Digest> digest)
+            throws FileDoesNotFit, OriginException, IOException, InterruptedException {
+        Images.Pulled pulled;
+        try {
+            pulled = user.isPresent()
+                    ? sources.urls().pullUnlisted(file, name, digest, pins, call)
+                    : sources.urls().pull(file, name, digest, pins, call);
+        } catch (OriginException | IOException | InterruptedException e) {
+            // The store may keep the file although its checksum was wrong, or its caller has left.
+            call.lastPart().ifPresent(part -> sources.names().hidden(name, part.digest(), part.sizeBytes()));
+            throw e;
+        }
+        ImagePart part = pulled.parts().getFirst().part();
+        if (user.isPresent()) {
+            sources.names().hidden(name, part.digest(), part.sizeBytes());
+        } else {
+            sources.names().url(name, part.digest(), part.sizeBytes());
+        }
+        return pulled;
     }
 
     private void pin(Collection<ImagePart> parts) throws StoreFull {

@@ -31,6 +31,7 @@ final class FileInParts implements UrlFiles.Progress {
     private final PinOwner pins;
     private final PullCall call;
     private final RemoteFile file;
+    private final String name;
     private final ImagePart whole;
 
     /** A power of two, so that nodes with similar space choose the same. */
@@ -38,11 +39,18 @@ final class FileInParts implements UrlFiles.Progress {
 
     private long sentBytes;
 
-    FileInParts(ControlServer.Sources sources, PinOwner pins, PullCall call, RemoteFile file, ImagePart whole) {
+    FileInParts(
+            ControlServer.Sources sources,
+            PinOwner pins,
+            PullCall call,
+            RemoteFile file,
+            String name,
+            ImagePart whole) {
         this.sources = sources;
         this.pins = pins;
         this.call = call;
         this.file = file;
+        this.name = name;
         this.whole = whole;
         this.partBytes =
                 Long.highestOneBit(Math.clamp(pins.availableBytes() / PARTS_KEPT, Chunk.SIZE_BYTES, PART_BYTES_MAX));
@@ -108,6 +116,7 @@ final class FileInParts implements UrlFiles.Progress {
         }
         try {
             if (end.state() != PartProgress.State.FAILED) {
+                sources.names().hidden(name, end.part().digest(), end.part().sizeBytes());
                 sendStored(end.part());
             }
             return end;

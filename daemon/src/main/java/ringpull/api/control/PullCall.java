@@ -24,6 +24,7 @@ final class PullCall implements UrlFiles.Progress {
 
     private boolean completed;
     private int unreadEvents;
+    private volatile Optional<ImagePart> lastPart = Optional.empty();
 
     /** Must be created before the service method returns. */
     PullCall(ServerCallStreamObserver<ImagePullEvent> call, boolean mayBypassStore) {
@@ -34,6 +35,11 @@ final class PullCall implements UrlFiles.Progress {
 
     boolean mayBypassStore() {
         return mayBypassStore;
+    }
+
+    /** The blob whose progress was reported last. */
+    Optional<ImagePart> lastPart() {
+        return lastPart;
     }
 
     /** Sends what a name consists of, and ends the call. */
@@ -168,6 +174,7 @@ final class PullCall implements UrlFiles.Progress {
 
     @Override
     public void accept(PartProgress progress) {
+        lastPart = Optional.of(progress.part());
         if (mayBypassStore && progress.isStoreFull()) {
             return; // the file follows as data
         }

@@ -7,7 +7,7 @@ import ringpull.core.blob.Source;
 import ringpull.core.manifest.ImagePart;
 import ringpull.store.NamedContent;
 
-/** Receives what clients and commands ask for, so that blobs get their names. The methods return at once. Thread-safe. */
+/** Receives what clients and commands ask for, so that blobs get their names. The methods that the mirror calls return at once. Thread-safe. */
 public interface Arrivals {
     /** A tag or a digest was resolved to a manifest or an index. That may be part of an index that was reported before. */
     void image(ImageName name, Digest manifest);
@@ -24,6 +24,9 @@ public interface Arrivals {
 
     /** The file behind a URL was pulled. */
     void url(String url, Digest digest, long sizeBytes);
+
+    /** Like {@link #url}, under a {@link NamedContent.Kind#HIDDEN} name. */
+    void hidden(String url, Digest digest, long sizeBytes);
 
     /** All files of an S3 folder were pulled. */
     void folder(NamedContent content);

@@ -33,7 +33,7 @@ import ringpull.store.Pins;
  * together, so streams read them one at a time, and throw {@link UncheckedIOException} if that fails. Used by one thread.
  */
 public final class Holdings {
-    /** Beyond this many records, the least recently used ones are forgotten. */
+    /** Beyond this many records, the least recently used ones are forgotten. Hidden names count separately. */
     private static final int NAMES_MAX = 16_384;
 
     /** A record may be written before its blobs arrive. */
@@ -41,6 +41,7 @@ public final class Holdings {
 
     private final FileBlobStore store;
     private final List<NamedContent> headers;
+    private final Set<String> ids;
     private final Map<String, List<Pins.Pin>> pins;
     private final Set<Digest> partial;
 
@@ -110,6 +111,7 @@ public final class Holdings {
         store.names().headers().forEach(header -> byId.put(header.id(), header));
         pins.forEach((id, all) ->
                 all.forEach(pin -> byId.merge(id, pin.content().header(), (recorded, pinned) -> pinned.and(recorded))));
+        ids = byId.keySet();
         headers = byId.values().stream()
                 .sorted(Comparator.comparing(NamedContent::name)
                         .thenComparing(NamedContent::recordedAt, Comparator.reverseOrder()))
@@ -156,7 +158,8 @@ public final class Holdings {
         if (uses == null) {
             LongObjectMap<Use> all = new LongObjectHashMap<>();
             records(_ -> true).forEach(entry -> {
-                Use use = entry.isComplete() ? Use.BY_ONE_COMPLETE : Use.BY_ONE_INCOMPLETE;
+                // A hidden name makes no other name obsolete.
+                Use use = entry.isComplete() && !entry.content.isHidden() ? Use.BY_ONE_COMPLETE : Use.BY_ONE_INCOMPLETE;
                 entry.blobs.forEach(each -> all.merge(key(each), use, Use::and));
             });
             uses = all;
@@ -193,17 +196,29 @@ public final class Holdings {
     }
 
     /**
-     * The names in alphabetical order, each with its newest version first.
+     * The names in alphabetical order, each with its newest version first, without the hidden ones.
      *
      * @param selects receives the {@link NamedContent#header} of each
      */
     public Stream<Entry> entries(Predicate<NamedContent> selects) {
-        return records(selects).filter(entry -> !isObsolete(entry));
+        return withHidden(selects.and(header -> !header.isHidden()));
     }
 
-    /** The {@link #entries} that users see. The signatures of images are left out, unless they are pinned. */
+    /** Like {@link #entries}, and also the hidden names that repeat no other name. */
+    public Stream<Entry> withHidden(Predicate<NamedContent> selects) {
+        return records(selects.and(
+                        header -> !header.isHidden() || !ids.contains(header.name() + " " + header.version())))
+                .filter(entry -> !isObsolete(entry));
+    }
+
+    /** The {@link #entries} that the status page may show. */
     public Stream<Entry> listed() {
-        return entries(header -> pins.containsKey(header.id()) || !isSignature(header));
+        return entries(this::isListed);
+    }
+
+    /** The signatures of images are left out of a listing, unless they are pinned. */
+    public boolean isListed(NamedContent header) {
+        return pins.containsKey(header.id()) || !isSignature(header);
     }
 
     private static boolean isSignature(NamedContent content) {
@@ -225,18 +240,25 @@ public final class Holdings {
     }
 
     void forgetObsolete(Instant now) throws IOException {
+        forgetObsolete(now, NAMES_MAX);
+    }
+
+    void forgetObsolete(Instant now, int namesMax) throws IOException {
         record Aged(NamedContent header, Instant lastUse, boolean isObsolete) {}
         List<Aged> newestFirst = records(_ -> true)
                 .map(entry -> new Aged(entry.content.header(), lastUse(entry), isObsolete(entry)))
                 .sorted(Comparator.comparing(Aged::lastUse).reversed())
                 .toList();
-        for (int i = 0; i < newestFirst.size(); i++) {
-            Aged name = newestFirst.get(i);
-            if (i >= NAMES_MAX
-                    || (name.isObsolete
-                            && name.header.recordedAt().plus(ARRIVAL_MAX).isBefore(now))) {
+        List<NamedContent> surplus = new ArrayList<>();
+        int hidden = 0;
+        int others = 0;
+        for (Aged name : newestFirst) {
+            if (name.isObsolete && name.header.recordedAt().plus(ARRIVAL_MAX).isBefore(now)) {
                 store.names().forget(name.header);
+            } else if ((name.header.isHidden() ? ++hidden : ++others) > namesMax) {
+                surplus.add(name.header);
             }
         }
+        ServerNames.replace(store.names(), surplus, now);
     }
 }

@@ -18,7 +18,7 @@ import ringpull.store.NamedContent;
  * <ul>
  *   <li>A name selects all of its versions, and {@code NAME@VERSION} one of them.
  *   <li>A model without a revision also selects its other revisions and its single files.
- *   <li>A URL that ends with a slash selects everything below it.
+ *   <li>A URL that ends with a slash, or a folder of a share, selects everything below it.
  *   <li>A digest selects the names of which it is the version.
  * </ul>
  */
@@ -65,7 +65,9 @@ public final class NamePattern {
     /** @param anyTag whether an image's name without a tag selects every tag, and not {@code latest} */
     private static Predicate<NamedContent> named(Reference reference, boolean anyTag) {
         return switch (reference) {
-            case Reference.Added _, Reference.Shared _, Reference.Other _ -> exactly(reference.text());
+            case Reference.Added _, Reference.Other _ -> exactly(reference.text());
+            case Reference.Shared(String path) ->
+                exactly(path).or(content -> content.name().startsWith(path.endsWith("/") ? path : path + "/"));
             case Reference.Published published -> exactly(ImageName.checkPublished(published.text()));
             case Reference.Image image -> image(image, anyTag);
             case Reference.Model model -> model.isPage() ? model(model).or(file(model)) : model(model);

@@ -1,5 +1,6 @@
 package ringpull.catalog.name;
 
+import com.google.common.base.Ascii;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.URLDecoder;
@@ -49,6 +50,9 @@ public final class NameRecorder implements Arrivals, AutoCloseable {
     private static final int QUEUED_MAX = 16_384;
     private static final int MANIFESTS_MAX = 2_048;
     private static final int NAMES_PER_MANIFEST_MAX = 16;
+
+    /** Enough for any object in S3. */
+    private static final int HIDDEN_CHARS_MAX = 1_300;
 
     /** Limit of blobs without a name for which one is derived after a start. */
     private static final int ADOPTED_MAX = 65_536;
@@ -208,8 +212,32 @@ public final class NameRecorder implements Arrivals, AutoCloseable {
 
     @Override
     public void url(String url, Digest digest, long sizeBytes) {
-        Key key = new Key(NamePattern.recorded(url), NamedContent.Kind.URL, digest.toString());
-        enqueue(() -> add(key, new NamedContent.Part(digest, sizeBytes, "", Source.RING_ONLY)));
+        file(NamePattern.recorded(url), NamedContent.Kind.URL, digest, sizeBytes);
+    }
+
+    @Override
+    public void hidden(String url, Digest digest, long sizeBytes) {
+        // A user who knows the digest of an added file must not get it removed with a bucket.
+        if (store.find(digest)
+                .filter(blob -> blob.sources().contains(StoredBlob.ADDED))
+                .isEmpty()) {
+            file(
+                    Ascii.truncate(NamePattern.recorded(url), HIDDEN_CHARS_MAX, ""),
+                    NamedContent.Kind.HIDDEN,
+                    digest,
+                    sizeBytes);
+        }
+    }
+
+    /** Not queued, because nothing else tells the URL of a blob after a crash. */
+    private void file(String name, NamedContent.Kind kind, Digest digest, long sizeBytes) {
+        List<NamedContent.Part> parts = List.of(new NamedContent.Part(digest, sizeBytes, "", Source.RING_ONLY));
+        try {
+            store.names().record(new NamedContent(name, kind, digest.toString(), parts, clock.instant()));
+        } catch (IOException e) {
+            log.warn("cannot record the names of new content: {}", e.toString());
+        }
+        enqueue(() -> writes++);
     }
 
     /** Not queued, because the names of its files may have filled the queue. */

@@ -1,5 +1,6 @@
 package ringpull.catalog.name;
 
+import com.google.protobuf.ByteString;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -8,6 +9,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.stream.Stream;
 import ringpull.core.blob.Digest;
 import ringpull.core.text.MountPoints;
@@ -16,10 +18,14 @@ import ringpull.store.FileBlobStore;
 import ringpull.store.NamedContent;
 import ringpull.store.PinOwner;
 import ringpull.store.Pins;
+import ringpull.store.StoredBlob;
 import ringpull.v1.NodeRemoval;
 
-/** One removal of names from this node. It keeps pinned names, and the blobs that other names need. */
+/** One removal of names from this node. It keeps pinned names, and the blobs that other names need, unless those are hidden. */
 public final class Removal {
+    /** Limit of blobs whose copies without a name one command removes. */
+    public static final int DIGESTS_MAX = 16_384;
+
     private static final int LINES_MAX = 1_000;
 
     private final FileBlobStore store;
@@ -92,6 +98,13 @@ public final class Removal {
                 store.names().forget(name.header);
             }
         }
+        removed.values().stream()
+                .flatMap(name -> name.blobs.stream())
+                .filter(blob -> blob.hasContent() && !needed.containsKey(blob))
+                .map(Digest::content)
+                .distinct()
+                .limit(DIGESTS_MAX)
+                .forEach(blob -> result.addDigests(ByteString.copyFrom(blob.bytes())));
         for (Digest blob : singles) {
             if (needed.containsKey(blob)) {
                 refuse(blob + " is part of " + needed.get(blob) + ": remove that instead");
@@ -100,6 +113,27 @@ public final class Removal {
             }
         }
         if (!isDryRun) {
+            store.syncRemovals();
+        }
+        return result;
+    }
+
+    /** Removes the public and private blobs with these digests that belong to no name, and that the operator has not added. */
+    public NodeRemoval.Builder ofUnnamed(Set<Digest> digests) throws IOException {
+        List<Digest> copies = store.blobs()
+                .filter(blob -> blob.digest().hasContent()
+                        && digests.contains(blob.digest().content()))
+                .filter(blob -> !holdings.isNamed(blob) && !store.isLinked(blob.digest()))
+                .flatMap(blob -> store.find(blob.digest()).stream())
+                .filter(blob -> !blob.sources().contains(StoredBlob.ADDED))
+                .map(StoredBlob::digest)
+                .toList();
+        for (Digest blob : copies) {
+            if (!remove(blob).isEmpty()) {
+                refuse("a running command uses a copy of " + blob + ": remove that digest when it has ended");
+            }
+        }
+        if (!isDryRun && !copies.isEmpty()) {
             store.syncRemovals();
         }
         return result;

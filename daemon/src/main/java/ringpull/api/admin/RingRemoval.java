@@ -1,0 +1,134 @@
+package ringpull.api.admin;
+
+import com.google.protobuf.ByteString;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import ringpull.catalog.name.Removal;
+import ringpull.cluster.ring.Member;
+import ringpull.core.blob.Digest;
+import ringpull.core.limits.Wait;
+import ringpull.v1.MemberAdminGrpc;
+import ringpull.v1.NodeRemoval;
+import ringpull.v1.RemoveReply;
+import ringpull.v1.RemoveRequest;
+
+/**
+ * One {@code rm}. The selected nodes first remove the names. Then they remove the copies of those blobs that have no name, such as one
+ * that was pulled by its digest.
+ */
+final class RingRemoval {
+    private static final String CALLER = "a command on this node";
+
+    /** Limits for what is kept of one member's reply. */
+    private static final int LINES_MAX = 16;
+
+    private static final int LINE_CHARS_MAX = 500;
+
+    private final NodeAdmin node;
+    private final OtherMembers others;
+    private final RemoveReply.Builder reply = RemoveReply.newBuilder();
+    private final NodeRemoval.Builder own = NodeRemoval.newBuilder();
+    private final Map<Member, NodeRemoval.Builder> answered = new HashMap<>();
+    private final Set<ByteString> digests = new HashSet<>();
+
+    RingRemoval(NodeAdmin node, OtherMembers others) {
+        this.node = node;
+        this.others = others;
+    }
+
+    /**
+     * @param selection empty for this node alone
+     * @param onOthers what other nodes call each name
+     */
+    RemoveReply run(RemoveRequest request, Optional<Selection> selection, Map<String, List<String>> onOthers)
+            throws IOException, InterruptedException {
+        boolean includesSelf = selection.map(Selection::includesSelf).orElse(true);
+        Set<String> unknown = new LinkedHashSet<>(request.getNamesList());
+        if (includesSelf) {
+            NodeRemoval removal = node.remove(request, CALLER);
+            unknown.retainAll(removal.getUnknownList());
+            addOwn(removal);
+        }
+        if (selection.isPresent()) {
+            RemoveRequest sent = request.toBuilder()
+                    .clearNames()
+                    .addAllNames(
+                            onOthers.values().stream().flatMap(List::stream).toList())
+                    .build();
+            reply.addAllMissed(others.ask(
+                    selection.get(),
+                    channel -> MemberAdminGrpc.newBlockingStub(channel).remove(sent),
+                    (member, removal) -> {
+                        unknown.removeIf(
+                                name -> !removal.getUnknownList().containsAll(onOthers.getOrDefault(name, List.of())));
+                        add(member, removal);
+                    }));
+        }
+        if (!digests.isEmpty()) {
+            removeCopies(request.getDryRun(), includesSelf);
+        }
+
+        List<NodeRemoval.Builder> removals = new ArrayList<>(answered.values());
+        removals.add(own);
+        removals.stream()
+                .filter(removal -> removal.getNamesCount() + removal.getRefusalsCount() + removal.getBlobs() > 0)
+                .sorted(Comparator.comparing(NodeRemoval.Builder::getNode))
+                .forEach(reply::addNodes);
+        return reply.setDryRun(request.getDryRun()).addAllUnknown(unknown).build();
+    }
+
+    /** An earlier release sees a request without names, and removes nothing. */
+    private void removeCopies(boolean isDryRun, boolean includesSelf) throws IOException, InterruptedException {
+        RemoveRequest request = RemoveRequest.newBuilder()
+                .setDryRun(isDryRun)
+                .addAllUnnamedCopies(digests)
+                .build();
+        if (includesSelf) {
+            addOwn(node.remove(request, CALLER));
+        }
+        reply.addAllMissed(others.ask(
+                List.copyOf(answered.keySet()),
+                Wait.ADMIN_CALL,
+                channel -> MemberAdminGrpc.newBlockingStub(channel).remove(request),
+                this::add));
+    }
+
+    private void addOwn(NodeRemoval removal) {
+        own.setNode(removal.getNode()).addAllNames(removal.getNamesList()).addAllRefusals(removal.getRefusalsList());
+        count(own, removal);
+    }
+
+    private void add(Member member, NodeRemoval removal) {
+        NodeRemoval.Builder sum = answered.computeIfAbsent(member, _ -> NodeRemoval.newBuilder());
+        sum.setNode(member.name())
+                .addAllNames(cut(removal.getNamesList()))
+                .addAllRefusals(cut(removal.getRefusalsList()));
+        count(sum, removal);
+    }
+
+    private void count(NodeRemoval.Builder sum, NodeRemoval removal) {
+        sum.setBlobs(sum.getBlobs() + removal.getBlobs())
+                .setFreedBytes(sum.getFreedBytes() + removal.getFreedBytes())
+                .setSharedBytes(sum.getSharedBytes() + removal.getSharedBytes());
+        for (ByteString digest : removal.getDigestsList()) {
+            if (digest.size() == Digest.SIZE_BYTES && digests.size() < Removal.DIGESTS_MAX) {
+                digests.add(digest);
+            }
+        }
+    }
+
+    private static List<String> cut(List<String> lines) {
+        return lines.stream()
+                .limit(LINES_MAX)
+                .map(line -> line.substring(0, Math.min(line.length(), LINE_CHARS_MAX)))
+                .toList();
+    }
+}
