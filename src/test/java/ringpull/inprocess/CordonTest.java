@@ -13,11 +13,13 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.Future;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import ringpull.LongRun;
 import ringpull.api.control.TestImages;
+import ringpull.cli.Ran;
 import ringpull.cluster.ring.Restriction;
 import ringpull.demo.NodeConfig;
 import ringpull.host.kubernetes.TestApiServer;
@@ -140,7 +142,7 @@ class CordonTest extends LocalRingFixture {
     }
 
     @Test
-    void aRestartRepeatsNothingAndADrainOutlastsTheCordon() throws Exception {
+    void aCordonOutlastsARestartAndADrainOutlastsTheCordon() throws Exception {
         List<LocalNode> nodes = watching("a", "staying");
         LocalNode a = nodes.getFirst();
         LocalNode staying = nodes.getLast();
@@ -159,7 +161,7 @@ class CordonTest extends LocalRingFixture {
         ring.awaitSettled();
         again.ringpull("drain", "--wait", "--if-cordoned");
 
-        assertThat(pinned(staying)).containsExactly(first);
+        assertThat(pinned(staying)).containsExactly(first, second);
         add(staying, "third");
         assertEnds(staying.run("drain"), 1, "not saved");
         again.awaitEligible(1);
@@ -221,5 +223,61 @@ class CordonTest extends LocalRingFixture {
         assertEnds(a.run("drain", "--wait", "--timeout", "1s"), 1, "is not cordoned");
         assertEnds(last.run("drain", "--wait"), 1, "drain.onCordon");
         assertEnds(last.run("drain", "--if-cordoned"), 2, "needs --wait");
+    }
+
+    @Test
+    void whatIsPublishedDuringOrAfterAHandoverFollowsWithoutACommand() throws Exception {
+        LocalNode a = watching("a").getFirst();
+        a.pull(ring.blob(SlowNode.BLOB_BYTES));
+        SlowNode staying = SlowNode.join(ring);
+        api.taint("a", "ToBeDeletedByClusterAutoscaler");
+        staying.awaitDownload();
+
+        add(a, "version", "--name", "policy");
+        staying.speedUp();
+        awaitPinned(staying.node(), PUBLISHED);
+        a.ringpull("drain", "--wait");
+
+        awaitPinned(staying.node(), add(a, "late", "--pin"), PUBLISHED);
+    }
+
+    @Test
+    void theHolderWaitsForAReplacementOnlyWhileContentHasNoOrigin() throws Exception {
+        LocalNode a = watching("a").getFirst();
+        a.pull(ring.blob(LocalRing.MIB));
+        api.taint("a", "karpenter.sh/disrupted");
+        Await.until("a sees its taint", () -> a.ring().has(Restriction.CORDONED));
+        assertEnds(
+                LocalRing.outcomeOf(ring.inBackground(() -> a.run("drain", "--wait", "--if-cordoned"))),
+                1,
+                "not saved");
+
+        String file = add(a, "file", "--pin");
+        Future<Ran> holder = ring.inBackground(() -> a.run("drain", "--wait", "--if-cordoned"));
+        assertThat(a.run("drain", "--wait", "--if-cordoned", "--timeout", "1s").exitCode())
+                .isOne();
+        LocalNode replacement = watching("replacement").getFirst();
+
+        assertEnds(LocalRing.outcomeOf(holder), 0, "handed over: ");
+        assertThat(pinned(replacement)).containsExactly(file);
+    }
+
+    @Test
+    void aDaemonThatStopsOrCannotSeeItsNodeTellsTheHolder() throws Exception {
+        LocalNode a = watching("a").getFirst();
+        add(a, "file");
+        api.taint("a", "karpenter.sh/disrupted");
+        Await.until("a sees its taint", () -> a.ring().has(Restriction.CORDONED));
+        Future<Ran> holder = ring.inBackground(() -> a.run("drain", "--wait", "--if-cordoned"));
+        assertEnds(a.run("drain", "--wait"), 1, "not saved");
+        a.stop();
+        assertThat(LocalRing.outcomeOf(holder).exitCode())
+                .as("the code on which it retries")
+                .isEqualTo(4);
+
+        api.accept("no token");
+        NodeConfig blind = ring.config("blind");
+        EmbeddedDaemon.setEnvironment(blind.directory(), api.environment("blind"));
+        assertEnds(ring.start(blind).run("drain", "--wait", "--if-cordoned", "--timeout", "1s"), 1, "cannot see");
     }
 }

@@ -11,10 +11,12 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.concurrent.Future;
 import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.Test;
 import ringpull.LongRun;
 import ringpull.api.control.TestImages;
+import ringpull.cli.Ran;
 import ringpull.core.blob.Digest;
 import ringpull.demo.NodeConfig;
 import ringpull.origin.hub.ModelHub;
@@ -190,5 +192,48 @@ class DrainTest extends LocalRingFixture {
         assertThat(small.storedFile(handed.digest())).exists();
         assertThat(small.storedFile(lastCopy.digest())).exists();
         assertThat(paused.storedFile(handed.digest())).doesNotExist();
+    }
+
+    @Test
+    void whatIsPublishedAddedOrPinnedDuringADrainIsHandedOverToo() throws Exception {
+        LocalNode leaving = ring.grow(1).getFirst();
+        Path early = Files.writeString(temp.resolve("early"), "early");
+        leaving.ringpull("add", early.toString());
+        KnownBlob cached = leaving.pull(ring.blob(SlowNode.BLOB_BYTES));
+        SlowNode staying = SlowNode.join(ring);
+        Future<Ran> drain = ring.inBackground(() -> leaving.run("drain"));
+        staying.awaitDownload();
+
+        Path late = Files.writeString(temp.resolve("late"), "late");
+        leaving.ringpull("add", late.toString());
+        leaving.ringpull(
+                "add",
+                "--name",
+                "policy",
+                Files.writeString(temp.resolve("step"), "step").toString());
+        leaving.ringpull("pin", early.toString());
+        staying.speedUp();
+
+        assertEnds(LocalRing.outcomeOf(drain), 0, "drained: ");
+        assertThat(ls(staying.node()))
+                .map(entry -> entry.path("name").asText() + entry.path("pinned_by"))
+                .containsExactly(early + "[\"operator\"]", late + "[]", "ring://policy[\"publisher\"]");
+        assertThat(staying.node().storedFile(cached.digest())).exists();
+    }
+
+    @Test
+    void aPinnedCopyThatIsLostDuringADrainIsReported() throws Exception {
+        LocalNode leaving = ring.grow(1).getFirst();
+        String file = Files.writeString(temp.resolve("pinned"), "pinned").toString();
+        leaving.ringpull("add", "--pin", file);
+        leaving.pull(ring.blob(SlowNode.BLOB_BYTES));
+        SlowNode staying = SlowNode.join(ring);
+        Future<Ran> drain = ring.inBackground(() -> leaving.run("drain"));
+        staying.awaitDownload();
+
+        staying.node().ringpull("rm", "--force", file);
+        staying.speedUp();
+
+        assertEnds(LocalRing.outcomeOf(drain), 1, "not saved: " + file);
     }
 }

@@ -13,6 +13,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import ringpull.cli.Ran;
@@ -22,6 +23,7 @@ import ringpull.core.blob.Reference;
 import ringpull.core.config.Config;
 import ringpull.core.limits.Timeouts;
 import ringpull.core.limits.Wait;
+import ringpull.origin.share.ShareFolder;
 import ringpull.transport.Await;
 
 /** The commands of an ordinary user. They name that role's socket, which {@code UsersUnderSystemdTest} finds by itself. */
@@ -258,7 +260,7 @@ class UsersTest extends HubRingFixture {
     }
 
     @Test
-    void aUrlIsNeitherListedNorFoundAndCountsAgainstTheShare() throws Exception {
+    void aUrlIsListedOnlyForAdministratorsAndCountsAgainstTheShare() throws Exception {
         // holders tries an unknown URL as an image, and the web server never answers the TLS handshake.
         ring.useTimeouts(Timeouts.STRETCHED.withStandard(Wait.TAG));
         try (WebServer web = new WebServer();
@@ -272,7 +274,12 @@ class UsersTest extends HubRingFixture {
 
             assertThat(temp.resolve("a/data.bin")).hasBinaryContent(first.bytes());
             assertThat(node.storedFile(first.digest())).exists();
-            assertThat(node.ringpull("ls").out() + metricsPort("/")).doesNotContain("data.bin");
+            assertThat(node.ringpull("ls").out()).contains(url, "hidden");
+            assertThat(metricsPort("/"))
+                    .doesNotContain("data.bin", first.digest().brief());
+            assertThat(node.run("pin", url).exitCode())
+                    .as("the name is only the user's word")
+                    .isEqualTo(5);
             assertThat(node.run("holders", url).exitCode()).isNotZero();
 
             web.file = KnownBlob.random(99, 3 * MIB).bytes();
@@ -287,5 +294,84 @@ class UsersTest extends HubRingFixture {
             pull(1, "http://" + unlisted.host() + "/data.bin", "--to=" + temp + "/d");
             assertThat(unlisted.sentBytes).hasValue(0);
         }
+    }
+
+    @Test
+    void rmFindsAUsersFileAfterADrainAndItsCopiesWithoutAName() throws Exception {
+        try (WebServer web = new WebServer()) {
+            start("64 MiB", "25 %", "[[registry]]\nname = '" + web.host() + "'");
+            String server = "http://" + web.host() + "/";
+            KnownBlob file = KnownBlob.random(99, MIB);
+            web.file = file.bytes();
+            pull(0, server + "data.bin?signature=secret", "--to=" + temp + "/a");
+            LocalNode heir = ring.join(ring.config("heir"));
+            node.ringpull("drain");
+            node.ringpull("resume");
+            assertThat(NamesTest.names(heir)).containsExactly(server + "data.bin");
+            LocalNode byDigest = ring.join(ring.config("by-digest"));
+            ring.awaitHolder(heir, file);
+            byDigest.ringpull("pull", file.digest().toString());
+            ring.awaitIdle();
+
+            assertThat(node.ringpull("rm", "--everywhere", "--dry-run", "--json", server)
+                            .json()
+                            .path("nodes"))
+                    .hasSize(3)
+                    .allMatch(one -> one.path("blobs").asInt() == 1 && !one.has("digests"));
+            assertThat(byDigest.storedFile(file.digest())).exists();
+            node.ringpull("rm", "--everywhere", server);
+
+            assertThat(ring.nodes()).noneMatch(one -> Files.exists(one.storedFile(file.digest())));
+        }
+    }
+
+    @Test
+    void aUsersNameNeitherKeepsNorRemovesTheContentOfOthers() throws Exception {
+        try (WebServer web = new WebServer()) {
+            start("64 MiB", "25 %", "[[registry]]\nname = '" + web.host() + "'");
+            String server = "http://" + web.host() + "/";
+            KnownBlob layer = image("v1", MIB);
+            node.ringpull("pull", APP + "v1");
+            String digest = "--sha256=" + layer.digest().hex();
+            pull(0, digest, server + "a.bin", "--to=" + temp + "/a");
+            pull(0, digest, server + "b.bin", "--to=" + temp + "/b");
+
+            node.ringpull("rm", server + "a.bin");
+            assertThat(node.storedFile(layer.digest())).exists();
+            node.ringpull("rm", APP + "v1");
+            assertThat(node.storedFile(layer.digest())).doesNotExist();
+        }
+    }
+
+    @Test
+    void rmFindsThePublicCopyOfAFileThatWasPulledAgainAsPrivate() throws Exception {
+        try (WebServer web = new WebServer()) {
+            start("64 MiB", "25 %", "[urls]\nprivate = true\n[[registry]]\nname = '" + web.host() + "'");
+            String url = "http://" + web.host() + "/data.bin";
+            web.file = WEIGHTS;
+            node.ringpull("pull", url, "--to=" + temp + "/a");
+            node.ringpull("pull", url + "?signature=secret", "--to=" + temp + "/b");
+            assertThat(node.storedFile(Digest.of(WEIGHTS))).exists();
+
+            node.ringpull("rm", url);
+
+            assertThat(node.storedFile(Digest.of(WEIGHTS))).doesNotExist();
+        }
+    }
+
+    /** The file passes through the smaller share in parts. */
+    @ParameterizedTest
+    @ValueSource(strings = {"4 MiB", "50 %"})
+    void rmFindsWhatAUserHasPulledFromASharedFolder(String share, @TempDir(factory = ShareFolder.class) Path folder)
+            throws Exception {
+        Files.write(folder.resolve("weights"), KnownBlob.random(99, 5 * MIB).bytes());
+        start("64 MiB", share, "[[share]]\npath = '" + folder + "'");
+        pull(0, "file://" + folder, "--to=" + temp + "/a");
+        node.awaitIdle();
+
+        node.ringpull("rm", "--everywhere", "file://" + folder);
+
+        assertThat(NamesTest.ls(node)).isEmpty();
+        assertThat(NamesTest.ls(node, "--unnamed")).isEmpty();
     }
 }

@@ -24,10 +24,11 @@ import ringpull.v1.DrainRequest;
                 + " nothing from other nodes. They stop reading from it what they have elsewhere. Its own clients are"
                 + " still served.",
             "",
-            "Lists what it could not save, and then exits with code 1. It can be run again.",
+            "Also hands over what is added, published or pinned meanwhile. Lists what it could not save, and then"
+                    + " exits with code 1. It can be run again.",
             "",
             "With the Helm chart's drain.onCordon, a cordon starts a handover, and the node keeps all its work. --wait"
-                    + " waits for that handover. If it has ended, --wait has the other nodes confirm their copies."
+                    + " repeats that handover for what the node has now, and waits for it."
         },
         footer = {
             "  ringpull drain",
@@ -52,8 +53,8 @@ final class DrainCommand extends ControlCommand {
     @Option(
             names = "--if-cordoned",
             description =
-                    "With --wait: succeed at once if the node is not cordoned, or its handover has succeeded and it is"
-                            + " not being removed.")
+                    "With --wait: succeed at once if the node is not cordoned. If it is being removed, keep trying"
+                            + " until --timeout while content without an origin has no other copy.")
     private boolean ifCordoned;
 
     private DrainEvent last = DrainEvent.getDefaultInstance();

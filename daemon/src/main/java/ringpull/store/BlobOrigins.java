@@ -4,13 +4,13 @@ import ringpull.core.blob.Repository;
 import ringpull.core.blob.Source;
 
 /** Decides whether a blob could be downloaded again if no member had it. */
-final class BlobOrigins {
+public final class BlobOrigins {
     private static final String RING_ONLY = Source.RING_ONLY.wireName();
 
     private BlobOrigins() {}
 
     /** Whether the blob came from an origin. Getting it again may need a client's credentials, or a URL. */
-    static boolean hasOrigin(StoredBlob blob) {
+    public static boolean hasOrigin(StoredBlob blob) {
         return !blob.sources().contains(StoredBlob.ADDED)
                 && (blob.digest().isPrivate()
                         || blob.sources().size() > (blob.sources().contains(RING_ONLY) ? 1 : 0));

@@ -100,6 +100,9 @@ public final class Pins {
             throw e;
         }
         held.put(pin.id(), new Held(pin, holder));
+        if (pin.owner == PinOwner.Kind.OPERATOR || pin.owner == PinOwner.Kind.PUBLISHER) {
+            names.changes.incrementAndGet();
+        }
         if (before == null && pin.owner == PinOwner.Kind.MOUNT) {
             sizes(pin.content).forEach(mounted);
         }

@@ -9,6 +9,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CancellationException;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -37,7 +38,10 @@ public final class Cordon implements AutoCloseable {
     private final RingNode ring;
     private final boolean isWatched;
     private volatile boolean isKnown;
-    private volatile boolean isLeaving;
+
+    /** Whether the node is being removed. After a restart, that is assumed until the API server answers. */
+    private volatile boolean mayBeLeaving = true;
+
     private volatile @Nullable CordonHandover handover;
     private boolean isClosed;
 
@@ -64,7 +68,7 @@ public final class Cordon implements AutoCloseable {
 
     public synchronized void set(State state) {
         CordonHandover current = handover;
-        isLeaving = state == State.LEAVING || (isLeaving && state == State.UNKNOWN);
+        mayBeLeaving = state == State.LEAVING || (mayBeLeaving && state == State.UNKNOWN);
         if ((state == State.CORDONED || state == State.LEAVING) && current == null && !isClosed) {
             log.info("this node is cordoned or marked for removal: handing its content over");
             String id = CordonPins.newId(ring.self().id());
@@ -123,10 +127,13 @@ public final class Cordon implements AutoCloseable {
         Duration timeout = Drain.timeout(request.getWaitSeconds());
         CordonHandover current = isWatched ? awaitCordon(timeout, request.getIfCordoned()) : handover;
         if (current != null) {
-            // Pods may have added content for hours since an autoscaler marked the node.
-            return current.await(!request.getIfCordoned() || isLeaving, timeout, progress);
+            try {
+                return current.await(() -> request.getIfCordoned() && mayBeLeaving, timeout, progress);
+            } catch (CancellationException e) {
+                throw cancellation();
+            }
         }
-        if (request.getIfCordoned()) {
+        if (request.getIfCordoned() && isKnown) {
             return DrainEvent.newBuilder().setFinal(true).build();
         }
         if (!isWatched) {
@@ -146,6 +153,13 @@ public final class Cordon implements AutoCloseable {
             wait(CordonHandover.TICK_MILLIS);
         }
         return handover;
+    }
+
+    /** The holder's Pod repeats its command only if the daemon was unavailable. */
+    private synchronized StatusRuntimeException cancellation() {
+        return isClosed
+                ? Status.UNAVAILABLE.withDescription("the daemon is stopping").asRuntimeException()
+                : refusal("the handover was cancelled, because the node was uncordoned");
     }
 
     static StatusRuntimeException refusal(String why) {

@@ -4,7 +4,10 @@ import io.grpc.Deadline;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.CancellationException;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -15,7 +18,7 @@ import ringpull.core.files.FileProblem;
 import ringpull.core.text.Problem;
 import ringpull.v1.DrainEvent;
 
-/** The handover of one cordon. It runs in the background, and is retried until it has succeeded once. Thread-safe. */
+/** The handover of one cordon. It runs in the background, and is repeated after a failure, and when content is added. Thread-safe. */
 final class CordonHandover implements AutoCloseable {
     static final long TICK_MILLIS = 500;
 
@@ -36,25 +39,27 @@ final class CordonHandover implements AutoCloseable {
     private final Consumer<Boolean> ended;
     private final Thread thread = Thread.ofVirtual().name("cordon").unstarted(this::run);
 
-    /** The progress of the running attempt. */
+    /** The progress of the running attempt, or else of the last one. */
     private volatile DrainEvent latest = DrainEvent.getDefaultInstance();
 
-    /** The final event of the last attempt. This and the following fields are changed under the monitor. */
-    private volatile DrainEvent result = DrainEvent.newBuilder().setFinal(true).build();
+    /** The outcome of the last attempt. This and the following fields are changed under the monitor. */
+    private volatile Handover.Outcome result;
 
-    /** Whether an attempt is running or about to start. */
+    /** Whether another attempt must start. */
     private boolean isDue;
 
-    private long attempts;
+    private long begun;
+    private long finished;
     private boolean isClosed;
 
     /**
      * @param isDone whether it has succeeded before a restart
-     * @param ended is told after each attempt whether it has succeeded
+     * @param ended is told false before each attempt, and true after one that has succeeded
      */
     CordonHandover(String id, boolean isDone, Drain drain, RingNode ring, Consumer<Boolean> ended) {
         this.id = id;
         this.isDue = !isDone;
+        this.result = new Handover.Outcome(DrainEvent.getDefaultInstance(), false, false, drain.changes());
         this.drain = drain;
         this.ring = ring;
         this.ended = ended;
@@ -68,11 +73,16 @@ final class CordonHandover implements AutoCloseable {
         try {
             awaitQuiet();
             Set<MemberId> tried = Set.of();
-            for (long seconds = RETRY_SECONDS_MIN; ; seconds = Math.min(2 * seconds, RETRY_SECONDS_MAX)) {
+            long seconds = RETRY_SECONDS_MIN;
+            while (true) {
                 awaitDue(tried, OtherMembers.after(Duration.ofSeconds(seconds)));
                 tried = Handover.staying(ring);
-                DrainEvent outcome = attempt();
-                ended.accept(outcome.getUnsavedTotal() == 0);
+                ended.accept(false);
+                Handover.Outcome outcome = attempt();
+                if (!outcome.hasFailed()) {
+                    ended.accept(true);
+                }
+                seconds = outcome.hasFailed() ? Math.min(2 * seconds, RETRY_SECONDS_MAX) : RETRY_SECONDS_MIN;
                 finish(outcome);
             }
         } catch (InterruptedException e) {
@@ -104,81 +114,94 @@ final class CordonHandover implements AutoCloseable {
     /** A failed attempt is repeated as soon as another node can take content, such as this node's replacement. */
     private synchronized void awaitDue(Set<MemberId> tried, Deadline retry) throws InterruptedException {
         while (!isDue && !isClosed) {
-            wait(hasFailed() ? TICK_MILLIS : 0);
-            isDue |= hasFailed() && (retry.isExpired() || !tried.containsAll(Handover.staying(ring)));
+            wait(TICK_MILLIS);
+            isDue |= drain.changes() != result.changes()
+                    || (result.hasFailed() && (retry.isExpired() || !tried.containsAll(Handover.staying(ring))));
         }
         if (isClosed) {
             throw new InterruptedException("the handover has ended");
         }
+        isDue = false;
+        begun++;
     }
 
-    private boolean hasFailed() {
-        return result.getUnsavedTotal() > 0;
-    }
-
-    private DrainEvent attempt() throws InterruptedException {
+    private Handover.Outcome attempt() throws InterruptedException {
+        long changes = drain.changes();
         try {
             return drain.handOver(id, ATTEMPT_TIMEOUT, event -> latest = event);
         } catch (IOException | RuntimeException e) {
             log.warn("the handover has failed: {}", e.toString());
-            return DrainEvent.newBuilder()
+            DrainEvent event = DrainEvent.newBuilder()
                     .setFinal(true)
                     .setUnsavedTotal(1)
                     .addUnsaved(DrainEvent.Unsaved.newBuilder()
                             .setName("this node's content")
                             .setReason(FileProblem.describe(e)))
                     .build();
+            return new Handover.Outcome(event, true, false, changes);
         }
     }
 
-    private synchronized void finish(DrainEvent outcome) {
+    private synchronized void finish(Handover.Outcome outcome) {
         result = outcome;
-        latest = DrainEvent.getDefaultInstance();
-        isDue = false;
-        attempts++;
+        latest = outcome.event().toBuilder().clearFinal().clearUnsaved().build();
+        finished++;
         notifyAll();
     }
 
     /**
-     * Returns the final event of the running attempt. If none is running and the last one has failed, it starts another.
+     * Returns the final event of an attempt that begins after this call. An earlier one may have missed content.
      *
-     * @param confirms whether it also starts another after a success, since this node and the others may have changed
+     * @param holdsNode whether to keep trying, until the timeout, while content without an origin has no other copy
+     * @throws CancellationException if this is closed meanwhile
      */
-    DrainEvent await(boolean confirms, Duration timeout, Consumer<DrainEvent> progress) throws InterruptedException {
-        long before;
-        synchronized (this) {
-            if (!isDue && !confirms && !hasFailed()) {
-                return result;
-            }
-            before = attempts;
-            isDue = true;
-            notifyAll();
-        }
+    DrainEvent await(BooleanSupplier holdsNode, Duration timeout, Consumer<DrainEvent> progress)
+            throws InterruptedException {
         Deadline end = OtherMembers.after(timeout);
-        while (!awaitTick(before)) {
+        long first = request();
+        Deadline retry = OtherMembers.after(Duration.ofSeconds(RETRY_SECONDS_MIN));
+        while (true) {
+            Optional<Handover.Outcome> outcome = awaitTick(first);
+            if (outcome.isPresent()
+                    && (!outcome.get().leavesOriginal() || !holdsNode.getAsBoolean() || end.isExpired())) {
+                return outcome.get().event();
+            }
             if (end.isExpired()) {
                 throw Cordon.refusal("the handover is still running: wait again, or raise --timeout");
             }
+            if (outcome.isPresent() && retry.isExpired()) {
+                retryIfIdle();
+                retry = OtherMembers.after(Duration.ofSeconds(RETRY_SECONDS_MIN));
+            }
             progress.accept(latest);
         }
-        return result;
     }
 
-    /** Returns whether another attempt has ended. */
+    /** Makes another attempt due, and returns its number. */
+    private synchronized long request() {
+        isDue = true;
+        notifyAll();
+        return begun + 1;
+    }
+
+    private synchronized void retryIfIdle() {
+        isDue |= begun == finished;
+    }
+
+    /** Returns the last outcome, if the attempt with this number has ended. */
     @SuppressWarnings("WaitNotInLoop") // the caller has the loop
-    private synchronized boolean awaitTick(long before) throws InterruptedException {
-        if (attempts == before) {
+    private synchronized Optional<Handover.Outcome> awaitTick(long attempt) throws InterruptedException {
+        if (finished < attempt || result.hasFailed()) {
             wait(TICK_MILLIS);
         }
         if (isClosed) {
-            throw Cordon.refusal(
-                    "the handover was cancelled, because the node was uncordoned or the daemon is stopping");
+            throw new CancellationException();
         }
-        return attempts > before;
+        return finished < attempt ? Optional.empty() : Optional.of(result);
     }
 
     List<Problem> problems() {
-        return result.getUnsavedList().stream()
+        return result.event().getUnsavedList().stream()
                 .limit(1)
                 .map(item -> new Problem(
                         "handover-incomplete",

@@ -1,5 +1,6 @@
 package ringpull.api.admin;
 
+import io.grpc.Deadline;
 import io.grpc.Status;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -73,7 +74,7 @@ public final class Drain {
                 WholeFile.write(marker, "", _ -> {});
             }
             ring.setDrained(true);
-            return handOver("", timeout, progress);
+            return handOver("", timeout, progress).event();
         } finally {
             turn.release();
         }
@@ -87,14 +88,29 @@ public final class Drain {
     }
 
     /**
-     * Runs one handover. That of a cordon may run beside that of a drain.
+     * Hands over until nothing has been added meanwhile. The handover of a cordon may run beside that of a drain.
      *
      * @param cordon the id of this node's cordon, or empty for a drain
      */
-    DrainEvent handOver(String cordon, Duration timeout, Consumer<DrainEvent> progress)
+    Handover.Outcome handOver(String cordon, Duration timeout, Consumer<DrainEvent> progress)
             throws IOException, InterruptedException {
-        DrainEvent result = new Handover(ring, others, store, published.get(), records, cordon, timeout, progress)
-                .run(names.holdings(), blob -> blob.sizeBytes() > 0 && !isWithheld.test(blob.digest()));
+        Deadline end = OtherMembers.after(timeout);
+        DrainEvent result = DrainEvent.getDefaultInstance();
+        Handover.Outcome outcome;
+        do {
+            outcome = new Handover(
+                            ring,
+                            others,
+                            store,
+                            published.get(),
+                            records,
+                            cordon,
+                            end,
+                            result.getCopiedBytes(),
+                            progress)
+                    .run(names, blob -> blob.sizeBytes() > 0 && !isWithheld.test(blob.digest()));
+            result = outcome.event();
+        } while (outcome.isOutdated() && !end.isExpired());
         String success = cordon.isEmpty() ? "drained" : "handed over";
         String failure = cordon.isEmpty() ? "drain failed" : "handover failed";
         log.info(
@@ -103,7 +119,12 @@ public final class Drain {
                 result.getSafeBytes(),
                 result.getTotalBytes(),
                 result.getUnsavedTotal());
-        return result;
+        return outcome;
+    }
+
+    /** See {@link Handover.Outcome#changes}. */
+    long changes() {
+        return store.names().changes();
     }
 
     /** Returns whether the node was drained. */

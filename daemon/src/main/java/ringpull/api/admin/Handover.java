@@ -3,7 +3,6 @@ package ringpull.api.admin;
 import com.google.common.collect.Iterators;
 import io.grpc.Deadline;
 import java.io.IOException;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -20,6 +19,7 @@ import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import ringpull.catalog.name.Holdings;
+import ringpull.catalog.name.NameRecorder;
 import ringpull.catalog.publish.PublishedNames;
 import ringpull.cluster.home.HomeAnswers;
 import ringpull.cluster.ring.Holders;
@@ -34,10 +34,14 @@ import ringpull.core.blob.Chunk;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.Reference;
 import ringpull.core.limits.Tasks;
+import ringpull.store.BlobOrigins;
 import ringpull.store.BlobSummary;
 import ringpull.store.FileBlobStore;
+import ringpull.store.NamedContent;
+import ringpull.store.Names;
 import ringpull.store.PinOwner;
 import ringpull.store.Pins;
+import ringpull.store.StoredBlob;
 import ringpull.v1.DrainEvent;
 import ringpull.v1.MissedNode;
 import ringpull.v1.TakeRequest;
@@ -50,6 +54,7 @@ final class Handover {
     private static final int BATCHES_AT_ONCE = 4;
     private static final int MEMBERS_TRIED_MAX = 8;
     private static final int UNSAVED_NAMED_MAX = 1_000;
+    private static final String TIMED_OUT = "the timeout has passed: run drain again, or raise --timeout";
 
     /** About this many blobs are planned and delivered before the next ones are read. */
     private static final int WINDOW_BLOBS = 16_384;
@@ -66,19 +71,35 @@ final class Handover {
     private final String cordon;
     private final Consumer<DrainEvent> progress;
     private final Set<MemberId> staying;
+    private final long changes;
 
     /** This and the following fields are guarded by the monitor. */
     private final DrainEvent.Builder figures = DrainEvent.newBuilder();
 
     private final Map<Digest, Member> takers = new HashMap<>();
     private final Set<Digest> unsaved = new HashSet<>();
-    private final List<Taken> unpinned = new ArrayList<>();
+    private final List<Taken> deliveries = new ArrayList<>();
     private final List<DrainEvent.Unsaved> failures = new ArrayList<>();
 
-    private record Taken(String description, List<Digest> blobs, Member by) {}
+    private boolean leavesOriginal;
+
+    private record Taken(String description, NamedContent.Kind kind, List<Digest> blobs, Member by) {}
+
+    /**
+     * @param event the final one
+     * @param leavesOriginal whether content without an origin may have no other copy
+     * @param isOutdated whether content was added, published or pinned meanwhile, which needs another attempt
+     * @param changes the value of {@link Names#changes} that the attempt covers
+     */
+    record Outcome(DrainEvent event, boolean leavesOriginal, boolean isOutdated, long changes) {
+        boolean hasFailed() {
+            return event.getUnsavedTotal() > 0;
+        }
+    }
 
     /**
      * @param cordon the id of this node's cordon, or empty for a drain
+     * @param copiedBytes what earlier attempts of the same command have copied
      * @param progress is called from one thread at a time
      */
     Handover(
@@ -88,14 +109,17 @@ final class Handover {
             PublishedNames published,
             RecordTransfer records,
             String cordon,
-            Duration timeout,
+            Deadline end,
+            long copiedBytes,
             Consumer<DrainEvent> progress) {
         this.ring = ring;
         this.others = others;
         this.store = store;
         this.published = published;
         this.records = records;
-        this.end = OtherMembers.after(timeout);
+        this.end = end;
+        figures.setCopiedBytes(copiedBytes);
+        this.changes = store.names().changes();
         this.progress = progress;
         this.cordon = cordon;
         this.staying = new HashSet<>(staying(ring));
@@ -119,7 +143,8 @@ final class Handover {
     }
 
     /** @param isWorthSaving selects the blobs to hand over */
-    DrainEvent run(Holdings holdings, Predicate<BlobSummary> isWorthSaving) throws IOException, InterruptedException {
+    Outcome run(NameRecorder names, Predicate<BlobSummary> isWorthSaving) throws IOException, InterruptedException {
+        Holdings holdings = names.holdings();
         // Small blobs without a name are cached answers, which go with their records.
         Predicate<BlobSummary> isWanted =
                 isWorthSaving.and(blob -> blob.sizeBytes() > HomeAnswers.SMALL_BYTES || holdings.isNamed(blob));
@@ -136,26 +161,45 @@ final class Handover {
         while (rest.hasNext()) {
             each(withoutNames(rest.next()), BATCHES_AT_ONCE, this::deliver);
         }
-        each(unpinned, BATCHES_AT_ONCE, this::confirm); // a later batch may have displaced an earlier one
         new RecordHandover(ring, others, records, end)
                 .run(takers, blob -> isWorthSaving.test(blob.summary()))
-                .ifPresent(why -> failed("the records by which other nodes find models and URLs", List.of(), why));
+                .ifPresent(why -> failed("the records by which other nodes find models and URLs", 0, why));
         for (String name : published.handOver(() -> !end.isExpired())) {
-            failed("the record of " + name, List.of(), "no other node has confirmed it: see ringpull members");
+            failed("the record of " + name, 0, "no other node has confirmed it: see ringpull members");
         }
-        return result();
+        each(deliveries, BATCHES_AT_ONCE, this::confirm); // a member may have evicted its batch since, or died
+
+        // Libraries, imported images and a running add store blobs without a record.
+        return result(hasChanged()
+                || store.blobs()
+                        .filter(isWanted)
+                        .filter(this::isUntried)
+                        .anyMatch(blob -> isAdded(blob) && holders(blob).isEmpty()));
     }
 
-    /** Pinned names come first, then names with a last copy, each as a whole. */
+    private boolean hasChanged() {
+        return store.names().changes() != changes;
+    }
+
+    private boolean isAdded(BlobSummary blob) {
+        return store.find(blob.digest())
+                .filter(stored -> stored.sources().contains(StoredBlob.ADDED))
+                .isPresent();
+    }
+
+    /** Pinned names and added files come first, then other names with a last copy, each as a whole. */
     private void deliverNames(Holdings holdings, Predicate<BlobSummary> isWorthSaving)
             throws IOException, InterruptedException {
         Set<String> pinned = store.pins().all().stream()
                 .filter(CordonPins::isHandedOver)
                 .map(pin -> pin.content().id())
                 .collect(Collectors.toSet());
+        Predicate<NamedContent> isPinned = header -> pinned.contains(header.id());
+        Predicate<NamedContent> isFiles = header -> header.kind() == NamedContent.Kind.FILES;
         Iterator<Holdings.Entry> entries = Iterators.concat(
-                holdings.entries(header -> pinned.contains(header.id())).iterator(),
-                holdings.entries(header -> !pinned.contains(header.id())).iterator());
+                holdings.entries(isPinned).iterator(),
+                holdings.entries(isPinned.negate().and(isFiles)).iterator(),
+                holdings.withHidden(isPinned.or(isFiles).negate()).iterator());
         List<HandoverBatch> window = new ArrayList<>();
         int parts = 0;
         while (entries.hasNext()) {
@@ -274,6 +318,9 @@ final class Handover {
     }
 
     private void deliver(HandoverBatch batch) {
+        if (!batch.isKept() && hasChanged()) {
+            return; // a new checkpoint must not wait for the cache, which the next attempt covers
+        }
         TakeRequest request = request(batch);
 
         List<String> reasons = new ArrayList<>();
@@ -297,22 +344,22 @@ final class Handover {
         String why = reasons.isEmpty()
                 ? "no other node is available"
                 : reasons.stream().limit(2).collect(Collectors.joining("; "));
-        boolean isDivided =
-                !batch.content().name().isEmpty() && !TakePieces.fitsOneMessage(request) && !end.isExpired();
+        boolean isDivided = !batch.content().name().isEmpty()
+                && (batch.content().isHidden() || !TakePieces.fitsOneMessage(request))
+                && !end.isExpired();
         if (isDivided) {
-            // Earlier releases take no list of this length, and several members together may have space for it.
+            // Earlier releases take neither a hidden name nor a long list, and several members may have space together.
             HandoverBatch.of(batch.blobs(), cordon).forEach(this::deliver);
         }
         if (!isDivided || batch.isKept()) {
-            failed(
-                    batch.description(),
-                    batch.blobs(),
-                    end.isExpired() ? "the timeout has passed: run drain again, or raise --timeout" : why);
+            failed(batch.description(), batch.content().kind(), batch.blobs(), why);
         }
     }
 
     private Optional<MissedNode> take(Member member, TakeRequest request) {
-        return others.take(member, end, request, this::copied);
+        return end.isExpired()
+                ? Optional.of(OtherMembers.missed(member.name(), "timeout", TIMED_OUT))
+                : others.take(member, end, request, this::copied);
     }
 
     private synchronized void copied(long bytes) {
@@ -325,12 +372,11 @@ final class Handover {
      * keeps serving.
      */
     private synchronized void delivered(HandoverBatch batch, Member member) {
-        if (!batch.isKept()) {
-            unpinned.add(new Taken(
-                    batch.description(),
-                    batch.blobs().stream().map(BlobSummary::digest).toList(),
-                    member));
-        }
+        deliveries.add(new Taken(
+                batch.description(),
+                batch.content().kind(),
+                batch.blobs().stream().map(BlobSummary::digest).toList(),
+                member));
         for (BlobSummary blob : batch.blobs()) {
             if (takers.put(blob.digest(), member) == null) {
                 figures.setSafeBytes(figures.getSafeBytes() + blob.sizeBytes());
@@ -343,34 +389,54 @@ final class Handover {
     }
 
     private void confirm(Taken delivery) {
+        if (hasChanged()) {
+            return;
+        }
         List<BlobSummary> blobs = delivery.blobs.stream()
                 .flatMap(digest -> store.summary(digest).stream())
                 .toList();
         HandoverBatch.of(blobs, cordon).stream()
-                .takeWhile(_ -> !end.isExpired())
                 .flatMap(batch -> take(
                         delivery.by, batch.request(store).setCheckOnly(true).build())
                         .stream())
                 .findFirst()
-                .filter(_ -> !end.isExpired())
-                .ifPresent(missed -> failed(delivery.description, blobs, missed.getNode() + ": " + missed.getDetail()));
+                .ifPresent(missed -> failed(
+                        delivery.description, delivery.kind, blobs, missed.getNode() + ": " + missed.getDetail()));
     }
 
-    private synchronized void failed(String description, List<BlobSummary> blobs, String reason) {
+    private synchronized void failed(
+            String description, NamedContent.Kind kind, List<BlobSummary> blobs, String reason) {
         blobs.forEach(blob -> unsaved.add(blob.digest()));
+        // The file list of a model has no origin of its own, but the hub can replace it.
+        leavesOriginal = leavesOriginal
+                || blobs.stream()
+                        .anyMatch(blob -> kind == NamedContent.Kind.FILES
+                                ? store.find(blob.digest())
+                                        .filter(stored -> !BlobOrigins.hasOrigin(stored))
+                                        .isPresent()
+                                : isAdded(blob));
+        failed(
+                description,
+                blobs.stream().mapToLong(BlobSummary::sizeBytes).sum(),
+                end.isExpired() ? TIMED_OUT : reason);
+    }
+
+    private synchronized void failed(String description, long sizeBytes, String reason) {
         figures.setUnsavedTotal(figures.getUnsavedTotal() + 1);
         if (failures.size() < UNSAVED_NAMED_MAX) {
             failures.add(DrainEvent.Unsaved.newBuilder()
                     .setName(description)
-                    .setSizeBytes(
-                            blobs.stream().mapToLong(BlobSummary::sizeBytes).sum())
+                    .setSizeBytes(sizeBytes)
                     .setReason(reason)
                     .build());
         }
     }
 
     /** What could not be saved stays available to the other members for as long as this node runs. */
-    private synchronized DrainEvent result() {
+    private synchronized Outcome result(boolean isOutdated) {
+        if (isOutdated) {
+            failed("content that was added meanwhile", 0, "stop the jobs that add content, and run drain again");
+        }
         unsaved.stream().flatMap(digest -> store.summary(digest).stream()).forEach(blob -> {
             if (takers.containsKey(blob.digest())) {
                 figures.setSafeBytes(figures.getSafeBytes() - blob.sizeBytes());
@@ -378,10 +444,14 @@ final class Handover {
             ring.hold(blob.digest(), blob.sizeBytes());
         });
         // Blobs may have arrived or been evicted since the total was computed.
-        if (unsaved.isEmpty()) {
+        if (unsaved.isEmpty() && !isOutdated) {
             figures.setTotalBytes(figures.getSafeBytes());
         }
-        return figures.addAllUnsaved(failures).setFinal(true).build();
+        return new Outcome(
+                figures.addAllUnsaved(failures).setFinal(true).build(),
+                leavesOriginal || isOutdated,
+                isOutdated,
+                changes);
     }
 
     static <T> void each(List<T> items, int atOnce, Consumer<T> work) throws InterruptedException {
