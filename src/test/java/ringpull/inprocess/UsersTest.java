@@ -350,6 +350,7 @@ class UsersTest extends HubRingFixture {
             String url = "http://" + web.host() + "/data.bin";
             web.file = WEIGHTS;
             node.ringpull("pull", url, "--to=" + temp + "/a");
+            assertThat(NamesTest.names(node)).containsExactly(url);
             node.ringpull("pull", url + "?signature=secret", "--to=" + temp + "/b");
             assertThat(node.storedFile(Digest.of(WEIGHTS))).exists();
 
