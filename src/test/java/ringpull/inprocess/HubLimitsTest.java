@@ -3,14 +3,18 @@ package ringpull.inprocess;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.net.http.HttpResponse;
+import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.Future;
 import java.util.concurrent.Semaphore;
 import org.junit.jupiter.api.Test;
 import ringpull.core.blob.Digest;
+import ringpull.core.limits.Tasks;
 import ringpull.core.limits.Timeouts;
 import ringpull.core.limits.Wait;
 import ringpull.origin.OriginContract;
 import ringpull.origin.hub.ModelHub;
+import ringpull.transport.Await;
 
 /** The requests that a ring sends to the hub, and what happens at the hub's rate limit. */
 class HubLimitsTest extends HubRingFixture {
@@ -118,5 +122,22 @@ class HubLimitsTest extends HubRingFixture {
         assertThat(header(head, "etag")).contains(ModelHub.gitName(CONFIG));
         assertThat(node.send("GET", AT_COMMIT + "config.json").body()).isEqualTo(CONFIG);
         assertThat(hub.count("GET")).isEqualTo(1);
+    }
+
+    @Test
+    void aLoaderDoesNotWaitForeverForASilentStorage() throws Exception {
+        LocalNode node = grow(1).getFirst();
+        String file = AT_COMMIT + "weights/model.safetensors";
+        node.send("HEAD", file);
+        hub.silenceStorage();
+
+        Future<HttpResponse<byte[]>> load = ring.inBackground(() -> node.send("GET", file));
+        Await.until("the load ends", () -> {
+            boolean hasEnded = Tasks.tryWithin(Duration.ofSeconds(1), load).isPresent();
+            ring.clock().advance(Wait.LOADER_STALL);
+            return hasEnded;
+        });
+
+        assertThat(header(load.get(), "X-Error-Message")).contains("no source has sent data");
     }
 }

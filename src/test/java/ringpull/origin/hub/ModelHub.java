@@ -18,6 +18,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -65,6 +66,7 @@ public final class ModelHub implements AutoCloseable {
     private volatile boolean gated;
     private volatile int refusal;
     private volatile boolean cut;
+    private volatile boolean isSilent;
     private volatile int wrongByte = -1;
     private final AtomicInteger wrongAnswers = new AtomicInteger();
     private volatile boolean listsArePublic;
@@ -200,6 +202,11 @@ public final class ModelHub implements AutoCloseable {
         wrongByte = offset;
     }
 
+    /** From now on the storage accepts requests, and never answers. */
+    public void silenceStorage() {
+        isSilent = true;
+    }
+
     /** Method and path of what the hub itself was asked. */
     public List<String> requests() {
         return requests;
@@ -301,6 +308,13 @@ public final class ModelHub implements AutoCloseable {
     }
 
     private void store(HttpExchange exchange) throws IOException {
+        if (isSilent) {
+            try {
+                new CountDownLatch(1).await();
+            } catch (InterruptedException e) {
+                return; // the hub is closed
+            }
+        }
         if (storageRefusal != 0) {
             exchange.sendResponseHeaders(storageRefusal, -1);
             return;

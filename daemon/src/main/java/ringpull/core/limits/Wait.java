@@ -257,6 +257,8 @@ public enum Wait {
 
     /** The next byte for lazy-pulling and model hub clients, which time out after five to ten seconds. */
     LAZY_CLIENT(ofSeconds(4)),
+    /** The next chunk of a download that a model loader waits for. The keep-alive disables the loader's own timeout. */
+    LOADER_STALL(ofMinutes(5)),
     /** The longest that load may delay response headers. containerd waits 30 s for them. */
     CLIENT_HEADERS(ofSeconds(27)),
     /** The least wait for the store or a keep-alive piece. Only tests with very short client timeouts need one. */

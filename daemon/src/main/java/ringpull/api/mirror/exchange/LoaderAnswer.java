@@ -6,6 +6,7 @@ import java.security.MessageDigest;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
 import ringpull.core.blob.BlobFile;
 import ringpull.core.blob.ByteRange;
 import ringpull.core.blob.Chunk;
@@ -13,6 +14,7 @@ import ringpull.core.blob.Digest;
 import ringpull.core.blob.FileVersion;
 import ringpull.core.blob.Reason;
 import ringpull.core.files.FileProblem;
+import ringpull.core.limits.Wait;
 import ringpull.fetch.Blobs;
 import ringpull.fetch.Delivery;
 import ringpull.fetch.Fetch;
@@ -21,7 +23,7 @@ import ringpull.fetch.range.PartStream;
 
 /**
  * Sends a file to a model loader after the whole file is verified. A loader checks no hash, and many keep what they have received
- * and append to it later, so an aborted response would not protect them. The response waits for as long as the download runs.
+ * and append to it later, so an aborted response would not protect them. The response waits for as long as the download advances.
  */
 final class LoaderAnswer {
     /** A blob is requested again if it is wrong, damaged, was evicted, or does not fit into the store. */
@@ -139,11 +141,24 @@ final class LoaderAnswer {
         return Optional.of(wanted.unknown(reason, detail));
     }
 
-    private static boolean awaitStored(Fetch fetch) throws InterruptedException {
+    private boolean awaitStored(Fetch fetch) throws Refusal, InterruptedException {
         fetch.willRead();
         CountDownLatch ended = new CountDownLatch(1);
         try (var _ = FetchChanges.onEnd(fetch, ended::countDown)) {
-            ended.await();
+            long received = -1;
+            long advancedNanos = 0;
+            while (!ended.await(1, TimeUnit.SECONDS)) {
+                long now = context.timeouts().clock().getAsLong();
+                // A complete file is being verified, which has no time limit.
+                if (fetch.receivedBytes() != received || received == loader.sizeBytes()) {
+                    received = fetch.receivedBytes();
+                    advancedNanos = now;
+                } else if (now - advancedNanos > context.timeouts().nanos(Wait.LOADER_STALL)) {
+                    throw wanted.unknown(
+                            Reason.STALLED,
+                            "no source has sent data for minutes: see ringpull trace " + wanted.digest());
+                }
+            }
         }
         return fetch.state() == Fetch.State.VERIFIED;
     }

@@ -24,6 +24,9 @@ import ringpull.fetch.Fetch;
 final class LoaderBody implements AutoCloseable {
     private static final int PIECE_BYTES = 8 << 10;
 
+    /** One request to the origin brings this much, which serves for several pieces. */
+    private static final int READ_BYTES = 64 << 10;
+
     /** A piece is at most this fraction of the remaining bytes, so that they last. */
     private static final int PIECES_MIN = 256;
 
@@ -50,7 +53,7 @@ final class LoaderBody implements AutoCloseable {
     /** The loader has received keep-alive bytes that differ from the verified file. */
     static final class WrongBytes extends IOException {
         WrongBytes() {
-            super("the keep-alive bytes sent to a client differ from the verified blob");
+            super("a model loader has received wrong keep-alive bytes: delete its partial file");
         }
     }
 
@@ -136,7 +139,7 @@ final class LoaderBody implements AutoCloseable {
     private void sendPiece(boolean isFirst) throws ClientGone, InterruptedException {
         ByteRange rest = selection.bytes().from(selection.bytes().offset() + earlyBytes);
         if (!unsent.hasRemaining() && rest.length() > 1) {
-            unsent = read(rest.upTo(Math.min(rest.offset() + PIECE_BYTES, rest.end() - 1)))
+            unsent = read(rest.upTo(Math.min(rest.offset() + READ_BYTES, rest.end() - 1)))
                     .orElse(unsent);
         }
         if (stopped.getCount() == 0 || (isFirst && !unsent.hasRemaining())) {
