@@ -2,7 +2,9 @@
  * A read-only FUSE view of the files in the working directory. The kernel keeps a file's pages until its size or mtime changes.
  *   stalefs -f -o subtype=NAME MOUNT_POINT
  * Each read creates the file "read" if the file "grows" exists, as a writer would who is still adding files.
+ * Direct reads fail if the file "buffered" exists.
  */
+#define _GNU_SOURCE
 #define FUSE_USE_VERSION 31
 #include <dirent.h>
 #include <errno.h>
@@ -31,6 +33,7 @@ static int on_readdir(const char *path, void *buffer, fuse_fill_dir_t fill, off_
 
 static int on_read(const char *path, char *buffer, size_t length, off_t offset, struct fuse_file_info *file) {
   if (!faccessat(folder, "grows", F_OK, 0)) mknodat(folder, "read", S_IFREG | 0644, 0);
+  if (file->flags & O_DIRECT && !faccessat(folder, "buffered", F_OK, 0)) return -EINVAL;
   int number = openat(folder, path + 1, O_RDONLY);
   ssize_t bytes = pread(number, buffer, length, offset);
   close(number);

@@ -79,6 +79,17 @@ class FuseSharesTest extends MountFixture {
     }
 
     @Test
+    void aFileSystemThatRefusesDirectReadsGivesTheNewBytes() throws Exception {
+        LocalNode node = nodeWithShare("other");
+        Files.createFile(export.resolve("buffered"));
+        write(NEW);
+
+        node.ringpull("pull", "--to", temp + "/to", "file://" + share + "/weights");
+
+        assertThat(temp.resolve("to/weights")).hasBinaryContent(NEW);
+    }
+
+    @Test
     void addDoesNotPublishOldPages() throws Exception {
         LocalNode node = nodeWithShare("other");
         write(NEW);
@@ -103,6 +114,9 @@ class FuseSharesTest extends MountFixture {
             assertThat(refused.exitCode()).isOne();
             assertThat(refused.err()).contains("fuse.rclone", "pull --to");
         }
+        assertThat(node.run("pull", "--to", temp + "/other", "--sha256", "0".repeat(64), name + "/weights")
+                        .exitCode())
+                .isEqualTo(2);
         assertThat(node.fromOrigin()).isZero();
     }
 

@@ -308,7 +308,9 @@ class ObjectStoresTest extends LocalRingFixture {
                 .more("[prefetch]\nmodels = ['" + FOLDER + "']\n[[registry]]\nname = '" + store.host() + "'"));
 
         Await.until("it reports the change", () -> node.run("status").out().contains(FOLDER + "b"));
-        assertThat(folders(node)).isEmpty();
+        assertThat(folders(node)).map(folder -> folder.path("kind").asText()).containsExactly("hidden");
+        assertThat(node.ringpull("rm", FOLDER, "--json").json().findValuesAsText("blobs"))
+                .containsExactly("1");
     }
 
     /** With the smaller store, the last file is downloaded while it is written. */
@@ -410,8 +412,11 @@ class ObjectStoresTest extends LocalRingFixture {
         pull(node, 0, FOLDER);
         store.rule = _ -> "403 AccessDenied";
 
-        Ran ran = node.ringpull("pin", FOLDER);
+        Ran ran = node.run("pin", FOLDER);
 
+        assertThat(ran.exitCode())
+                .as("no listing says that they are one version")
+                .isEqualTo(3);
         assertThat(ran.out()).contains("pinned " + FOLDER + "a");
         assertThat(ran.err()).contains("pinned the version on this node, because the pull failed");
     }

@@ -109,6 +109,18 @@ final class PinCommand extends ControlCommand {
         notPulled.ifPresent(e ->
                 err().println("ringpull: pinned the version on this node, because the pull failed: " + e.getMessage()));
         print(this, "pinned", reply);
+        if (notPulled.isPresent()
+                && reference instanceof Reference.S3 objects
+                && (objects.key().isEmpty() || objects.key().endsWith("/"))
+                && reply.getEntriesList().stream()
+                        .noneMatch(entry -> entry.getName()
+                                .equals(Reference.S3
+                                        .of(objects.bucket(), objects.key())
+                                        .text()))) {
+            err().println("ringpull: these single files may be incomplete, or of several versions:"
+                    + " pin the folder again when it can be listed");
+            return ExitCode.ACTION_NEEDED;
+        }
         // A model's record has only the files that were requested, so more may be missing.
         return notPulled
                         .filter(e -> reference instanceof Reference.Model || e.is(Reason.UNSIGNED))

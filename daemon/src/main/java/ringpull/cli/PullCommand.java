@@ -421,6 +421,9 @@ final class PullCommand extends ControlCommand {
         if (sha256.isWanted() && all.size() > 1) {
             throw new CommandFailed(ExitCode.WRONG_USAGE, "--sha256 belongs to a single URL");
         }
+        for (PullTarget one : all) {
+            var _ = sha256.digest(one); // a direct copy would ignore it
+        }
         return files.applyTo(all, to.isWanted());
     }
 

@@ -91,6 +91,8 @@ public interface BlobStore extends AutoCloseable {
     /** The pins that outlast a command. */
     Pins pins();
 
+    Names names();
+
     /** Registers a listener for changes to the set of complete blobs. Calls are ordered and never concurrent. */
     void listen(Listener listener);
 

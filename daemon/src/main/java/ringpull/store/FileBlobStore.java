@@ -388,6 +388,7 @@ public abstract class FileBlobStore implements BlobStore {
         return lastingPins;
     }
 
+    @Override
     public final Names names() {
         return namedContent;
     }

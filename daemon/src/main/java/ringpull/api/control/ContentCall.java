@@ -441,11 +441,14 @@ final class ContentCall {
                     e.getCause() instanceof StoreFull ? Reason.STORE_FULL : Reason.STORE_FAILED,
                     String.valueOf(e.getMessage()));
         } catch (OriginException e) {
-            String advice = e instanceof OriginException.Denied
-                    ? ": check the credentials, and that they have not expired"
-                    : "";
-            throw new ImageFailed(e.reason(), e.getMessage() + advice);
+            throw failed(e);
         }
+    }
+
+    static ImageFailed failed(OriginException e) {
+        String advice =
+                e instanceof OriginException.Denied ? ": check the credentials, and that they have not expired" : "";
+        return new ImageFailed(e.reason(), e.getMessage() + advice);
     }
 
     private Images.Pulled pullAndName(RemoteFile file, String name, Optional<Digest> digest)

@@ -28,10 +28,7 @@ final class UrlVersions {
                     .build();
         } catch (OriginException e) {
             granted.take(contents.getId()).resolved().close();
-            String advice = e instanceof OriginException.Denied
-                    ? ": check the credentials, and that they have not expired"
-                    : "";
-            throw new ImageFailed(e.reason(), e.getMessage() + advice);
+            throw ContentCall.failed(e);
         }
     }
 }

@@ -48,6 +48,7 @@ public final class Descriptor implements AutoCloseable {
 
     private final int number;
     private boolean closed;
+    private boolean mayReadDirectly = true;
 
     Descriptor(int number) {
         this.number = number;
@@ -280,20 +281,40 @@ public final class Descriptor implements AutoCloseable {
      * set, also for other processes that have this descriptor.
      */
     public void fillUncached(ByteBuffer buffer, long offset) throws IOException {
-        if (Libc.INSTANCE.fcntl(number, SET_FLAGS, direct(System.getProperty("os.arch"))) != 0) {
+        if (!setDirect(true) || !fillDirectly(buffer, offset)) {
+            var _ = setDirect(false);
             fill(buffer, offset);
-            return;
         }
+    }
+
+    /** Returns whether O_DIRECT is set. Once it is cleared, it stays so, because other threads may be reading without alignment. */
+    private synchronized boolean setDirect(boolean isWanted) {
+        mayReadDirectly &= isWanted;
+        return Libc.INSTANCE.fcntl(number, SET_FLAGS, mayReadDirectly ? direct(System.getProperty("os.arch")) : 0) == 0
+                && mayReadDirectly;
+    }
+
+    /** False if the read is refused. The CIFS client of older kernels does so, although it accepts the flag. */
+    private boolean fillDirectly(ByteBuffer buffer, long offset) throws IOException {
         int start = (int) (offset % ALIGNMENT_BYTES);
         int end = start + buffer.remaining();
         try (Arena arena = Arena.ofConfined()) {
             ByteBuffer aligned = arena.allocate(
                             (long) Math.ceilDiv(end, ALIGNMENT_BYTES) * ALIGNMENT_BYTES, ALIGNMENT_BYTES)
                     .asByteBuffer();
-            while (aligned.position() < end && read(aligned, offset - start + aligned.position()) > 0) {
-                // A read may be short.
+            long read = -1;
+            while (aligned.position() < end && read != 0) {
+                read = Libc.INSTANCE.pread(number, aligned, aligned.remaining(), offset - start + aligned.position());
+                if (read >= 0) {
+                    aligned.position(aligned.position() + (int) read);
+                } else if (Errno.last() == Errno.EINVAL) {
+                    return false;
+                } else if (Errno.last() != Errno.EINTR) {
+                    throw Errno.failure("cannot read at byte " + offset);
+                }
             }
             buffer.put(aligned.slice(start, Math.clamp(aligned.position(), start, end) - start));
+            return true;
         }
     }
 

@@ -25,6 +25,7 @@ import ringpull.origin.s3.S3Session;
 import ringpull.origin.url.RemoteFile;
 import ringpull.store.BlobStore;
 import ringpull.store.NamedContent;
+import ringpull.store.Names;
 import ringpull.store.PinOwner;
 import ringpull.store.StoreFull;
 
@@ -78,9 +79,25 @@ final class BucketFolder {
         return missingBytes;
     }
 
-    /** @param owner pins the files */
-    NamedContent download(PinOwner owner, Pace pace) throws IOException, InterruptedException {
+    /**
+     * @param owner pins the files
+     * @param names records the files of a failed download, so that {@code rm} finds them
+     */
+    NamedContent download(PinOwner owner, Names names, Pace pace) throws IOException, InterruptedException {
         List<NamedContent.Part> parts = new ArrayList<>();
+        try {
+            downloadAll(owner, pace, parts);
+        } catch (IOException | InterruptedException e) {
+            if (!parts.isEmpty()) {
+                names.record(new NamedContent(name, NamedContent.Kind.HIDDEN, version(), parts, Instant.now()));
+            }
+            throw e;
+        }
+        return new NamedContent(name, NamedContent.Kind.URL, version(), parts, Instant.now());
+    }
+
+    private void downloadAll(PinOwner owner, Pace pace, List<NamedContent.Part> parts)
+            throws IOException, InterruptedException {
         for (S3Objects.File file : files) {
             pace.await(file.sizeBytes());
             try {
@@ -92,7 +109,6 @@ final class BucketFolder {
         if (!S3Objects.version(list()).equals(version())) {
             throw new IOException("it changed during the download, which is repeated in a few minutes");
         }
-        return new NamedContent(name, NamedContent.Kind.URL, version(), parts, Instant.now());
     }
 
     private NamedContent.Part download(S3Objects.File file, PinOwner owner)

@@ -216,7 +216,8 @@ public final class Prefetch implements AutoCloseable {
             if (content == null || !content.version().equals(folder.version()) || !isHere(name)) {
                 contents.remove(name);
                 makeSpace(name, Optional.ofNullable(content), folder.pinStored(store, owner), owner);
-                NamedContent named = folder.download(owner, bytes -> turn.await(bytes, why -> waiting = why));
+                NamedContent named =
+                        folder.download(owner, store.names(), bytes -> turn.await(bytes, why -> waiting = why));
                 store.pins().pin(PinOwner.Kind.PREFETCH, name, named);
                 contents.put(name, Content.of(named));
                 log.info("[prefetch] {} is complete", name);
