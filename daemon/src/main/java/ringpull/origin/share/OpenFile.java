@@ -85,7 +85,8 @@ final class OpenFile implements AutoCloseable {
     }
 
     private IOException changed() {
-        return new IOException(path + " changed during the pull: pull it again when its writer has closed it");
+        return new IOException(path + " changed during the pull: pull it again when its writer has closed it,"
+                + " and empty the folder of --to first, unless it is --atomic");
     }
 
     <T> T await(Future<T> call) throws IOException {

@@ -47,7 +47,9 @@ public record ListedFile(Path path, String name, FileStatus status, Consistency 
     void checkUnchanged(Descriptor file) throws IOException {
         if (!FileStatus.of(file).equals(status)) {
             throw new CommandFailed(
-                    ExitCode.FAILED, path + " changed during the pull: pull it again when its writer has closed it");
+                    ExitCode.FAILED,
+                    path + " changed during the pull: pull it again when its writer has closed it,"
+                            + " and empty the folder of --to first, unless it is --atomic");
         }
     }
 

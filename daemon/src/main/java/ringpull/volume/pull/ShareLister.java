@@ -71,7 +71,8 @@ public final class ShareLister extends SimpleFileVisitor<Path> {
         if (!list(name, filter).equals(listed)) {
             throw new CommandFailed(
                     ExitCode.FAILED,
-                    name.path() + " changed during the pull: pull it again when its writer has finished");
+                    name.path() + " changed during the pull: pull it again when its writer has finished,"
+                            + " and empty the folder of --to first, unless it is --atomic");
         }
     }
 

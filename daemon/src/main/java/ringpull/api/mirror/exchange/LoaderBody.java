@@ -95,6 +95,10 @@ final class LoaderBody implements AutoCloseable {
         }
     }
 
+    void limitSendBuffer() throws ClientGone {
+        reply.limitSendBuffer();
+    }
+
     /** Takes and consumes the next verified bytes. */
     void send(ByteBuffer bytes) throws IOException, InterruptedException {
         long offset = rest().offset();

@@ -2,7 +2,9 @@ package ringpull.api.mirror.exchange;
 
 import io.netty.buffer.Unpooled;
 import io.netty.channel.Channel;
+import io.netty.channel.ChannelException;
 import io.netty.channel.ChannelFuture;
+import io.netty.channel.ChannelOption;
 import io.netty.channel.ChannelOutboundInvoker;
 import io.netty.channel.ChannelProgressiveFuture;
 import io.netty.channel.ChannelProgressiveFutureListener;
@@ -145,6 +147,15 @@ public final class Reply implements ResponseSink {
         int length = bytes.remaining();
         writeInSlices(bytes);
         sentBytes += length;
+    }
+
+    /** Keeps the kernel from buffering megabytes of copied bytes for a client that does not read. */
+    void limitSendBuffer() throws ClientGone {
+        try {
+            channel.config().setOption(ChannelOption.SO_SNDBUF, WRITE_BYTES_MAX);
+        } catch (ChannelException e) {
+            throw new ClientGone("disconnected", e);
+        }
     }
 
     /** A header, followed by a part of a file. */

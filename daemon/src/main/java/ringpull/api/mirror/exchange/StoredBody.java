@@ -129,6 +129,9 @@ public final class StoredBody {
 
     private long sendCopies(LoaderBody body, ByteRange run) throws IOException, InterruptedException {
         boolean isLarge = run.length() > Reply.WRITE_BYTES_MAX && BUFFERS.tryAcquire();
+        if (!isLarge && run.length() > BUFFER_BYTES) {
+            body.limitSendBuffer();
+        }
         ByteBuf memory = null;
         try {
             int capacity = isLarge ? BUFFER_BYTES : Reply.WRITE_BYTES_MAX;
