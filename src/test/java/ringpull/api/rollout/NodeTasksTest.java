@@ -131,4 +131,17 @@ class NodeTasksTest {
             assertThat(tasks.poll(poll(1, true)).getPhase()).isEqualTo(TaskState.Phase.UNKNOWN);
         }
     }
+
+    @Test
+    void aCommandStartsAgainIfAnIdenticalOneHasEndedTheHold() throws Exception {
+        try (NodeTasks tasks = tasks(Timeouts.STRETCHED)) {
+            var _ = tasks.start("a", TASK, "n2");
+            finish(tasks, 1);
+            var _ = tasks.poll(poll(1, true));
+
+            assertThat(tasks.poll(poll(2, false)).getPhase()).isEqualTo(TaskState.Phase.UNKNOWN);
+            finish(tasks, 2);
+            assertThat(held).hasValue(1);
+        }
+    }
 }

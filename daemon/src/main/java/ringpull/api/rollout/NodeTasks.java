@@ -161,10 +161,15 @@ public final class NodeTasks implements AutoCloseable {
             return TaskState.getDefaultInstance();
         }
         task.polledNanos = timeouts.clock().getAsLong();
-        return task.hold.answer(
+        TaskState state = task.hold.answer(
                 poll,
                 Tasks.tryWithin(POLL_WAIT, task.end)
                         .orElse(task.progress.state().build()));
+
+        // Another command may have ended the hold before this one saw the end of the task. It must start the task
+        // again.
+        boolean isReleased = state.getPhase() == TaskState.Phase.DONE && !state.getIsHeld() && task.hold.hasHeld();
+        return isReleased && poll.getCommand() != 0 && !poll.getRelease() ? TaskState.getDefaultInstance() : state;
     }
 
     private static TaskState failed(TaskState.Builder state, String reason, String detail) {

@@ -48,8 +48,8 @@ final class Rollout {
     /** A hold is renewed this many times before it would expire. */
     private static final int RENEWALS = 4;
 
-    /** A node forgets its task when it restarts. */
-    private static final int STARTS_MAX = 3;
+    /** A node forgets its task when it restarts, or when an identical command ends first. */
+    private static final int STARTS_MAX = 16;
 
     /** No node's figure counts for more, so that sums cannot overflow. */
     private static final long BYTES_MAX = 1L << 48;

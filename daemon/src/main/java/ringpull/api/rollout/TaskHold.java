@@ -19,6 +19,7 @@ final class TaskHold {
     private final Map<Long, Long> commands = new HashMap<>();
 
     private @Nullable Content content;
+    private boolean hasHeld;
 
     /** Pinned blobs. */
     interface Content {
@@ -36,6 +37,12 @@ final class TaskHold {
     synchronized void keep(Content pinned) {
         release();
         content = pinned;
+        hasHeld = true;
+    }
+
+    /** False for a dry run, which has no content. */
+    synchronized boolean hasHeld() {
+        return hasHeld;
     }
 
     synchronized boolean isActive() {
