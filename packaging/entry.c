@@ -53,6 +53,7 @@ static int run_java(int argc, char **argv) {
 }
 
 // Repeats the command for about a minute while no daemon answers, because the daemon may be restarting.
+// A daemon that cannot see its Node causes the same exit code, after 10 s each time.
 static int run_on_stop(int argc, char **argv) {
   sigset_t stop;
   int received;

@@ -26,11 +26,13 @@ import ringpull.cli.Ran;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.PrivateNames;
 import ringpull.core.blob.TailedBlobs;
+import ringpull.core.config.Config;
 import ringpull.core.manifest.ManifestJson;
 import ringpull.core.pki.RingSecret;
 import ringpull.demo.NodeConfig;
 import ringpull.demo.NodeProcess;
 import ringpull.origin.hub.ModelHub;
+import ringpull.origin.share.ShareFolder;
 import ringpull.store.BlobStore;
 import ringpull.store.TestBlob;
 import ringpull.store.rocksdb.FilledStore;
@@ -199,6 +201,25 @@ class PreviousReleaseTest extends ClusterFixture {
                 .doesNotHaveDuplicates();
         assertPasses(TestBlob.of(3, 3 * MIB), old, current);
         assertPasses(TestBlob.of(4, 3 * MIB), current, old);
+    }
+
+    @Test
+    void theLastReleaseTakesAUsersFileWithoutItsNameAndRmSaysSo(@TempDir(factory = ShareFolder.class) Path share)
+            throws IOException, InterruptedException {
+        Files.write(share.resolve("weights"), first.bytes());
+        NodeProcess current = cluster.start(
+                config("n1", "127.0.0.1").more("[users]\ngroups = ['*']\n[[share]]\npath = '" + share + "'"));
+        Ran pull = Ran.against(Config.Users.socket(current.socket()), "pull", "file://" + share, "--to=" + temp + "/a");
+        assertThat(pull.exitCode()).as("%s", pull).isZero();
+        NodeProcess old = lastRelease.start(cluster, config("o1", "127.0.0.1").joining(current.control()));
+        Cluster.awaitAllEligible(List.of(old, current));
+
+        Ran drain = Ran.against(current.socket(), "drain");
+        Ran removal = Ran.against(current.socket(), "rm", "--everywhere", "file://" + share);
+
+        assertThat(drain.exitCode()).as("%s", drain).isZero();
+        assertThat(removal.err()).contains("o1: releases before 0.5.0");
+        assertThat(Ran.against(old.socket(), "ls", "--unnamed").out()).contains("3.0 MiB");
     }
 
     private void assertPasses(TestBlob blob, NodeProcess from, NodeProcess to)

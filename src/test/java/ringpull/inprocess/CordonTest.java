@@ -278,6 +278,6 @@ class CordonTest extends LocalRingFixture {
         api.accept("no token");
         NodeConfig blind = ring.config("blind");
         EmbeddedDaemon.setEnvironment(blind.directory(), api.environment("blind"));
-        assertEnds(ring.start(blind).run("drain", "--wait", "--if-cordoned", "--timeout", "1s"), 1, "cannot see");
+        assertEnds(ring.start(blind).run("drain", "--wait", "--if-cordoned", "--timeout", "1s"), 4, "cannot see");
     }
 }

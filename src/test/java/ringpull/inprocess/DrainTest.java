@@ -13,6 +13,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.Future;
 import java.util.function.UnaryOperator;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import ringpull.LongRun;
 import ringpull.api.control.TestImages;
@@ -235,5 +236,87 @@ class DrainTest extends LocalRingFixture {
         staying.speedUp();
 
         assertEnds(LocalRing.outcomeOf(drain), 1, "not saved: " + file);
+    }
+
+    /** Removes the records of all names, as their limit does. */
+    private void forgetNames(LocalNode node) throws IOException {
+        try (Stream<Path> files = Files.list(node.config().directory().resolve("state/names"))) {
+            for (Path file : files.toList()) {
+                Files.delete(file);
+            }
+        }
+    }
+
+    @Test
+    void aCheckpointDoesNotWaitForARunningTransferOfTheCache() throws Exception {
+        LocalNode leaving = ring.grow(1).getFirst();
+        KnownBlob cached = leaving.pull(ring.blob(SlowNode.BLOB_BYTES));
+        SlowNode staying = SlowNode.join(ring);
+        // The slow node already has the bytes, which would otherwise queue at its rate limit.
+        String step = Files.writeString(temp.resolve("step"), "step").toString();
+        staying.node().ringpull("add", step);
+        Future<Ran> drain = ring.inBackground(() -> leaving.run("drain"));
+        staying.awaitDownload();
+
+        leaving.ringpull("add", "--pin", step);
+
+        Await.until(
+                "it is handed over", () -> staying.node().ringpull("ls").out().contains("pinned"));
+        assertThat(staying.node().storedFile(cached.digest())).doesNotExist();
+        staying.speedUp();
+        assertEnds(LocalRing.outcomeOf(drain), 0, "drained: ");
+        assertThat(ls(staying.node(), "--unnamed"))
+                .singleElement()
+                .matches(blob -> blob.path("has_origin").asBoolean());
+    }
+
+    @Test
+    void addedFilesAreNotPostponedForLaterOnes() throws Exception {
+        LocalNode leaving = ring.grow(1).getFirst();
+        KnownBlob first = KnownBlob.random(7, SlowNode.BLOB_BYTES);
+        Path file = Files.write(temp.resolve("first"), first.bytes());
+        leaving.ringpull("add", file.toString());
+        SlowNode staying = SlowNode.join(ring);
+        Future<Ran> drain = ring.inBackground(() -> leaving.run("drain", "--timeout", "8s"));
+        staying.awaitDownload();
+
+        leaving.ringpull(
+                "add", Files.writeString(temp.resolve("later"), "later").toString());
+
+        Ran ended = LocalRing.outcomeOf(drain);
+        assertEnds(ended, 1, "not saved: " + file);
+        assertEnds(ended, 1, "content that was added meanwhile");
+    }
+
+    @Test
+    void anAddedBlobThatHasLostItsNameIsNotListedAsHavingAnOrigin() throws Exception {
+        LocalNode node = ring.grow(1).getFirst();
+        node.ringpull("add", Files.writeString(temp.resolve("only"), "only").toString());
+        assertThat(ls(node)).hasSize(1);
+        forgetNames(node);
+        KnownBlob cached = node.pull(ring.blob(LocalRing.MIB));
+        node.awaitIdle();
+
+        assertThat(ls(node, "--unnamed"))
+                .hasSizeGreaterThan(1)
+                .filteredOn(blob -> blob.path("has_origin").asBoolean())
+                .map(blob -> blob.path("version").asText())
+                .containsExactly(cached.digest().toString());
+    }
+
+    @Test
+    void aCopyThatArrivedWithoutItsOriginGetsItInTheHandover() throws Exception {
+        LocalNode leaving = ring.grow(1).getFirst();
+        KnownBlob blob = leaving.pull(ring.blob(LocalRing.MIB));
+        LocalNode staying = ring.join(ring.config("staying"));
+        ring.awaitHolder(leaving, blob);
+        staying.ringpull("pull", blob.digest().toString());
+        ring.awaitIdle();
+
+        leaving.ringpull("drain");
+
+        assertThat(ls(staying, "--unnamed"))
+                .singleElement()
+                .matches(copy -> copy.path("has_origin").asBoolean());
     }
 }

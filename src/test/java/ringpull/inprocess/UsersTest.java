@@ -305,6 +305,9 @@ class UsersTest extends HubRingFixture {
             web.file = file.bytes();
             pull(0, server + "data.bin?signature=secret", "--to=" + temp + "/a");
             LocalNode heir = ring.join(ring.config("heir"));
+            heir.ringpull("pause");
+            assertThat(node.run("drain").err()).contains("not saved: " + server + "data.bin");
+            heir.ringpull("resume");
             node.ringpull("drain");
             node.ringpull("resume");
             assertThat(NamesTest.names(heir)).containsExactly(server + "data.bin");

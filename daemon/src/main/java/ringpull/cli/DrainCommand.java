@@ -54,7 +54,8 @@ final class DrainCommand extends ControlCommand {
             names = "--if-cordoned",
             description =
                     "With --wait: succeed at once if the node is not cordoned. If it is being removed, keep trying"
-                            + " until --timeout while content without an origin has no other copy.")
+                            + " until --timeout while content without an origin has no other copy. Exits with code 4"
+                            + " if the daemon cannot see its Node.")
     private boolean ifCordoned;
 
     private DrainEvent last = DrainEvent.getDefaultInstance();

@@ -61,7 +61,10 @@ final class ListCommand extends ControlCommand {
     @Mixin
     private NodesOption nodes = new NodesOption();
 
-    @Option(names = "--unnamed", description = "List the blobs that belong to no name instead.")
+    @Option(
+            names = "--unnamed",
+            description =
+                    "List the blobs that belong to no name instead. For this node, --json then has the key has_origin.")
     private boolean unnamed;
 
     @Option(names = "--mounts", description = "List each mount and each Pod's volume instead, with its version.")
@@ -84,7 +87,9 @@ final class ListCommand extends ControlCommand {
         ListReply reply = daemon.list(request);
         if (json()) {
             ObjectNode json = Json.of(reply);
-            json.path("entries").forEach(entry -> ((ObjectNode) entry).remove("blob_set"));
+            List<String> omitted =
+                    unnamed && !nodes.isWanted() ? List.of("blob_set") : List.of("blob_set", "has_origin");
+            json.path("entries").forEach(entry -> ((ObjectNode) entry).remove(omitted));
             Json.print(out(), json);
         } else if (mounts) {
             printMounts(reply);

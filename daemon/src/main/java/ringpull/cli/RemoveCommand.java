@@ -38,7 +38,8 @@ import ringpull.v1.RemoveRequest;
             "  ringpull rm registry.example/team/image:tag",
             "  ringpull rm --everywhere --dry-run hf://Qwen/Qwen3-8B",
             "",
-            "Keys of --json: dry_run, unknown, nodes [node, names, blobs, freed_bytes, shared_bytes, refusals], "
+            "Keys of --json: dry_run, unknown, unchecked (nodes that may keep copies without a name),"
+                    + " nodes [node, names, blobs, freed_bytes, shared_bytes, refusals], "
                     + NodesOption.MISSED_KEYS
         })
 final class RemoveCommand extends ControlCommand {
@@ -92,6 +93,11 @@ final class RemoveCommand extends ControlCommand {
         removed.forEach((line, where) -> out().println(prefix(where) + line));
         refused.forEach((why, where) -> err().println("ringpull: " + prefix(where) + why));
         MissedNodes.print(reply.getMissedList(), err());
+        if (reply.getUncheckedCount() > 0) {
+            err().println("ringpull: " + prefix(reply.getUncheckedList())
+                    + "releases before 0.5.0 keep the copies that ordinary users have pulled: update, and see"
+                    + " ringpull ls --unnamed there");
+        }
         String asked = nodes.anyNode() + (reply.getMissedCount() > 0 ? " that answered" : "");
         reply.getUnknownList()
                 .forEach(name -> err().println("ringpull: " + name + " is not on " + asked + ": see ringpull ls"

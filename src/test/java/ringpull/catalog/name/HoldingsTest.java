@@ -12,6 +12,8 @@ import java.util.Set;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import ringpull.core.blob.Source;
 import ringpull.store.BlobSummary;
 import ringpull.store.NamedContent;
@@ -153,8 +155,44 @@ class HoldingsTest {
         own.store(store);
         store.noteSource(own.digest(), StoredBlob.ADDED);
 
-        var _ = new Removal(store, new Holdings(store), false, false).ofUnnamed(Set.of(base.digest(), own.digest()));
+        var _ = new Removal(store, new Holdings(store), false, false)
+                .ofUnnamed(List.of(), Set.of(base.digest(), own.digest()));
 
+        assertThat(store.blobs()).map(BlobSummary::digest).containsExactly(own.digest());
+    }
+
+    private void hide(String url, TestBlob blob) throws Exception {
+        blob.store(store);
+        try (NameRecorder names = NameRecorder.start(store, InstantSource.system())) {
+            names.hidden(url, blob.digest(), blob.size());
+        }
+    }
+
+    @Test
+    void aHiddenNameDoesNotKeepACopy() throws Exception {
+        hide("s3://bucket/base", base);
+        hide("s3://bucket/own", own);
+        record("hf://a/b", "1", own);
+
+        var _ = new Removal(store, new Holdings(store), false, false)
+                .ofUnnamed(List.of(), Set.of(base.digest(), own.digest()));
+
+        assertThat(store.blobs()).map(BlobSummary::digest).containsExactly(own.digest());
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"s3://bucket/", "https://files.example/", "file:///"})
+    void rmOfAFolderReportsFilesThatHaveLostTheirPaths(String server) throws Exception {
+        hide(server + "dir/old", base);
+        new Holdings(store).forgetObsolete(Instant.EPOCH, 0);
+        hide(server + "other/new", own);
+
+        assertThat(remove("s3://elsewhere/dir/").getRefusalsList()).isEmpty();
+        assertThat(remove(server + "dir/").getRefusalsList())
+                .singleElement()
+                .asString()
+                .contains(server + "@older");
+        assertThat(remove(server + "@older").getRefusalsList()).isEmpty();
         assertThat(store.blobs()).map(BlobSummary::digest).containsExactly(own.digest());
     }
 }

@@ -119,7 +119,8 @@ public final class CopyService extends CopyingGrpc.CopyingImplBase {
         List<MissedNode> missed = new CopyOnWriteArrayList<>();
         Handover.each(Collections.nCopies(wanted, request), COPIES_MAX, _ -> {
             for (Member member = untried.poll(); member != null; member = untried.poll()) {
-                Optional<MissedNode> failure = others.take(member, OtherMembers.after(TIMEOUT), request, _ -> {});
+                Optional<MissedNode> failure =
+                        others.take(member, OtherMembers.after(TIMEOUT), request, _ -> {}, () -> true);
                 if (failure.isEmpty()) {
                     holders.add(member.name());
                     return;

@@ -1,5 +1,6 @@
 package ringpull.api.admin;
 
+import io.grpc.Metadata;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import java.io.IOException;
@@ -16,6 +17,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import ringpull.cluster.ring.Restriction;
 import ringpull.cluster.ring.wire.RingNode;
+import ringpull.core.blob.Reason;
 import ringpull.core.files.WholeFile;
 import ringpull.core.text.Problem;
 import ringpull.host.kubernetes.CordonWatch.State;
@@ -140,10 +142,15 @@ public final class Cordon implements AutoCloseable {
             throw refusal("this node does not watch for a cordon: set the chart's drain.onCordon, or run ringpull drain"
                     + " without --wait");
         }
-        throw refusal(
-                isKnown
-                        ? "this node is not cordoned: run kubectl cordon or kubectl drain first"
-                        : "this node cannot see whether it is cordoned: see ringpull status");
+        if (isKnown) {
+            throw refusal("this node is not cordoned: run kubectl cordon or kubectl drain first");
+        }
+        // The holder repeats its command after UNAVAILABLE. The hook of the daemon's own Pod runs only once.
+        Metadata trailers = new Metadata();
+        trailers.put(Metadata.Key.of(Reason.TRAILER, Metadata.ASCII_STRING_MARSHALLER), Reason.UNREACHABLE.toString());
+        throw (request.getIfCordoned() ? Status.UNAVAILABLE : Status.FAILED_PRECONDITION)
+                .withDescription("this node cannot see whether it is cordoned: see ringpull status")
+                .asRuntimeException(trailers);
     }
 
     private synchronized @Nullable CordonHandover awaitCordon(Duration timeout, boolean untilKnown)

@@ -14,6 +14,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
@@ -187,6 +188,15 @@ final class Handover {
                 .isPresent();
     }
 
+    /** Whether a blob has no origin. The file list of a model has none of its own, but the hub can replace it. */
+    private boolean hasOriginal(NamedContent.Kind kind, List<BlobSummary> blobs) {
+        return kind == NamedContent.Kind.FILES
+                ? !blobs.stream()
+                        .flatMap(blob -> store.find(blob.digest()).stream())
+                        .allMatch(BlobOrigins::hasOrigin)
+                : blobs.stream().anyMatch(this::isAdded);
+    }
+
     /** Pinned names and added files come first, then other names with a last copy, each as a whole. */
     private void deliverNames(Holdings holdings, Predicate<BlobSummary> isWorthSaving)
             throws IOException, InterruptedException {
@@ -312,14 +322,23 @@ final class Handover {
                         ring.order(batch.blobs().getFirst().digest(), RingLimits.MEMBERS).stream())
                 .filter(member -> staying.contains(member.id()))
                 .distinct()
-                .sorted(Comparator.comparing(Handover::isOfEarlierRelease).thenComparing(MemberVersion::isBefore03))
+                .sorted(Comparator.comparing(Handover::isOfEarlierRelease)
+                        .thenComparing(MemberVersion::isBefore03)
+                        .thenComparing(member -> losesName(batch, member)))
                 .limit(MEMBERS_TRIED_MAX)
                 .toList();
     }
 
+    private static boolean losesName(HandoverBatch batch, Member taker) {
+        return batch.content().isHidden() && MemberVersion.isBefore05(taker);
+    }
+
     private void deliver(HandoverBatch batch) {
-        if (!batch.isKept() && hasChanged()) {
-            return; // a new checkpoint must not wait for the cache, which the next attempt covers
+        // A new checkpoint must not wait for the cache, which the next attempt covers.
+        boolean isCache = !batch.isKept() && !hasOriginal(batch.content().kind(), batch.blobs());
+        BooleanSupplier isWanted = () -> !isCache || !hasChanged();
+        if (!isWanted.getAsBoolean()) {
+            return;
         }
         TakeRequest request = request(batch);
 
@@ -331,11 +350,16 @@ final class Handover {
             for (Member member : candidates) {
                 // Release 0.2.0 has only the operator's pin.
                 boolean pin = batch.isPinned() || (batch.isKept() && MemberVersion.isBefore03(member));
-                Optional<MissedNode> missed = take(
-                        member,
-                        request.toBuilder().setPin(pin).setMayEvict(mayEvict).build());
+                TakeRequest.Builder sent = request.toBuilder().setPin(pin).setMayEvict(mayEvict);
+                if (losesName(batch, member)) {
+                    sent.getContentBuilder().clearName().clearVersion().setKind(NamedContent.Kind.FILES.name());
+                }
+                Optional<MissedNode> missed = take(member, sent.build(), isWanted);
                 if (missed.isEmpty()) {
                     delivered(batch, member);
+                    return;
+                }
+                if (!isWanted.getAsBoolean()) {
                     return;
                 }
                 reasons.add(missed.get().getNode() + ": " + missed.get().getDetail());
@@ -345,21 +369,23 @@ final class Handover {
                 ? "no other node is available"
                 : reasons.stream().limit(2).collect(Collectors.joining("; "));
         boolean isDivided = !batch.content().name().isEmpty()
-                && (batch.content().isHidden() || !TakePieces.fitsOneMessage(request))
+                && (batch.content().isHidden()
+                        ? batch.blobs().size() > HandoverBatch.BLOBS_MAX
+                        : !TakePieces.fitsOneMessage(request))
                 && !end.isExpired();
         if (isDivided) {
-            // Earlier releases take neither a hidden name nor a long list, and several members may have space together.
-            HandoverBatch.of(batch.blobs(), cordon).forEach(this::deliver);
+            // Earlier releases take no long list, and several members may have space together.
+            batch.divide().forEach(this::deliver);
         }
         if (!isDivided || batch.isKept()) {
             failed(batch.description(), batch.content().kind(), batch.blobs(), why);
         }
     }
 
-    private Optional<MissedNode> take(Member member, TakeRequest request) {
+    private Optional<MissedNode> take(Member member, TakeRequest request, BooleanSupplier isWanted) {
         return end.isExpired()
                 ? Optional.of(OtherMembers.missed(member.name(), "timeout", TIMED_OUT))
-                : others.take(member, end, request, this::copied);
+                : others.take(member, end, request, this::copied, isWanted);
     }
 
     private synchronized void copied(long bytes) {
@@ -396,9 +422,12 @@ final class Handover {
                 .flatMap(digest -> store.summary(digest).stream())
                 .toList();
         HandoverBatch.of(blobs, cordon).stream()
-                .flatMap(batch -> take(
-                        delivery.by, batch.request(store).setCheckOnly(true).build())
-                        .stream())
+                .flatMap(batch ->
+                        take(
+                                delivery.by,
+                                batch.request(store).setCheckOnly(true).build(),
+                                () -> true)
+                                .stream())
                 .findFirst()
                 .ifPresent(missed -> failed(
                         delivery.description, delivery.kind, blobs, missed.getNode() + ": " + missed.getDetail()));
@@ -407,14 +436,7 @@ final class Handover {
     private synchronized void failed(
             String description, NamedContent.Kind kind, List<BlobSummary> blobs, String reason) {
         blobs.forEach(blob -> unsaved.add(blob.digest()));
-        // The file list of a model has no origin of its own, but the hub can replace it.
-        leavesOriginal = leavesOriginal
-                || blobs.stream()
-                        .anyMatch(blob -> kind == NamedContent.Kind.FILES
-                                ? store.find(blob.digest())
-                                        .filter(stored -> !BlobOrigins.hasOrigin(stored))
-                                        .isPresent()
-                                : isAdded(blob));
+        leavesOriginal = leavesOriginal || hasOriginal(kind, blobs);
         failed(
                 description,
                 blobs.stream().mapToLong(BlobSummary::sizeBytes).sum(),

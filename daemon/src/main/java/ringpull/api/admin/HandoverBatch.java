@@ -24,7 +24,7 @@ import ringpull.v1.TakeRequest;
  * @param cordon the id of the cordon that the batch and its pins belong to; empty if there is none
  */
 public record HandoverBatch(NamedContent content, List<BlobSummary> blobs, boolean isPinned, int keep, String cordon) {
-    private static final int BLOBS_MAX = 256;
+    static final int BLOBS_MAX = 256;
 
     boolean isKept() {
         return isPinned || keep > 0;
@@ -57,6 +57,15 @@ public record HandoverBatch(NamedContent content, List<BlobSummary> blobs, boole
                     new NamedContent("", NamedContent.Kind.FILES, "", parts, Instant.EPOCH), some, false, 0, cordon));
         }
         return batches;
+    }
+
+    /** Divides this batch. Only a hidden name is kept, because it does not stand for a complete set of files. */
+    List<HandoverBatch> divide() {
+        return of(blobs, cordon).stream()
+                .map(some -> content.isHidden()
+                        ? new HandoverBatch(content.with(some.content.parts()), some.blobs, false, 0, cordon)
+                        : some)
+                .toList();
     }
 
     public TakeRequest.Builder request(FileBlobStore store) {

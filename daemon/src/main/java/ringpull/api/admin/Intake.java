@@ -34,6 +34,7 @@ import ringpull.store.ImportedBlobs;
 import ringpull.store.NamedContent;
 import ringpull.store.PinOwner;
 import ringpull.store.StoreFull;
+import ringpull.store.StoredBlob;
 import ringpull.v1.HandedRecord;
 import ringpull.v1.TakeRequest;
 
@@ -119,6 +120,7 @@ public final class Intake {
                     release(missing.keySet());
                 }
             }
+            blobs.forEach((blob, sources) -> noteOrigins(blob.digest(), sources));
             store.sync(sizes.keySet());
             keep(request, content);
         }
@@ -129,6 +131,16 @@ public final class Intake {
                     missing.size(),
                     isKept ? ", pinned" : "",
                     caller);
+        }
+    }
+
+    /** A download outlives a cancelled call, and then ends without the sender's sources. */
+    private void noteOrigins(Digest digest, List<String> sources) {
+        if (!sources.contains(StoredBlob.ADDED)
+                && store.find(digest)
+                        .filter(blob -> blob.sources().stream().allMatch(Source.RING_ONLY.wireName()::equals))
+                        .isPresent()) {
+            sources.forEach(source -> store.noteSource(digest, source));
         }
     }
 

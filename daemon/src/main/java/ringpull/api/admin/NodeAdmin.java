@@ -36,6 +36,7 @@ import ringpull.core.blob.Digest;
 import ringpull.core.blob.Reference;
 import ringpull.core.blob.Source;
 import ringpull.core.text.MountPoints;
+import ringpull.store.BlobOrigins;
 import ringpull.store.BlobSummary;
 import ringpull.store.FileBlobStore;
 import ringpull.store.ImportedBlobs;
@@ -129,7 +130,10 @@ public final class NodeAdmin {
             holdings.unnamed()
                     .filter(isSelected)
                     .collect(Comparators.greatest(ENTRIES_MAX, Comparator.comparingLong(BlobSummary::sizeBytes)))
-                    .forEach(blob -> reply.addEntries(describe.apply(entry(blob))));
+                    .forEach(blob -> reply.addEntries(describe.apply(entry(blob))
+                            .setHasOrigin(store.find(blob.digest())
+                                    .filter(BlobOrigins::hasOrigin)
+                                    .isPresent())));
             return reply.setTotal(Math.toIntExact(
                             holdings.unnamed().filter(isSelected).count()))
                     .build();
@@ -233,14 +237,14 @@ public final class NodeAdmin {
 
     /** @param caller who asked for it, for the log */
     synchronized NodeRemoval remove(RemoveRequest request, String caller) throws IOException {
-        if (request.getUnnamedCopiesCount() > 0) {
-            return removeCopies(request, caller);
-        }
         if (request.getNamesCount() > NAMES_MAX) {
             throw new IllegalArgumentException("one command removes at most " + NAMES_MAX + " names");
         }
         List<NamePattern> patterns =
                 request.getNamesList().stream().map(NamePattern::parse).toList();
+        if (request.getUnnamedCopiesCount() > 0) {
+            return removeCopies(request, patterns, caller);
+        }
 
         for (NamePattern pattern : patterns) {
             refuseIfAmbiguous(pattern);
@@ -262,11 +266,14 @@ public final class NodeAdmin {
         return removal;
     }
 
-    private NodeRemoval removeCopies(RemoveRequest request, String caller) throws IOException {
+    private NodeRemoval removeCopies(RemoveRequest request, List<NamePattern> patterns, String caller)
+            throws IOException {
         NodeRemoval removal = new Removal(store, names.holdings(), request.getDryRun(), false)
-                .ofUnnamed(request.getUnnamedCopiesList().stream()
-                        .map(SwarmDecoder::digest)
-                        .collect(Collectors.toSet()))
+                .ofUnnamed(
+                        patterns,
+                        request.getUnnamedCopiesList().stream()
+                                .map(SwarmDecoder::digest)
+                                .collect(Collectors.toSet()))
                 .setNode(name())
                 .build();
         if (removal.getBlobs() > 0 && !request.getDryRun()) {

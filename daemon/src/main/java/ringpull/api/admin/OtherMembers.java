@@ -20,6 +20,7 @@ import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BiConsumer;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.LongConsumer;
@@ -206,10 +207,11 @@ public final class OtherMembers {
         return Deadline.after(wait.toMillis(), TimeUnit.MILLISECONDS);
     }
 
-    /** Has a member download and confirm blobs. Returns empty if it has. */
-    Optional<MissedNode> take(Member member, Deadline end, TakeRequest request, LongConsumer received) {
+    /** Has a member download and confirm blobs. Returns empty if it has. The call is cancelled once it is no longer wanted. */
+    Optional<MissedNode> take(
+            Member member, Deadline end, TakeRequest request, LongConsumer received, BooleanSupplier isWanted) {
         Consumer<TakeProgress> progress = step -> received.accept(step.getReceivedBytes());
-        return callWhileAlive(member, end, stub -> {
+        return callWhileAlive(member, end, isWanted, stub -> {
             if (TakePieces.fitsOneMessage(request)) {
                 stub.take(request).forEachRemaining(progress);
             } else {
@@ -223,7 +225,10 @@ public final class OtherMembers {
 
     /** Like {@link #call}, for a deadline that is far away. The call also ends when the ring declares the member dead. */
     Optional<MissedNode> callWhileAlive(
-            Member member, Deadline end, Consumer<MemberAdminGrpc.MemberAdminBlockingStub> call) {
+            Member member,
+            Deadline end,
+            BooleanSupplier isWanted,
+            Consumer<MemberAdminGrpc.MemberAdminBlockingStub> call) {
         Future<Optional<MissedNode>> running = Tasks.start("admin-call", () -> call(member, end, call));
         try {
             do {
@@ -231,6 +236,9 @@ public final class OtherMembers {
                         Duration.ofSeconds(1), running, e -> new IllegalStateException("calling " + member.name(), e));
                 if (outcome.isPresent()) {
                     return outcome.get();
+                }
+                if (!isWanted.getAsBoolean()) {
+                    return Optional.of(missed(member, "failed", "the call was cancelled"));
                 }
             } while (isLive(member));
             return Optional.of(missed(member, "unreachable", GONE));

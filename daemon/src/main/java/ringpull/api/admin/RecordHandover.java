@@ -116,7 +116,7 @@ final class RecordHandover {
     private boolean send(Member member, List<HandedRecord> batch) {
         TakeRecordsRequest request =
                 TakeRecordsRequest.newBuilder().addAllRecords(batch).build();
-        Optional<MissedNode> missed = others.callWhileAlive(member, end, stub -> {
+        Optional<MissedNode> missed = others.callWhileAlive(member, end, () -> true, stub -> {
             var _ = stub.takeRecords(request);
         });
         missed.ifPresent(node -> {

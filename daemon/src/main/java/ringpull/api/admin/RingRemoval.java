@@ -11,8 +11,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import ringpull.catalog.name.NamePattern;
 import ringpull.catalog.name.Removal;
 import ringpull.cluster.ring.Member;
+import ringpull.cluster.ring.MemberVersion;
 import ringpull.core.blob.Digest;
 import ringpull.core.limits.Wait;
 import ringpull.v1.MemberAdminGrpc;
@@ -57,12 +59,11 @@ final class RingRemoval {
             unknown.retainAll(removal.getUnknownList());
             addOwn(removal);
         }
+        RemoveRequest sent = request.toBuilder()
+                .clearNames()
+                .addAllNames(onOthers.values().stream().flatMap(List::stream).toList())
+                .build();
         if (selection.isPresent()) {
-            RemoveRequest sent = request.toBuilder()
-                    .clearNames()
-                    .addAllNames(
-                            onOthers.values().stream().flatMap(List::stream).toList())
-                    .build();
             reply.addAllMissed(others.ask(
                     selection.get(),
                     channel -> MemberAdminGrpc.newBlockingStub(channel).remove(sent),
@@ -73,7 +74,14 @@ final class RingRemoval {
                     }));
         }
         if (!digests.isEmpty()) {
-            removeCopies(request.getDryRun(), includesSelf);
+            removeCopies(request, sent, includesSelf);
+        }
+        if (request.getNamesList().stream().map(NamePattern::parse).anyMatch(NamePattern::isOfFiles)) {
+            answered.keySet().stream()
+                    .filter(MemberVersion::isBefore05)
+                    .map(Member::name)
+                    .sorted()
+                    .forEach(reply::addUnchecked);
         }
 
         List<NodeRemoval.Builder> removals = new ArrayList<>(answered.values());
@@ -85,17 +93,16 @@ final class RingRemoval {
         return reply.setDryRun(request.getDryRun()).addAllUnknown(unknown).build();
     }
 
-    /** An earlier release sees a request without names, and removes nothing. */
-    private void removeCopies(boolean isDryRun, boolean includesSelf) throws IOException, InterruptedException {
-        RemoveRequest request = RemoveRequest.newBuilder()
-                .setDryRun(isDryRun)
-                .addAllUnnamedCopies(digests)
-                .build();
+    private void removeCopies(RemoveRequest local, RemoveRequest sent, boolean includesSelf)
+            throws IOException, InterruptedException {
+        RemoveRequest request = sent.toBuilder().addAllUnnamedCopies(digests).build();
         if (includesSelf) {
-            addOwn(node.remove(request, CALLER));
+            addOwn(node.remove(local.toBuilder().addAllUnnamedCopies(digests).build(), CALLER));
         }
         reply.addAllMissed(others.ask(
-                List.copyOf(answered.keySet()),
+                answered.keySet().stream()
+                        .filter(member -> !MemberVersion.isBefore05(member))
+                        .toList(),
                 Wait.ADMIN_CALL,
                 channel -> MemberAdminGrpc.newBlockingStub(channel).remove(request),
                 this::add));

@@ -547,8 +547,12 @@ public final class ControlClient implements AutoCloseable {
         return switch (status.getCode()) {
             case INVALID_ARGUMENT -> new CommandFailed(ExitCode.WRONG_USAGE, reason, message);
             case NOT_FOUND -> new CommandFailed(ExitCode.NOT_FOUND, reason, message);
-            case UNAVAILABLE ->
-                wasConnected ? stopped() : noDaemon("nothing answers on " + socket + " (" + message + ")");
+            case UNAVAILABLE -> {
+                if (!reason.isEmpty()) {
+                    yield new CommandFailed(ExitCode.NO_DAEMON, message);
+                }
+                yield wasConnected ? stopped() : noDaemon("nothing answers on " + socket + " (" + message + ")");
+            }
             // A daemon that stops resets the calls that are still running. A local failure has a cause.
             case CANCELLED -> status.getCause() == null ? stopped() : new CommandFailed(ExitCode.FAILED, message);
             case UNIMPLEMENTED ->

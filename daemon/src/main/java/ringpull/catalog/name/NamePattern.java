@@ -162,7 +162,19 @@ public final class NamePattern {
     }
 
     public boolean selects(NamedContent content) {
-        return selects.test(content);
+        return selects.test(content)
+                || (ServerNames.isOne(content) && reference.text().equals(ServerNames.typed(content)));
+    }
+
+    /** Whether the text names files of a web server, a bucket or a share. */
+    public boolean isOfFiles() {
+        return reference instanceof Reference.Url
+                || reference instanceof Reference.S3
+                || reference instanceof Reference.Shared;
+    }
+
+    boolean isBelow(String folder) {
+        return isOfFiles() && withLowerCaseHost(reference.withoutCredentials()).startsWith(withLowerCaseHost(folder));
     }
 
     /** Whether the text is a URL with a query. It selects the files of every query, because queries are not recorded. */

@@ -10,6 +10,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import ringpull.core.blob.Digest;
 import ringpull.core.text.MountPoints;
@@ -75,6 +77,16 @@ public final class Removal {
                         removed.put(header.id(), new Selected(header, entry.pins(), blobs));
                     }
                 });
+        holdings.records(header -> ServerNames.isOne(header)
+                        && patterns.stream().anyMatch(pattern -> pattern.isBelow(header.name())))
+                .filter(entry -> !holdings.isObsolete(entry)
+                        && !entry.blobs().stream().map(BlobSummary::digest).allMatch(selected::containsKey))
+                .map(Holdings.Entry::content)
+                .forEach(older -> {
+                    unmatched.removeIf(pattern -> pattern.isBelow(older.name()));
+                    refuse("older files of " + older.name() + " may match too, but their paths are no longer recorded:"
+                            + " remove " + ServerNames.typed(older) + ", which selects all of them");
+                });
         List<Digest> singles = singleBlobs(unmatched);
         singles.forEach(blob -> selected.put(blob, blob));
         holdings.entries(header -> !selected.isEmpty() && !removed.containsKey(header.id()))
@@ -118,12 +130,21 @@ public final class Removal {
         return result;
     }
 
-    /** Removes the public and private blobs with these digests that belong to no name, and that the operator has not added. */
-    public NodeRemoval.Builder ofUnnamed(Set<Digest> digests) throws IOException {
+    /**
+     * Removes the public and private blobs with these digests that have no name or only hidden ones, and that the operator has not added.
+     *
+     * @param patterns select the names whose blobs {@link #run} has already reported
+     */
+    public NodeRemoval.Builder ofUnnamed(List<NamePattern> patterns, Set<Digest> digests) throws IOException {
+        Predicate<Digest> isCopy = blob -> blob.hasContent() && digests.contains(blob.content());
+        Set<Digest> named = holdings.records(
+                        header -> !header.isHidden() || patterns.stream().anyMatch(pattern -> pattern.selects(header)))
+                .flatMap(Holdings.Entry::digests)
+                .filter(isCopy)
+                .collect(Collectors.toSet());
         List<Digest> copies = store.blobs()
-                .filter(blob -> blob.digest().hasContent()
-                        && digests.contains(blob.digest().content()))
-                .filter(blob -> !holdings.isNamed(blob) && !store.isLinked(blob.digest()))
+                .filter(blob -> isCopy.test(blob.digest()))
+                .filter(blob -> !named.contains(blob.digest()) && !store.isLinked(blob.digest()))
                 .flatMap(blob -> store.find(blob.digest()).stream())
                 .filter(blob -> !blob.sources().contains(StoredBlob.ADDED))
                 .map(StoredBlob::digest)

@@ -19,6 +19,15 @@ final class ServerNames {
 
     private ServerNames() {}
 
+    static boolean isOne(NamedContent header) {
+        return header.isHidden() && header.version().equals(VERSION);
+    }
+
+    /** What the user types to select only this record. */
+    static String typed(NamedContent header) {
+        return header.name() + "@" + VERSION;
+    }
+
     /** Forgets the records with these headers, and adds the stored files of URLs to the names of their servers. */
     static void replace(Names names, List<NamedContent> headers, Instant now) throws IOException {
         Map<String, List<NamedContent>> byServer = new HashMap<>();

@@ -42,6 +42,11 @@ public final class MemberVersion {
         return isBefore03(member) || of(member).startsWith("0.3.");
     }
 
+    /** Whether the member runs release 0.4 or an earlier one. */
+    public static boolean isBefore05(Member member) {
+        return isBefore04(member) || of(member).startsWith("0.4.");
+    }
+
     /** The member's transports without its version. */
     public static List<String> otherEntries(Member member) {
         return member.transports().stream()
