@@ -26,7 +26,8 @@
     <grpc.version>1.85.0</grpc.version>
     <grpc.codegen.version>1.83.1</grpc.codegen.version>
     <protobuf.version>4.36.2</protobuf.version>
-    <netty.version>4.2.21.Final</netty.version>
+    <!-- 4.2.21 corrupts the C heap when an io_uring event loop shuts down. LeaksTest then aborts. -->
+    <netty.version>4.2.20.Final</netty.version>
     <tcnative.version>2.0.85.Final</tcnative.version>
 
     <rocksdb.version>11.8.1</rocksdb.version>
