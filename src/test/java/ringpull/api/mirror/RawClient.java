@@ -120,10 +120,10 @@ public final class RawClient implements AutoCloseable {
         return line.toString(StandardCharsets.ISO_8859_1).strip();
     }
 
-    /** Reads up to the end of this text, or of the stream. */
+    /** Reads up to the end of this text, or of the stream, and at most 64 KiB. */
     public String readThrough(String end) throws IOException {
         StringBuilder text = new StringBuilder();
-        for (int b = in.read(); b >= 0; b = in.read()) {
+        for (int b = in.read(); b >= 0 && text.length() < 1 << 16; b = in.read()) {
             if (text.append((char) b).toString().endsWith(end)) {
                 break;
             }

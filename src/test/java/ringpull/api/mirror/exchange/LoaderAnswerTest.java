@@ -137,8 +137,18 @@ class LoaderAnswerTest {
 
             assertThat(rest).isEqualTo(wrong.slice(1, 1 + rest.length));
             mirror.blobs.complete(directory, weights, "");
-            assertThat(again.get(FILE, "Range: bytes=1-").readHead().status()).isEqualTo(200);
-            assertThat(again.readRest().bytes()).isEmpty();
+            RawClient.Head head = again.get(FILE, "Range: bytes=1-").readHead();
+            RawClient.Rest body = again.readRest();
+            assertThat(head.status()).isEqualTo(200);
+            assertThat(head.header("content-length")).isEqualTo("" + SIZE);
+            assertThat(body.bytes())
+                    .as("a client that ignores the status would append these")
+                    .isEmpty();
+            assertThat(body.reset()).isFalse();
+            assertThat(mirror.get(FILE, "Range", "bytes=0-").body()).isEqualTo(weights.bytes());
+            assertThat(mirror.get(FILE, "Range", "bytes=1000-").body())
+                    .as("another client's resume")
+                    .isEqualTo(weights.slice(1000, SIZE));
             assertThat(mirror.get(FILE).body()).isEqualTo(weights.bytes());
         }
     }

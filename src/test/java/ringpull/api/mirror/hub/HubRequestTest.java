@@ -18,7 +18,6 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import ringpull.api.mirror.Content;
-import ringpull.api.mirror.RawClient;
 import ringpull.api.mirror.TestMirror;
 import ringpull.catalog.grant.ScriptedAccess;
 import ringpull.catalog.hub.Hub;
@@ -107,34 +106,6 @@ class HubRequestTest {
         assertThat(upload.statusCode()).isEqualTo(502);
         assertThat(upload.headers().firstValue("retry-after")).isEmpty();
         assertThat(upload.headers().firstValue("x-error-message").orElseThrow()).contains("[hub] endpoints");
-    }
-
-    @Test
-    void aResumeAfterWrongBytesGetsA200WithoutABody() throws Exception {
-        Content weights = Content.random(1, 3_000);
-        mirror.blobs.complete(directory, weights, "");
-        hubAnswers(Map.of(), Optional.of(new HubAnswer.HubFile(weights.digest(), weights.bytes().length)), "");
-
-        HttpResponse<byte[]> rest = mirror.get(FILE, "Range", "bytes=1000-");
-        mirror.blobs.wrongBytesLeft(weights.digest(), "a test");
-
-        assertThat(rest.statusCode()).isEqualTo(206);
-        assertThat(rest.body()).hasSize(2_000);
-        try (RawClient resumed = mirror.connect().get(FILE, "Range: bytes=1000-")) {
-            RawClient.Head head = resumed.readHead();
-            RawClient.Rest body = resumed.readRest();
-            assertThat(head.status()).isEqualTo(200);
-            assertThat(head.header("content-length")).isEqualTo("3000");
-            assertThat(body.bytes())
-                    .as("a client that ignores the status would append these")
-                    .isEmpty();
-            assertThat(body.reset()).isFalse();
-        }
-        assertThat(mirror.get(FILE).body()).isEqualTo(weights.bytes());
-        assertThat(mirror.get(FILE, "Range", "bytes=0-").body()).isEqualTo(weights.bytes());
-        assertThat(mirror.get(FILE, "Range", "bytes=1000-1009").body())
-                .as("a random read is no resume")
-                .hasSize(10);
     }
 
     @Test
