@@ -153,9 +153,11 @@ final class ChunkCheck {
         }
         LadderVerifier ladder = expected.contradictsLadder(hashes) ? expected.ladder : null;
         String what = ladder != null ? "the ladder" : "the hash from the node that downloaded it";
-        trace.fallback(from.member().name(), "chunk " + chunk + " does not match " + what);
         if (ladder != null) {
             ladder.contradicted(chunk, from.member(), from.isHolder());
+        }
+        trace.fallback(from.member().name(), "chunk " + chunk + " does not match " + what);
+        if (ladder != null) {
             if (ladder.credible()) {
                 events.post(new SwarmEvent.Distrusted(
                         trace.digest(), List.of(from.member().id())));
