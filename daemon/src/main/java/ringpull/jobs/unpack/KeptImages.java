@@ -87,7 +87,6 @@ public record KeptImages(Unpacking unpacking, String namespace, Timeouts timeout
             case BUSY, CANCELLED, NOT_DOWNLOADED -> "run the command again";
             case UNAVAILABLE, FAILED, STALLED -> "check the logs of the unpacker and containerd";
             case MALFORMED, MISMATCH -> "build the image again, because containerd refuses it too";
-            case UNSIGNED -> "sign the image";
             default -> "leave out --unpack, and containerd unpacks the rest at the first start";
         };
         return why.detail() + " (" + why.outcome() + "): " + fix;
