@@ -82,7 +82,7 @@ final class DistributionSettings {
     /** GKE has no wildcard for all registries. */
     static String gke(SettingValues values) {
         return """
-            write a file ringpull.yaml, with an entry for each registry:
+            write a file ringpull.yaml, with an entry for each registry (GKE 1.34.1-gke.2980000 or later):
 
             registryHosts:
               - server: %s
@@ -91,7 +91,7 @@ final class DistributionSettings {
                     capabilities: [HOST_CAPABILITY_PULL, HOST_CAPABILITY_RESOLVE]
 
             then, which replaces the nodes:
-            gcloud container node-pools update POOL --cluster CLUSTER --containerd-config-from-file ringpull.yaml\
+            gcloud container node-pools update POOL --cluster CLUSTER --location LOCATION --containerd-config-from-file ringpull.yaml\
             """.formatted(values.registry().orElse("docker.io"), values.mirror());
     }
 
