@@ -123,6 +123,9 @@ elif [[ ${2:-} == --yes && $1 =~ ^(demo|test|format|package)$ ]]; then
   set -- "$1" "${@:3}"
 fi
 
+# The help needs no tools and no build. It is the first comment of the script.
+[[ ${1:-} != package || ! " $* " =~ \ (-h|--help)\  ]] || exec sed -n '/^[^#]/q; s/^# //p' "$here/packaging/build"
+
 # The formatter runs as a test, because Maven's own Java may be too old for the sources.
 [[ ${1:-} != format ]] || set -- test -q -pl daemon -am -Dtest=FormatTest -Dformat=apply "${@:2}"
 
