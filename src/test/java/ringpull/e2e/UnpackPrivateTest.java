@@ -121,7 +121,7 @@ class UnpackPrivateTest extends ClusterFixture {
                 List.of("pull", "--on", "n1", "--socket=" + node.daemon.socket(), IMAGE.toString())));
 
         assertThat(Programs.run(temp.resolve("plain"), CEILING, rollout).output())
-                .contains(", private", "complete on 1 of 1", "unpacking remains");
+                .contains(", private", "complete on 1 of 1", "add --unpack");
         assertThat(node.snapshots(image)).containsOnly(false);
 
         rollout.add("--unpack");
