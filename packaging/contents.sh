@@ -31,5 +31,5 @@ has_manual() {
   done
   while IFS=: read -r page link; do
     [[ -e ${page%/*}/$link ]] || fail "$page links to $link, which is not installed"
-  done < <(grep -roP --include='*.md' ']\(\K[\w./-]+(?=[)#])' "$manual"/{README.md,docs})
+  done < <(grep -roP --include='*.md' ']\(\K[\w./-]+(?=[)#])' "$manual"/{README.md,docs,bench})
 }
