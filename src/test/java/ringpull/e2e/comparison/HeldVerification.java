@@ -1,9 +1,9 @@
 package ringpull.e2e.comparison;
 
 import com.sun.jdi.Bootstrap;
+import com.sun.jdi.LongValue;
 import com.sun.jdi.ObjectReference;
 import com.sun.jdi.ReferenceType;
-import com.sun.jdi.StringReference;
 import com.sun.jdi.ThreadReference;
 import com.sun.jdi.VirtualMachine;
 import com.sun.jdi.connect.AttachingConnector;
@@ -12,6 +12,7 @@ import com.sun.jdi.event.ClassPrepareEvent;
 import com.sun.jdi.event.EventSet;
 import com.sun.jdi.request.EventRequest;
 import java.io.Closeable;
+import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
@@ -76,16 +77,16 @@ final class HeldVerification implements Closeable {
         events.resume();
     }
 
+    /** Reads fields, because the daemon may collect the result of a method call before the debugger has read it. */
     private static Digest blobOf(ThreadReference thread) throws Exception {
         ObjectReference download = thread.frame(0).thisObject();
         var digest =
                 (ObjectReference) download.getValue(download.referenceType().fieldByName("digest"));
-        var text = (StringReference) digest.invokeMethod(
-                thread,
-                digest.referenceType().methodsByName("toString").getFirst(),
-                List.of(),
-                ObjectReference.INVOKE_SINGLE_THREADED);
-        return Digest.parse(text.value());
+        ByteBuffer bytes = ByteBuffer.allocate(Digest.SIZE_BYTES);
+        for (String field : List.of("a", "b", "c", "d")) {
+            bytes.putLong(((LongValue) digest.getValue(digest.referenceType().fieldByName(field))).value());
+        }
+        return Digest.ofBytes(bytes.array());
     }
 
     Set<Digest> held() {
