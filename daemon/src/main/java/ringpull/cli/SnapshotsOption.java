@@ -13,7 +13,8 @@ import ringpull.volume.pull.PullReport;
 
 /** The option {@code --unpack} of {@code pull} and {@code pin}. */
 final class SnapshotsOption {
-    static final String REMAINS = "images are unpacked at their first start; for containerd, add --unpack to do that in advance";
+    static final String REMAINS =
+            "images are unpacked at their first start; for containerd, add --unpack to do that in advance";
 
     @Option(
             names = "--unpack",
