@@ -88,6 +88,9 @@ enum Disturbance {
                 startInto(trial, load, () -> fault.accept(load));
             } else if (effect == Effect.PAUSED || effect == Effect.CUT) {
                 fault.accept(load);
+            } else if (this == EXPIRED_REDIRECT && mustMeetExpiry(load)) {
+                load.origin.atNextStorageRequest(() -> fault.accept(load)); // even if the daemon has a new redirect
+                load.origin.cut();
             } else {
                 load.origin.atNextRequest(() -> fault.accept(load));
                 load.origin.cut(); // only a new request can be refused
@@ -96,12 +99,15 @@ enum Disturbance {
         trial.finishLoads();
         for (Load load : trial.loads) {
             // A client may give up at the cut, and any may ask for a new redirect at once.
-            boolean cutSuffices = load.outcome().exit() != 0
-                    || (this == EXPIRED_REDIRECT && (load.isDirect || load.client == Client.CONTAINERD));
+            boolean cutSuffices = load.outcome().exit() != 0 || (this == EXPIRED_REDIRECT && !mustMeetExpiry(load));
             assertThat(load.origin.effects())
                     .as("%s: %s", load.model.name, load.outcome())
                     .containsAnyOf(effect, cutSuffices ? Effect.CUT : effect);
         }
+    }
+
+    private static boolean mustMeetExpiry(Load load) {
+        return !load.isDirect && load.client != Client.CONTAINERD;
     }
 
     private void startInto(Trial trial, Load load, Runnable fault) throws InterruptedException {

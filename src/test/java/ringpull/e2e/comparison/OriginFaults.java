@@ -94,15 +94,13 @@ final class OriginFaults extends Filter {
         int earlierCuts = cuts.get();
         Optional.ofNullable(atRequest.getAndSet(null)).ifPresent(Runnable::run);
         boolean isStorage = exchange.getRequestURI().toString().contains("?signature=");
-        if (isStorage) {
-            Optional.ofNullable(atStorage.getAndSet(null)).ifPresent(Runnable::run);
-        }
         if (isRefusing()) {
             sendRefusal(exchange);
             return;
         }
         pass(earlierCuts);
         if (isStorage) {
+            Optional.ofNullable(atStorage.getAndSet(null)).ifPresent(Runnable::run);
             exchange.setStreams(null, new Body(exchange.getResponseBody(), earlierCuts));
         }
         chain.doFilter(exchange);
