@@ -128,6 +128,8 @@ class DaemonFaultsTest extends ClusterFixture {
             toDaemon.allow(3 * MIB / 2);
             NodeProcess running = node;
             running.await("life " + life + " to be in mid-pull", CEILING, () -> Cluster.fromOrigin(running) > MIB);
+            // containerd gives the TLS handshake 10 s, which a restart may exceed. So only the body waits.
+            toContainerd.holdAfter(MIB / 4);
             running.kill();
             node = cluster.start(config.mirrorPort(running.mirror().getPort()));
             // Enough for the layer that goes on upstream, and not for all.
