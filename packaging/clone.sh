@@ -145,6 +145,7 @@ if [[ ${1:-} == test ]]; then
   for argument in "${@:2}"; do
     case $argument in
       --e2e | --guest | --long | --lint) arguments+=("-Dtier=${argument#--}") ;;
+      --quick) arguments+=(-pl daemon -am -Dmaven.compiler.useIncrementalCompilation=false) ;;
       *) arguments+=("$argument") ;;
     esac
   done
