@@ -181,8 +181,9 @@ final class AddCommand extends ControlCommand {
         daemon.nameAdded(added);
         try {
             if (pin) {
-                var _ = daemon.pin(
-                        PinRequest.newBuilder().setName(root.toString()).build());
+                var _ = daemon.pin(PinRequest.newBuilder()
+                        .setName(absolutePath() + "@" + root)
+                        .build());
             }
         } catch (CommandFailed e) {
             throw new CommandFailed(

@@ -58,9 +58,12 @@ public record NamedContent(String name, Kind kind, String version, List<Part> pa
         if (kind == Kind.HIDDEN) {
             return kind + " " + name + " " + version;
         }
-        return kind == Kind.FILES && !(Reference.parse(name) instanceof Reference.Published)
-                ? version
-                : name + " " + version;
+        return isAdded() ? version : name + " " + version;
+    }
+
+    /** Whether these files are listed under a path or their digest. A published name of the same files is other content. */
+    public boolean isAdded() {
+        return kind == Kind.FILES && !(Reference.parse(name) instanceof Reference.Published);
     }
 
     /** Takes the first record of each name, from records that have the newest version of a name first. */

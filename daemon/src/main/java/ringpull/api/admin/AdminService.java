@@ -4,12 +4,16 @@ import io.grpc.Status;
 import io.grpc.stub.StreamObserver;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import ringpull.catalog.name.NamePattern;
+import ringpull.cluster.ring.MemberVersion;
 import ringpull.core.blob.Reference;
 import ringpull.jobs.load.Pause;
+import ringpull.store.NamedContent;
 import ringpull.v1.AdminGrpc;
 import ringpull.v1.DrainEvent;
 import ringpull.v1.DrainRequest;
@@ -110,15 +114,26 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
         if (request.getEverywhere()) {
             selection = Optional.of(others.select(request.getOn(), true));
             for (String name : request.getNamesList()) {
-                onOthers.put(name, namesOnOthers(name));
+                onOthers.put(name, namesOnOthers(name, selection.get()));
             }
         }
         return new RingRemoval(node, others).run(request, selection, onOthers);
     }
 
-    /** On another node, the same path may stand for other files. */
-    private List<String> namesOnOthers(String name) throws IOException {
-        return Reference.parse(name) instanceof Reference.Added ? node.digestsOfAdded(name) : List.of(name);
+    /** On another node, the same path may stand for other files. A bare digest would also select their published names. */
+    private List<String> namesOnOthers(String name, Selection selection) throws IOException {
+        if (!(Reference.parse(name) instanceof Reference.Added)) {
+            return List.of(name);
+        }
+        boolean hasOlder = selection.others().stream().anyMatch(MemberVersion::isBefore06);
+        List<String> names = new ArrayList<>();
+        for (NamedContent added : node.added(name)) {
+            names.add(NamePattern.ofAdded(added));
+            if (hasOlder) {
+                names.add(NamePattern.ofAddedWithoutPath(added));
+            }
+        }
+        return names;
     }
 
     @Override
@@ -135,7 +150,9 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
     public void releaseOn(ReleaseOnRequest request, StreamObserver<ReleaseOnReply> caller) {
         answers.send(caller, () -> {
             String name = node.completed(request.getName());
-            return new RingRelease(node, others).run(request.getOn(), name, namesOnOthers(name));
+            var _ = NamePattern.parse(name);
+            Selection selection = others.select(request.getOn(), true);
+            return new RingRelease(node, others).run(selection, name, namesOnOthers(name, selection));
         });
     }
 

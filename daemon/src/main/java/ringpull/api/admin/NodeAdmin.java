@@ -262,15 +262,10 @@ public final class NodeAdmin {
         return all == null ? Set.of() : all;
     }
 
-    /** The digests of the added files that a name selects. Other nodes know such files only by their digest. */
-    synchronized List<String> digestsOfAdded(String name) throws IOException {
-        return names.holdings()
-                .select(NamePattern.parse(name))
-                .map(Holdings.Entry::content)
-                .filter(content -> content.kind() == NamedContent.Kind.FILES)
-                .map(NamedContent::version)
-                .toList();
-    }
+    /** The headers of the added files that a path selects. */
+synchronized List<NamedContent> added(String path) throws IOException {
+return names.holdings().select(NamePattern.parse(path)).map(entry -> entry.content().header()).filter(NamedContent::isAdded).toList();
+}
 
     /** @param caller who asked for it, for the log */
     synchronized NodeRemoval remove(RemoveRequest request, String caller) throws IOException {
@@ -334,7 +329,10 @@ public final class NodeAdmin {
                         : entry.content().version().equals(version));
         List<NamedContent> newest =
                 new ArrayList<>(NamedContent.newestOfEachName(selected.map(Holdings.Entry::content)));
-        if (newest.isEmpty() && pattern.isDigest()) {
+        if (!version.isEmpty() && newest.stream().anyMatch(pattern::isRecordedAs)) {
+newest.removeIf(content -> !pattern.isRecordedAs(content));
+}
+if (newest.isEmpty() && pattern.isDigest()) {
             store.blobs()
                     .filter(blob -> !blob.digest().isPrivate() && pattern.selects(blob.digest()))
                     .findAny()

@@ -6,7 +6,6 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import ringpull.catalog.name.NamePattern;
 import ringpull.v1.MemberAdminGrpc;
 import ringpull.v1.MissedNode;
 import ringpull.v1.PinReply;
@@ -31,9 +30,9 @@ final class RingRelease {
     }
 
     /** @param onOthers what the name stands for on other nodes */
-    ReleaseOnReply run(String on, String name, List<String> onOthers) throws IOException, InterruptedException {
-        var _ = NamePattern.parse(name);
-        Selection selection = others.select(on, true);
+    ReleaseOnReply run(Selection selection, String name, List<String> onOthers)
+            throws IOException, InterruptedException {
+
         List<MissedNode> missed = new ArrayList<>();
         try {
             if (selection.includesSelf()) {

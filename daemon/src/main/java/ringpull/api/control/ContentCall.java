@@ -196,7 +196,7 @@ final class ContentCall {
         if (resolved instanceof Resolved.FileList list) {
             sources.names().model(list.name(), list.version(), list.blobs(), list.isWhole());
         } else if (resolved instanceof Resolved.Artifact artifact) {
-            sources.names().image(artifact.image().name(), artifact.image().root());
+            sources.names().image(artifact.listedName(), artifact.image().root());
         }
     }
 

@@ -82,7 +82,7 @@ public final class MountPinsService extends MountPinsGrpc.MountPinsImplBase {
         NamedContent recorded = names.holdings()
                 .entries(header -> header.version().equals(request.getVersion()))
                 .map(Holdings.Entry::content)
-                .max(Comparator.comparing(content -> content.name().equals(name)))
+                .max(byMatch(request.getName()))
                 .orElseGet(() -> unrecorded(name, request.getVersion(), pulled.keySet()));
         Map<Digest, NamedContent.Part> known = new HashMap<>();
         recorded.parts().stream()
@@ -100,6 +100,17 @@ public final class MountPinsService extends MountPinsGrpc.MountPinsImplBase {
             parts.add(WholeModels.MARK); // unlike the record, the pin is on disk
         }
         return recorded.with(parts);
+    }
+
+    /** Orders the names of one version, with the mounted one last. */
+    private static Comparator<NamedContent> byMatch(String mounted) {
+        try {
+            NamePattern pattern = NamePattern.parse(mounted);
+            return Comparator.comparing(pattern::isRecordedAs).thenComparing(content -> pattern.selects(content));
+        } catch (IllegalArgumentException e) {
+            // A signed URL can be too long for a pattern, and a digest too short.
+            return Comparator.comparing(content -> content.name().equals(NamePattern.recorded(mounted)));
+        }
     }
 
     private static NamedContent unrecorded(String name, String version, Set<Digest> blobs) {

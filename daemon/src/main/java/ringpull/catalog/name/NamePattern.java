@@ -9,6 +9,7 @@ import ringpull.catalog.hub.ModelName;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.ImageName;
 import ringpull.core.blob.Reference;
+import ringpull.core.blob.Source;
 import ringpull.core.blob.TypedDigest;
 import ringpull.store.NamedContent;
 
@@ -17,6 +18,8 @@ import ringpull.store.NamedContent;
  *
  * <ul>
  *   <li>A name selects all of its versions, and {@code NAME@VERSION} one of them.
+ *   <li>{@code NAME:TAG@DIGEST} also selects {@code NAME@DIGEST}, because clients request it without the tag.
+ *   <li>{@code PATH@DIGEST} selects those added files under any path, or under their digest.
  *   <li>A model without a revision also selects its other revisions and its single files.
  *   <li>A URL that ends with a slash, or a folder of a share, selects everything below it.
  *   <li>A digest selects the names of which it is the version.
@@ -55,11 +58,25 @@ public final class NamePattern {
         }
         Predicate<NamedContent> selects = reference
                 .versioned()
-                .map(versioned -> named(Reference.parse(versioned.name().text() + versioned.path()), true)
+                .map(versioned -> withVersion(Reference.parse(versioned.name().text() + versioned.path()))
                         .and(content -> versioned.selects(content.version()))
                         .or(exactly(reference.text())))
                 .orElseGet(() -> named(reference, false));
         return new NamePattern(reference, selects, Optional.empty());
+    }
+
+    private static Predicate<NamedContent> withVersion(Reference name) {
+        return name instanceof Reference.Added ? NamedContent::isAdded : named(name, true);
+    }
+
+    /** The text that selects added files on any node, and no other name of them. */
+    public static String ofAdded(NamedContent added) {
+        return (added.name().startsWith("/") ? added.name() : "/") + "@" + added.version();
+    }
+
+    /** Releases before 0.6.0 compare the path of {@link #ofAdded}. This text selects the files that they list under the digest. */
+    public static String ofAddedWithoutPath(NamedContent added) {
+        return new ImageName(Source.RING_ONLY, added.version()).wireName() + "@" + added.version();
     }
 
     /** @param anyTag whether an image's name without a tag selects every tag, and not {@code latest} */
@@ -140,12 +157,16 @@ public final class NamePattern {
 
     private static Predicate<NamedContent> image(Reference.Image reference, boolean anyTag) {
         ImageName image = reference.name();
-        String text = reference.text();
         String repository = image.source().toString();
-        return anyTag && text.lastIndexOf(':') <= text.lastIndexOf('/')
+        return anyTag && !hasTag(reference.text())
                 ? content -> content.name().startsWith(repository + ":")
                         || content.name().startsWith(repository + "@")
-                : content -> content.name().equals(image.toString());
+                : content -> content.name().equals(image.toString())
+                        || (anyTag && content.name().startsWith(repository + "@"));
+    }
+
+    private static boolean hasTag(String image) {
+        return image.lastIndexOf(':') > image.lastIndexOf('/');
     }
 
     /** The name under which a model is recorded. It omits a commit, which is the version, and the default revision. */
@@ -159,6 +180,22 @@ public final class NamePattern {
         return reference instanceof Reference.Model model && !model.isPage()
                 ? ofModel(model.text())
                 : reference.withoutCredentials();
+    }
+
+    /** Whether a pull of this text is recorded as that content. The text may select further names of the same version. */
+    public boolean isRecordedAs(NamedContent content) {
+
+        return selects(content)
+                && switch (reference) {
+                    case Reference.Blob _ -> content.isAdded();
+                    case Reference.Image image ->
+                        hasTag(image.text().replaceFirst("@.*", ""))
+                                        != content.name().contains("@")
+                                || image.versioned().isEmpty();
+                    case Reference.Model model ->
+                        content.name().equals(ofModel(ModelName.of(model).toString()));
+                    default -> true;
+                };
     }
 
     public boolean selects(NamedContent content) {

@@ -67,7 +67,7 @@ public final class Catalog {
         // Abbreviations would tell a tenant what else is on this node.
         Reference whole = caller.isUser() ? ofUser(reference) : caller.isTenant() ? reference : complete(reference);
         return parsed(() -> switch (whole) {
-            case Reference.Image image -> images.resolve(imageName(image.text()), caller);
+            case Reference.Image image -> images.resolve(image, caller);
             case Reference.Published published -> images.resolve(published.name(), caller);
             case Reference.Model model -> models.resolve(model, caller);
             case Reference.Url _, Reference.S3 _ -> urls.resolve(whole, caller);

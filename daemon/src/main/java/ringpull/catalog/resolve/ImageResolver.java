@@ -9,6 +9,7 @@ import ringpull.catalog.image.ImageFailed;
 import ringpull.catalog.image.Images;
 import ringpull.core.blob.ImageName;
 import ringpull.core.blob.Reason;
+import ringpull.core.blob.Reference;
 import ringpull.core.blob.Repository;
 import ringpull.core.manifest.Platform;
 import ringpull.origin.OriginException;
@@ -21,7 +22,13 @@ final class ImageResolver {
         this.services = services;
     }
 
-    Resolved resolve(ImageName name, Caller caller) throws ImageFailed, InterruptedException {
+    /** Nothing verifies the tag in {@code NAME:TAG@DIGEST}, so a tenant cannot record a version under it. */
+    Resolved resolve(Reference.Image reference, Caller caller) throws ImageFailed, InterruptedException {
+        Resolved.Artifact image = resolve(Catalog.imageName(reference.text()), caller);
+        return caller.isTenant() ? image : image.listedAs(reference.listedName());
+    }
+
+    Resolved.Artifact resolve(ImageName name, Caller caller) throws ImageFailed, InterruptedException {
         if (caller.pullSecret().isPresent() && name.source() instanceof Repository) {
             return resolve(
                     new TenantPull(
@@ -69,8 +76,8 @@ final class ImageResolver {
         }
     }
 
-    private Resolved resolve(TenantPull pull, Caller caller) throws ImageFailed, InterruptedException {
-        Resolved admitted = null;
+    private Resolved.Artifact resolve(TenantPull pull, Caller caller) throws ImageFailed, InterruptedException {
+        Resolved.Artifact admitted = null;
         try {
             admitted = admit(pull.manifests(caller.platform(), caller.progress()), Optional.of(pull), caller);
             return admitted;
@@ -123,7 +130,7 @@ final class ImageResolver {
                 && (failure.reason() == Reason.DENIED || failure.reason() == Reason.NOT_FOUND);
     }
 
-    private Resolved admit(Images.Pulled manifests, Optional<TenantPull> tenant, Caller caller)
+    private Resolved.Artifact admit(Images.Pulled manifests, Optional<TenantPull> tenant, Caller caller)
             throws ImageFailed, InterruptedException {
         Image image = manifests.image();
         if (services.signatures().isPresent()) {
@@ -132,7 +139,7 @@ final class ImageResolver {
                     .images()
                     .admit(image.name(), image.root(), caller.platform(), tenant.flatMap(TenantPull::authorization));
         }
-        return new Resolved.Artifact(manifests, tenant, () -> notes(image));
+        return new Resolved.Artifact(manifests, tenant, () -> notes(image), image.name());
     }
 
     private List<String> notes(Image image) {

@@ -95,9 +95,15 @@ public sealed interface Resolved extends AutoCloseable {
      * An image, an artifact or added files. Their manifests are downloaded, and name the other blobs.
      *
      * @param tenant present if the registry must grant each layer to a Pod or a user
+     * @param listedName the name of its record
      */
-    record Artifact(Images.Pulled manifests, Optional<TenantPull> tenant, Supplier<List<String>> notes)
+    record Artifact(
+            Images.Pulled manifests, Optional<TenantPull> tenant, Supplier<List<String>> notes, ImageName listedName)
             implements Resolved {
+        Artifact listedAs(ImageName name) {
+            return new Artifact(manifests, tenant, notes, name);
+        }
+
         public Image image() {
             return manifests.image();
         }
@@ -129,7 +135,7 @@ public sealed interface Resolved extends AutoCloseable {
 
         @Override
         public String recordedName() {
-            return image().name().recordedName();
+            return listedName.recordedName();
         }
 
         @Override
@@ -140,7 +146,7 @@ public sealed interface Resolved extends AutoCloseable {
         /** The same grant for some of its blobs. */
         public Artifact only(List<ImagePart> parts) {
             Image some = new Image(image().name(), image().root(), image().earlier(), parts);
-            return new Artifact(new Images.Pulled(some, List.of()), tenant, List::of);
+            return new Artifact(new Images.Pulled(some, List.of()), tenant, List::of, listedName);
         }
 
         @Override

@@ -47,6 +47,11 @@ public final class MemberVersion {
         return isBefore04(member) || of(member).startsWith("0.4.");
     }
 
+    /** Whether the member runs release 0.5 or an earlier one. */
+    public static boolean isBefore06(Member member) {
+        return isBefore05(member) || of(member).startsWith("0.5.");
+    }
+
     /** The member's transports without its version. */
     public static List<String> otherEntries(Member member) {
         return member.transports().stream()

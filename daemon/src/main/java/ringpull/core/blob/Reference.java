@@ -130,6 +130,16 @@ public sealed interface Reference {
             return ImageName.ofImage(SCHEME.matcher(text.strip()).replaceFirst(""));
         }
 
+        /** The name under which the image is listed. In {@code NAME:TAG@DIGEST}, the digest is a version of the tag. */
+        public ImageName listedName() {
+            ImageName resolved = name();
+            String name = text.replaceFirst("(?s)@.*", "");
+            String tag = name.substring(name.lastIndexOf(':') + 1);
+            return name.contains(":") && ImageName.isTag(tag) && resolved.source() instanceof Repository
+                    ? new ImageName(resolved.source(), tag)
+                    : resolved;
+        }
+
         /** Whether the name is valid, and not an internal one for content that only members have. */
         public boolean isInRegistry() {
             try {

@@ -106,7 +106,11 @@ final class MountBlobs implements ArtifactSource, ArtifactLinks.Originals, AutoC
                     "the file has the digest " + first.root() + " instead of "
                             + source.sha256().get());
         }
-        pin.setName(first.image().isEmpty() ? source.name() : first.image())
+        // The resolved name of NAME:TAG@DIGEST has no tag.
+        pin.setName(
+                        first.image().isEmpty() || Reference.parse(source.name()) instanceof Reference.Image
+                                ? source.name()
+                                : first.image())
                 .setVersion(reports.size() == 1 ? first.root() : "");
         // No timeout: the daemon syncs the blobs in this call.
         fileNames =
