@@ -9,6 +9,7 @@ import java.net.http.HttpResponse;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.InstantSource;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -35,12 +36,13 @@ public final class LocalNode {
     private final ComparingClient client;
     private final AtomicBoolean alive = new AtomicBoolean(true);
 
-    LocalNode(NodeConfig config, Timeouts timeouts, HttpClient http, ComparingClient client) throws IOException {
+    LocalNode(NodeConfig config, Timeouts timeouts, InstantSource calendar, HttpClient http, ComparingClient client)
+            throws IOException {
         this.config = config;
         this.http = http;
         this.client = client;
         Files.createDirectories(config.directory());
-        daemon = new EmbeddedDaemon(write(config, timeouts), timeouts);
+        daemon = new EmbeddedDaemon(write(config, timeouts), timeouts, calendar);
         addresses = daemon.addresses();
         view = new RingView(socket());
     }

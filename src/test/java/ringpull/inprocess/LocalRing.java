@@ -5,6 +5,7 @@ import java.net.URI;
 import java.net.http.HttpClient;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -17,6 +18,7 @@ import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 import ringpull.core.blob.Digest;
@@ -49,6 +51,7 @@ public final class LocalRing implements AutoCloseable {
     private final AtomicInteger addresses = new AtomicInteger();
     private final AtomicInteger names = new AtomicInteger();
     private final AtomicInteger blobs = new AtomicInteger();
+    private final AtomicLong skippedMillis = new AtomicLong();
     private final TestClock clock = new TestClock(Timeouts.STRETCHED);
     private volatile Timeouts timeouts = clock.timeouts();
     private final ComparingClient client = new ComparingClient(REGISTRY);
@@ -101,6 +104,11 @@ public final class LocalRing implements AutoCloseable {
         return clock;
     }
 
+    /** Advances the date of all daemons. Their timers do not notice. */
+    public void skip(Duration time) {
+        skippedMillis.addAndGet(time.toMillis());
+    }
+
     public BlobRegistry registry() {
         return registry;
     }
@@ -147,7 +155,8 @@ public final class LocalRing implements AutoCloseable {
 
     /** Starts a daemon with exactly this configuration, and does not wait for it to join anything. */
     public LocalNode start(NodeConfig config) throws IOException {
-        LocalNode node = new LocalNode(config, timeouts, http, client);
+        LocalNode node =
+                new LocalNode(config, timeouts, () -> Instant.now().plusMillis(skippedMillis.get()), http, client);
         started.add(node);
         return node;
     }

@@ -408,4 +408,18 @@ class PublicImagesTest extends GatewayFixture {
         }
         assertThat(node.storedFile(layer)).as("its public name").doesNotExist();
     }
+
+    @Test
+    void aPinKeepsAPublicTagForUsersAndOpensNoOtherImage() throws Exception {
+        LocalNode node = start(node("a", LOGIN)).getFirst();
+        gets(node, PUBLIC);
+        node.ringpull("pin", PUBLIC, SECRET);
+        registry.stop();
+        ring.skip(Duration.ofDays(7));
+
+        gets(node, PUBLIC);
+        isRefused(node, SECRET);
+        node.ringpull("unpin", PUBLIC);
+        isRefused(node, PUBLIC);
+    }
 }

@@ -9,6 +9,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.security.GeneralSecurityException;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.Arrays;
 import java.util.List;
@@ -466,5 +467,23 @@ class SignedImagesTest extends LocalRingFixture {
             assertThat(ask(node, NAME, image.getValue()))
                     .contains(image.getKey().equals("bad") ? "it has no signature" : "200 verified");
         }
+    }
+
+    @Test
+    void inALongOutageAPinnedImageStillNeedsItsSignature() throws Exception {
+        LocalNode open = node("a", "");
+        signed("signed");
+        registry.image("unsigned");
+        open.ringpull("pin", NAME + ":signed", NAME + ":unsigned");
+        open.stop();
+        LocalNode before = ring.start(open.config().more(policy()));
+        before.ringpull("pull", NAME + ":signed");
+        before.stop();
+        registry.stop();
+        ring.skip(Duration.ofDays(7));
+        LocalNode node = ring.start(before.config());
+
+        node.ringpull("pull", NAME + ":signed");
+        assertRefused(node, "unsigned", "its signatures cannot be read");
     }
 }

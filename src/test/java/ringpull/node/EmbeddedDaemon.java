@@ -3,6 +3,7 @@ package ringpull.node;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.InstantSource;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import ringpull.cluster.ring.wire.RingNode;
@@ -36,9 +37,16 @@ public final class EmbeddedDaemon {
 
     /** A daemon that can reload this file. */
     public EmbeddedDaemon(Path file, Timeouts timeouts) throws IOException {
+        this(file, timeouts, InstantSource.system());
+    }
+
+    public EmbeddedDaemon(Path file, Timeouts timeouts, InstantSource calendar) throws IOException {
         Map<String, String> environment = ENVIRONMENTS.getOrDefault(file.resolveSibling(""), Map.of());
         daemon = Daemon.start(
-                new LiveConfig(file, false, ConfigFile.settings(file, false), environment), timeouts, NO_SYSTEMD);
+                new LiveConfig(file, false, ConfigFile.settings(file, false), environment),
+                timeouts,
+                NO_SYSTEMD,
+                calendar);
     }
 
     /** Sets the variables of Kubernetes for each daemon whose configuration file is in this directory. */

@@ -33,7 +33,8 @@ import ringpull.volume.pull.S3Lister;
         description = {
             "Downloads what is missing, and protects it from eviction until ringpull unpin, also across restarts. The"
                 + " pin keeps the version that the name resolves to now. To follow a tag, or to keep content on nodes"
-                + " that join later, use [prefetch] in the configuration.",
+                + " that join later, use [prefetch] in the configuration. A pinned public name also resolves while its"
+                + " origin is down.",
             "",
             "If the origin is unreachable or requires credentials, the newest version that is complete on this node is"
                     + " pinned. An http:// or https:// URL must be pulled before it is pinned. A gated or private model"

@@ -82,7 +82,7 @@ final class Daemon implements AutoCloseable {
     private final Config config;
     private final Closer parts;
     final FailingJobs failingJobs = FailingJobs.current();
-    private final InstantSource clock = InstantSource.system();
+    private final InstantSource clock;
     private final Systemd systemd = new Systemd(System.getenv());
     private final Optional<PeerTls> tls;
     private final BlobStore store;
@@ -109,10 +109,15 @@ final class Daemon implements AutoCloseable {
      * @throws IOException if it cannot start; the message names the fix, and nothing is left running
      */
     static Daemon start(LiveConfig live, Timeouts timeouts, HeldPorts held) throws IOException {
+        return start(live, timeouts, held, InstantSource.system());
+    }
+
+    /** @param clock dates the records. Certificates always use the system's */
+    static Daemon start(LiveConfig live, Timeouts timeouts, HeldPorts held, InstantSource clock) throws IOException {
         Closer parts = new Closer();
         try {
             synchronized (live) { // a reload waits until all components follow it
-                return new FailingJobs().collect(() -> new Daemon(live, timeouts, held, parts));
+                return new FailingJobs().collect(() -> new Daemon(live, timeouts, held, clock, parts));
             }
         } catch (IOException | RuntimeException e) {
             parts.close();
@@ -120,7 +125,9 @@ final class Daemon implements AutoCloseable {
         }
     }
 
-    private Daemon(LiveConfig live, Timeouts timeouts, HeldPorts held, Closer parts) throws IOException {
+    private Daemon(LiveConfig live, Timeouts timeouts, HeldPorts held, InstantSource clock, Closer parts)
+            throws IOException {
+        this.clock = clock;
         this.config = live.started();
         this.parts = parts;
         NativeCode nativeCode = NativeCode.ofStore(state());
@@ -223,7 +230,7 @@ final class Daemon implements AutoCloseable {
         Config.Secret secret = peer.secret().orElse(null);
         String cluster = config.ring().cluster();
         PeerTls certificates = secret == null
-                ? PeerTls.of(peer.tls().orElseThrow(), clock)
+                ? PeerTls.of(peer.tls().orElseThrow(), InstantSource.system())
                 : PeerTls.of(
                         SecretCertificates.of(
                                 secret.file(),
@@ -232,7 +239,7 @@ final class Daemon implements AutoCloseable {
                                 config.node().state(),
                                 config.node().name()),
                         secret.revoked(),
-                        clock);
+                        InstantSource.system());
         Identity.checkCluster(certificates.identity(), cluster);
         return Optional.of(certificates);
     }
@@ -262,7 +269,7 @@ final class Daemon implements AutoCloseable {
     /** Adds the components to the list of problems. {@link FetchSide} adds its own. */
     private void watchProblems(Supplier<Config.Store> limits) {
         ProblemList problems = problems();
-        tls.ifPresent(files -> problems.watch(Kind.CERTIFICATE, () -> files.problems(clock.instant())));
+        tls.ifPresent(files -> problems.watch(Kind.CERTIFICATE, () -> files.problems(Instant.now())));
         problems.watch(Kind.RING, host::problems);
         problems.watch(Kind.RING, members.ring::problems);
         problems.watch(Kind.RING, () -> MemberProblems.of(members.ring));
@@ -341,7 +348,7 @@ final class Daemon implements AutoCloseable {
                         accessLog,
                         node.timeouts()),
                 new RegistryContext(
-                        fetching.tags,
+                        fetching.pinnedTags,
                         fetching.registries,
                         fetching.privateImages,
                         fetching.names,

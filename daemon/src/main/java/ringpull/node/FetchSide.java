@@ -24,6 +24,9 @@ import ringpull.catalog.resolve.Catalog;
 import ringpull.catalog.signature.SignatureSources;
 import ringpull.catalog.signature.Signatures;
 import ringpull.catalog.tag.OriginTags;
+import ringpull.catalog.tag.PinRecords;
+import ringpull.catalog.tag.PinnedNames;
+import ringpull.catalog.tag.PinnedTags;
 import ringpull.catalog.tag.RecordedOrigin;
 import ringpull.catalog.tag.RepositoryAccess;
 import ringpull.catalog.tag.SharedTags;
@@ -36,6 +39,7 @@ import ringpull.cluster.home.SmallBlobs;
 import ringpull.cluster.peer.BatchClient;
 import ringpull.cluster.peer.ChunkRereads;
 import ringpull.cluster.records.SharedRecords;
+import ringpull.core.blob.Digest;
 import ringpull.core.blob.ImageName;
 import ringpull.core.blob.NameMark;
 import ringpull.core.blob.PrivateNames;
@@ -82,6 +86,9 @@ final class FetchSide {
 
     final WrongHandoffs wrongHandoffs;
     final SharedTags tags;
+
+    /** The tags as clients and commands resolve them. */
+    final PinnedTags pinnedTags;
 
     /** The registries, without gateways or limits. */
     final OciOrigin registries;
@@ -160,9 +167,12 @@ final class FetchSide {
         var home = new LocalHomeAnswers(
                 tags, fetcher, smallBlobs, store, meters, members.limiters.upload(), node.timeouts());
         members.answer(new PublicHomeAnswers(home, blobs), blobs::isWithheld, node.reputation());
-        hub = hub(models, hubAccess);
+        PinRecords.start(store, records, HubRecords::pinnedVersions);
+        PinnedNames pins = new PinnedNames(records, access, config.mirror().tagStaleLimit(), clock);
+        pinnedTags = new PinnedTags(tags, pins, this::isInRing, store::hasLastingPin);
+        hub = hub(models, hubAccess, pins);
         published = parts.add("published names", new PublishSide(node, members, this));
-        images = new Images(published.and(tags), blobs, journal, privateImages::name, node.timeouts());
+        images = new Images(published.and(pinnedTags), blobs, journal, privateImages::name, node.timeouts());
         signatures = signatures();
 
         FirstRead firstRead = new FirstRead(fetcher, store, privateNames, journal);
@@ -172,8 +182,8 @@ final class FetchSide {
         verifier = parts.add("verifier", new Verifier(store, damage, meters));
         store.verifyUnindexed(ManifestType::of);
         names = parts.add("names", NameRecorder.start(store, clock));
-        TenantPull.Services tenants =
-                new TenantPull.Services(registries, attestations, gateways::usesGateway, privateImages, blobs, images);
+        TenantPull.Services tenants = new TenantPull.Services(
+                registries, attestations, gateways::usesGateway, privateImages, blobs, images, pinnedTags);
         catalog = new Catalog(
                 new Catalog.Services(store, members.ring, images, hub, urls, shares, () -> tenants, signatures),
                 new Abbreviations(
@@ -185,6 +195,7 @@ final class FetchSide {
         live.follow(
                 LiveConfig.Part.HUB, parts, next -> models.prepare(next.hub().endpoints()));
         meters.problems().watch(Kind.ORIGIN, origin::problems);
+        meters.problems().watch(Kind.ORIGIN, pins::problems);
         meters.problems().watch(Kind.STORE, wrongHandoffs::problems);
     }
 
@@ -194,10 +205,14 @@ final class FetchSide {
         return node.config().mirror().excludes(registry);
     }
 
-    private SharedHub hub(HubOrigin models, HubAccess access) {
+    private boolean isInRing(ImageName name, Digest root) throws InterruptedException {
+        return images.isInRing(name, root, fetcher::isHeld);
+    }
+
+    private SharedHub hub(HubOrigin models, HubAccess access, PinnedNames pins) {
         ManifestReader documents = new ManifestReader(fetcher, node.timeouts());
         HubRecords lists = new HubRecords(
-                node.store(), records, documents, node.config().mirror().tagStaleMax(), node.clock());
+                node.store(), records, documents, node.config().mirror().tagStaleMax(), pins, node.clock());
         return new SharedHub(models, access, tags, members.homes, documents, lists, fetcher::isHeld, node.timeouts());
     }
 
@@ -206,7 +221,7 @@ final class FetchSide {
             return Optional.empty();
         }
         SignatureSources sources =
-                new SignatureSources(tags, blobs, privateImages, members.swarm::hasPeers, node.timeouts());
+                new SignatureSources(tags, pinnedTags, blobs, privateImages, members.swarm::hasPeers, node.timeouts());
         return Optional.of(SignatureSide.start(node, sources, hub, images));
     }
 

@@ -1,5 +1,6 @@
 package ringpull.origin;
 
+import java.util.Optional;
 import java.util.regex.Pattern;
 import ringpull.core.blob.Digest;
 
@@ -44,6 +45,13 @@ public final class SignatureTags {
     /** Whether this is a tag of {@link #layers} or {@link #bundle}. */
     public static boolean isSignature(String tag) {
         return isAttachment(tag) && (tag.endsWith(".sig") || BUNDLE.matcher(tag).matches());
+    }
+
+    /** The digest that a signature's tag belongs to; empty for other tags. */
+    public static Optional<Digest> subject(String tag) {
+        return isSignature(tag)
+                ? Digest.tryParse(tag.substring(0, tag.indexOf('.')).replace('-', ':'))
+                : Optional.empty();
     }
 
     /** Whether a tag names something that is attached to an image. */

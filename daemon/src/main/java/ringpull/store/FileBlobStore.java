@@ -226,6 +226,10 @@ public abstract class FileBlobStore implements BlobStore {
         return tags;
     }
 
+    public final void followTags(TagRecords.OfPins listener) {
+        tags.follow(listener);
+    }
+
     private void recordDue() {
         added.resumable().forEach(PartialFile::tick);
         sync.syncDue();

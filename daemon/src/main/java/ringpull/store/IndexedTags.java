@@ -8,10 +8,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.ImageName;
 import ringpull.core.blob.Source;
@@ -21,7 +21,7 @@ import ringpull.core.limits.FoldedLog;
 final class IndexedTags implements TagRecords {
     private static final FoldedLog log = FoldedLog.of(IndexedTags.class);
 
-    /** Beyond this many records of one kind an eighth of them is forgotten: the oldest, and those whose blob is stored last. */
+    /** Beyond this many records of one kind an eighth of them is forgotten: the oldest, then those whose blob is stored, and those of pins last. */
     static final int TAGS_MAX = 16_384;
 
     /** Each kind has its own limit, so that requests for names that never existed, or for many files, cannot evict useful records. */
@@ -63,6 +63,8 @@ final class IndexedTags implements TagRecords {
     private final DiskThreads disk;
     private final Predicate<Digest> isStored;
 
+    private volatile Optional<TagRecords.OfPins> pins = Optional.empty();
+
     /** The records that the index does not have yet. */
     private final Set<ImageName> unsaved = ConcurrentHashMap.newKeySet();
 
@@ -79,6 +81,11 @@ final class IndexedTags implements TagRecords {
         put(tag, answer);
         unsaved.add(tag);
         disk.execute(() -> trySave(tag));
+        pins.ifPresent(listener -> listener.recorded(tag));
+    }
+
+    void follow(TagRecords.OfPins listener) {
+        pins = Optional.of(listener);
     }
 
     /** Returns when all records are on disk. */
@@ -129,20 +136,28 @@ final class IndexedTags implements TagRecords {
             if (counts.getOrDefault(kind, 0) <= TAGS_MAX) {
                 return List.of();
             }
-            Map<Boolean, List<ImageName>> byStored = records.entrySet().stream()
+            Map<Integer, List<ImageName>> byWorth = records.entrySet().stream()
                     .filter(entry -> Kind.of(entry.getKey(), entry.getValue()) == kind)
                     .sorted(Comparator.comparing(entry -> entry.getValue().resolvedAt()))
-                    .collect(Collectors.partitioningBy(
-                            entry -> isStored.test(entry.getValue().digest()),
+                    .collect(Collectors.groupingBy(
+                            entry -> worth(entry.getKey(), entry.getValue()),
+                            TreeMap::new,
                             Collectors.mapping(Map.Entry::getKey, Collectors.toList())));
-            List<ImageName> oldest = Stream.of(false, true)
-                    .flatMap(stored -> byStored.getOrDefault(stored, List.of()).stream())
+            List<ImageName> oldest = byWorth.values().stream()
+                    .flatMap(List::stream)
                     .limit(TAGS_MAX / 8)
                     .toList();
             oldest.forEach(records::remove);
             counts.merge(kind, -oldest.size(), Integer::sum);
             return oldest;
         }
+    }
+
+    private int worth(ImageName key, TagRecord record) {
+        if (pins.filter(listener -> listener.needs(key, record)).isPresent()) {
+            return 2;
+        }
+        return isStored.test(record.digest()) ? 1 : 0;
     }
 
     @Override

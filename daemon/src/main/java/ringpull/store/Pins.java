@@ -4,9 +4,12 @@ import java.io.IOException;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.BiConsumer;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 import ringpull.core.blob.Digest;
 
 /** The pins that outlast a command and a restart. Each keeps one version of a name for one owner. Thread-safe. */
@@ -15,6 +18,7 @@ public final class Pins {
     private final Names names;
     private final BlobPins blobs;
     private final BlobSync sync;
+    private final List<Listener> listeners = new CopyOnWriteArrayList<>();
     private final Supplier<Capacity> capacity;
     private final Map<String, Held> held = new ConcurrentHashMap<>();
 
@@ -28,6 +32,11 @@ public final class Pins {
     }
 
     private record Held(Pin pin, PinOwner blobs) {}
+
+    /** Is told of each pin that is set, renewed or released, under the lock of all pins. */
+    public interface Listener {
+        void changed(Optional<Pin> before, Optional<Pin> after);
+    }
 
     /** Restores the stored pins, even if they no longer fit. */
     Pins(NameFolder folder, Names names, BlobPins blobs, BlobSync sync, Supplier<Capacity> capacity)
@@ -83,6 +92,7 @@ public final class Pins {
                 && pin.owner == PinOwner.Kind.PREFETCH
                 && before.pin.content.id().equals(content.id())
                 && before.pin.content.parts().equals(pin.content.parts())) {
+            tell(before.pin, before.pin);
             return;
         }
         try {
@@ -100,6 +110,7 @@ public final class Pins {
             throw e;
         }
         held.put(pin.id(), new Held(pin, holder));
+        tell(before == null ? null : before.pin, pin);
         if (pin.owner == PinOwner.Kind.OPERATOR || pin.owner == PinOwner.Kind.PUBLISHER) {
             names.changes.incrementAndGet();
         }
@@ -133,8 +144,19 @@ public final class Pins {
         folder.sync();
         Held released = held.remove(pin.id());
         if (released != null) {
+            tell(released.pin, null);
             released.blobs.close();
         }
+    }
+
+    /** Adds a listener, and tells it of the present pins. */
+    public synchronized void listen(Listener listener) {
+        listeners.add(listener);
+        all().forEach(pin -> listener.changed(Optional.empty(), Optional.of(pin)));
+    }
+
+    private void tell(@Nullable Pin before, @Nullable Pin after) {
+        listeners.forEach(listener -> listener.changed(Optional.ofNullable(before), Optional.ofNullable(after)));
     }
 
     public List<Pin> all() {

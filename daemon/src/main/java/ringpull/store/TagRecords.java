@@ -29,6 +29,14 @@ public interface TagRecords {
         return key.source() instanceof Source.Url && key.reference().equals(ANONYMOUS);
     }
 
+    /** Knows which records the pins depend on. Neither method may block. */
+    interface OfPins {
+        /** Whether the record is evicted last. */
+        boolean needs(ImageName key, TagRecord record);
+
+        void recorded(ImageName key);
+    }
+
     void record(ImageName tag, TagRecord answer);
 
     Optional<TagRecord> find(ImageName tag);

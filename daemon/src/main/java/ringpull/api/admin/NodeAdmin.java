@@ -263,9 +263,13 @@ public final class NodeAdmin {
     }
 
     /** The headers of the added files that a path selects. */
-synchronized List<NamedContent> added(String path) throws IOException {
-return names.holdings().select(NamePattern.parse(path)).map(entry -> entry.content().header()).filter(NamedContent::isAdded).toList();
-}
+    synchronized List<NamedContent> added(String path) throws IOException {
+        return names.holdings()
+                .select(NamePattern.parse(path))
+                .map(entry -> entry.content().header())
+                .filter(NamedContent::isAdded)
+                .toList();
+    }
 
     /** @param caller who asked for it, for the log */
     synchronized NodeRemoval remove(RemoveRequest request, String caller) throws IOException {
@@ -330,9 +334,9 @@ return names.holdings().select(NamePattern.parse(path)).map(entry -> entry.conte
         List<NamedContent> newest =
                 new ArrayList<>(NamedContent.newestOfEachName(selected.map(Holdings.Entry::content)));
         if (!version.isEmpty() && newest.stream().anyMatch(pattern::isRecordedAs)) {
-newest.removeIf(content -> !pattern.isRecordedAs(content));
-}
-if (newest.isEmpty() && pattern.isDigest()) {
+            newest.removeIf(content -> !pattern.isRecordedAs(content));
+        }
+        if (newest.isEmpty() && pattern.isDigest()) {
             store.blobs()
                     .filter(blob -> !blob.digest().isPrivate() && pattern.selects(blob.digest()))
                     .findAny()
@@ -370,6 +374,7 @@ if (newest.isEmpty() && pattern.isDigest()) {
             log.info("pinned {} ({})", content.name(), content.version());
             reply.addEntries(pinned(content));
         }
+        store.syncTags(); // the names must resolve after a power cut too
 
         return reply.build();
     }

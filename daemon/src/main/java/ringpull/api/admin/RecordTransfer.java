@@ -17,6 +17,7 @@ import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import ringpull.catalog.hub.HubRecords;
 import ringpull.catalog.hub.ModelName;
+import ringpull.catalog.tag.PinRecords;
 import ringpull.catalog.tag.RepositoryAccess;
 import ringpull.cluster.home.HomeAnswers;
 import ringpull.cluster.home.VerdictCodec;
@@ -65,6 +66,7 @@ public final class RecordTransfer {
     Map<ImageName, TagRecord> all() {
         Map<ImageName, TagRecord> all = store.tags().all();
         all.keySet().removeIf(TagRecords::isAnonymousAnswer); // the key does not tell their new home
+        all.keySet().removeIf(PinRecords::isDerived);
         all.values().removeIf(record -> !record.verdict().wasServed());
         return all;
     }

@@ -14,6 +14,7 @@ import ringpull.catalog.image.Image;
 import ringpull.catalog.image.ImageFailed;
 import ringpull.catalog.image.Images;
 import ringpull.catalog.image.PartProgress;
+import ringpull.catalog.tag.PinnedTags;
 import ringpull.catalog.tag.Tags;
 import ringpull.cluster.attest.Attestations;
 import ringpull.core.blob.ContentKind;
@@ -73,7 +74,8 @@ public final class TenantPull implements AutoCloseable {
             Routes routes,
             PrivateImages privateImages,
             PublicBlobs blobs,
-            Images images) {}
+            Images images,
+            PinnedTags pins) {}
 
     public interface Routes {
         boolean usesGateway(Repository repository) throws InterruptedException;
@@ -169,6 +171,9 @@ public final class TenantPull implements AutoCloseable {
             }
         }
         Optional<Attestations.Served> last = lastAnswer(subject(ContentKind.MANIFEST, name.reference()), anonymous);
+        if (isOutage && ImageName.isTag(name.reference())) {
+            last = orPinned(last);
+        }
         if (last.isEmpty()) {
             throw failure;
         }
@@ -176,6 +181,21 @@ public final class TenantPull implements AutoCloseable {
         isPrivate = false;
         Tags.Earlier earlier = new Tags.Earlier(last.get().age(), "", String.valueOf(anonymous.getMessage()));
         return walk.from(last.get().digest(), Optional.of(earlier).filter(_ -> ImageName.isTag(name.reference())));
+    }
+
+    /** A pin chooses only the version. The tag and each blob must still have been served anonymously. */
+    private Optional<Attestations.Served> orPinned(Optional<Attestations.Served> recent) throws InterruptedException {
+        Optional<Attestations.Served> last = recent.isPresent()
+                ? recent
+                : services.attestations.lastOfAnyAge(subject(ContentKind.MANIFEST, name.reference()));
+        if (last.isEmpty()) {
+            return last;
+        }
+        return services.pins
+                .choose(name, last.get().digest(), new Tags.Earlier(last.get().age(), "", ""))
+                .map(chosen -> new Attestations.Served(
+                        chosen.digest(), chosen.earlier().orElseThrow().age()))
+                .or(() -> recent);
     }
 
     private Optional<Attestations.Served> lastAnswer(PublicContent.Subject subject, OriginException failure)

@@ -7,9 +7,12 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 import ringpull.catalog.image.ImageFailed;
 import ringpull.catalog.image.ManifestReader;
+import ringpull.catalog.tag.PinRecords;
+import ringpull.catalog.tag.PinnedNames;
 import ringpull.cluster.records.SharedRecords;
 import ringpull.cluster.records.SharedRecords.Found;
 import ringpull.core.blob.Digest;
@@ -20,9 +23,11 @@ import ringpull.core.manifest.ImagePart;
 import ringpull.origin.hub.CommitFiles;
 import ringpull.origin.hub.HubOrigin;
 import ringpull.origin.hub.HubPath;
+import ringpull.origin.hub.HubQuestion;
 import ringpull.origin.hub.HubRepository;
 import ringpull.origin.hub.HubScope;
 import ringpull.store.BlobStore;
+import ringpull.store.NamedContent;
 import ringpull.store.TagRecords;
 
 /**
@@ -37,6 +42,7 @@ public final class HubRecords implements Commits {
     private final SharedRecords shared;
     private final ManifestReader documents;
     private final Duration staleMax;
+    final PinnedNames pins;
 
     private final PrivateCommits privateCommits;
     private final Map<Digest, CommitFiles> lists = Caches.mapOfBytes(CACHE_BYTES, CommitFiles::memoryBytes);
@@ -46,7 +52,13 @@ public final class HubRecords implements Commits {
 
     /** @param staleMax how long a branch resolves to its last known commit */
     public HubRecords(
-            BlobStore store, SharedRecords shared, ManifestReader documents, Duration staleMax, InstantSource clock) {
+            BlobStore store,
+            SharedRecords shared,
+            ManifestReader documents,
+            Duration staleMax,
+            PinnedNames pins,
+            InstantSource clock) {
+        this.pins = pins;
         this.store = store;
         this.shared = shared;
         this.documents = documents;
@@ -76,9 +88,39 @@ public final class HubRecords implements Commits {
         return Stream.of(
                         tag(repository, commit),
                         tag(repository, name.revision()),
+                        tag(repository, name.revision()).map(branch -> PinRecords.resolvedKey(branch, commit)),
                         repository.info(name.revision()).source().map(source -> new ImageName(source, HubOrigin.TAG)))
                 .flatMap(Optional::stream)
                 .toList();
+    }
+
+    /** The commit and the revision that a model's pin keeps. A pin by commit has the same name as one of the default branch. */
+    public static List<PinRecords.Version> pinnedVersions(NamedContent model) {
+        ModelName name = ModelName.parse(model.name());
+        HubRepository repository = new HubRepository(name.kind(), name.repository());
+        List<ImageName> access = HubScope.of(repository.info(model.version())).stream()
+                .flatMap(scope -> Stream.of(HubScope.Part.values()).map(scope::with))
+                .map(scope -> new ImageName(scope.name(), TagRecords.REPOSITORY))
+                .toList();
+        boolean isSelection = !name.file().isEmpty() || !model.parts().contains(WholeModels.MARK);
+        // The last list has the most digests.
+        Optional<NamedContent.Part> list = model.parts().reversed().stream()
+                .filter(part -> part.path().isEmpty() && part.sizeBytes() > 0)
+                .findFirst();
+        List<PinRecords.Version> versions = new ArrayList<>();
+        for (String revision : List.of(model.version(), name.revision())) {
+            tag(repository, revision)
+                    .flatMap(key -> list.map(root -> new PinRecords.Version(
+                            key,
+                            model.version(),
+                            root,
+                            !revision.equals(HubQuestion.DEFAULT_BRANCH),
+                            isSelection,
+                            Stream.concat(access.stream(), Stream.of(PinnedNames.deletionKey(key)))
+                                    .toList())))
+                    .ifPresent(versions::add);
+        }
+        return versions;
     }
 
     static Optional<ImageName> tag(HubRepository repository, String revision) {
@@ -104,16 +146,34 @@ public final class HubRecords implements Commits {
 
     /** The lists that this node and the other members have recorded for a revision, the latest first. */
     List<Known> recall(HubRepository repository, String revision) throws InterruptedException {
+        return recall(repository, revision, this::isUsable);
+    }
+
+    /** @param isRecent judges the age of a branch's record */
+    List<Known> recall(HubRepository repository, String revision, Predicate<Duration> isRecent)
+            throws InterruptedException {
         Optional<ImageName> tag = tag(repository, revision);
-        List<Known> known = new ArrayList<>();
+        if (tag.isEmpty()) {
+            return List.of();
+        }
+        List<Found> found = new ArrayList<>(all(tag.get()));
         boolean isCommit = HubPath.isCommit(revision);
-        for (Found record : tag.isEmpty() ? List.<Found>of() : all(tag.get())) {
-            if (isCommit || isUsable(record.age())) {
-                Optional<CommitFiles> files = read(record.digest())
-                        .filter(list -> !isCommit || list.commit().equals(revision));
-                files.ifPresent(list -> known.add(new Known(list, record.age())));
-                store.noteSource(record.digest(), tag.orElseThrow().source().wireName());
-            }
+        if (isCommit) {
+            found.addAll(pins.find(tag.get())); // a later list of the commit may have been evicted
+        } else {
+            found.removeIf(record -> !isRecent.test(record.age()));
+        }
+        return lists(tag.get(), found).stream()
+                .filter(known -> !isCommit || known.files().commit().equals(revision))
+                .toList();
+    }
+
+    /** The lists of these records, as far as members have them. */
+    List<Known> lists(ImageName tag, List<Found> records) throws InterruptedException {
+        List<Known> known = new ArrayList<>();
+        for (Found record : records) {
+            read(record.digest()).ifPresent(list -> known.add(new Known(list, record.age())));
+            store.noteSource(record.digest(), tag.source().wireName());
         }
         return known;
     }
@@ -168,6 +228,12 @@ public final class HubRecords implements Commits {
                 new HubStore(store).keep(digest, files.bytes(), CommitFiles.MEDIA_TYPE, tag.source());
             }
             shared.put(tag, digest, CommitFiles.MEDIA_TYPE, sizeBytes);
+        }
+        if (!revision.equals(files.commit())) {
+            // The branch may move before the download ends, and with it the pin begins.
+            tag(repository, revision)
+                    .ifPresent(branch ->
+                            shared.put(PinRecords.resolvedKey(branch, files.commit()), digest, "", sizeBytes));
         }
         return store.find(digest).map(_ -> ImagePart.file(digest, sizeBytes));
     }

@@ -1,14 +1,22 @@
 package ringpull.catalog.hub;
 
+import com.google.common.collect.Sets;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import ringpull.catalog.hub.Hub.Response;
+import ringpull.catalog.tag.PinnedNames;
 import ringpull.cluster.records.SharedRecords;
+import ringpull.core.blob.Digest;
 import ringpull.core.blob.ImageName;
 import ringpull.core.blob.Reason;
+import ringpull.core.files.PathFilter;
 import ringpull.origin.hub.CommitAnswers;
 import ringpull.origin.hub.CommitFiles;
 import ringpull.origin.hub.HubAnswer;
@@ -20,17 +28,21 @@ import ringpull.origin.hub.RepositoryInfo;
 
 /**
  * Answers anonymous requests from the ring's records, while the hub is unreachable or limits requests. A commit is answered without
- * a time limit. A branch means the commit of the latest record that is younger than {@code [mirror] tag_stale_max}. Thread-safe.
+ * a time limit. A branch means the commit of the latest record that is younger than {@code [mirror] tag_stale_max}. A pinned branch
+ * means that commit only if the ring has its files, and otherwise the pinned one. Thread-safe.
  */
 final class OutageAnswers {
     private final HubOrigin origin;
     private final HubAccess access;
     private final HubRecords records;
     private final AnswerReader reader;
+    private final Predicate<Digest> isHeld;
 
     private record Branch(String commit, Duration age) {}
 
-    OutageAnswers(HubOrigin origin, HubAccess access, HubRecords records, AnswerReader reader) {
+    OutageAnswers(
+            HubOrigin origin, HubAccess access, HubRecords records, AnswerReader reader, Predicate<Digest> isHeld) {
+        this.isHeld = isHeld;
         this.origin = origin;
         this.access = access;
         this.records = records;
@@ -52,7 +64,17 @@ final class OutageAnswers {
                     ? own
                     : atCommit(path, question.get(), question.get().revision());
         }
-        Optional<Branch> branch = branch(question.get());
+        Optional<Branch> pinned = pinned(question.get());
+        if (pinned.isPresent()) {
+            // An answer about another commit would mix two versions.
+            Optional<Response> same = own.filter(
+                    response -> RepositoryInfo.commit(response.answer()).equals(Optional.of(pinned.get().commit)));
+            return same.isPresent()
+                    ? same
+                    : atCommit(path, question.get(), pinned.get().commit)
+                            .map(response -> new Response(response.answer(), Optional.of(pinned.get().age)));
+        }
+        Optional<Branch> branch = branch(question.get(), records::isUsable);
         if (branch.isEmpty()
                 || own.filter(response -> isUpToDate(response, branch.get())).isPresent()) {
             return own;
@@ -60,6 +82,86 @@ final class OutageAnswers {
         return atCommit(path, question.get(), branch.get().commit)
                 .map(response -> new Response(response.answer(), Optional.of(branch.get().age)))
                 .or(() -> own);
+    }
+
+    /** Notes a current answer of the hub about a branch. */
+    void answered(HubPath path, HubAnswer answer) throws InterruptedException {
+        Optional<ImageName> name =
+                HubQuestion.of(path).flatMap(question -> HubRecords.tag(question.repository(), question.revision()));
+        if (name.isPresent()) {
+            records.pins.answered(name.get().source());
+            if (answer.header("x-error-code").equals(Optional.of("RevisionNotFound"))) {
+                records.pins.deleted(name.get());
+            }
+        }
+    }
+
+    /** The commit of a pinned branch. Empty if the pin changes nothing. */
+    private Optional<Branch> pinned(HubQuestion question) throws HubFailed, InterruptedException {
+        HubRepository repository = question.repository();
+        PinnedNames pins = records.pins;
+        ImageName name = HubRecords.tag(repository, question.revision()).orElse(null);
+        if (name == null) {
+            return Optional.empty();
+        }
+        List<Commits.Known> pinned = records.lists(name, pins.find(name));
+        if (pinned.isEmpty()) {
+            return Optional.empty();
+        }
+        Optional<Branch> last = branch(question, pins::isUsable);
+        Duration servedAgo = last.map(Branch::age).orElse(pinned.getFirst().age());
+        if (pins.deletedAgo(name).filter(age -> age.compareTo(servedAgo) <= 0).isPresent()) {
+            return Optional.empty();
+        }
+        // The pin of a running prefetch lacks files, like one with patterns.
+        Commits.Known best = pinned.stream()
+                .min(Comparator.comparingInt(known -> lacking(known.files()).size()))
+                .orElseThrow();
+        if (last.isPresent()
+                && (last.get().commit.equals(best.files().commit())
+                        || isInRing(repository, last.get().commit, lacking(best.files())))) {
+            // The hub's own answers to these have more details, and state no commit.
+            boolean isList = question.route() != HubQuestion.Route.FILE && question.route() != HubQuestion.Route.INFO;
+            return last.filter(branch -> !(isList && records.isUsable(branch.age)));
+        }
+        if (!pins.isUsable(best.age())) {
+            return Optional.empty();
+        }
+        pins.reportUse(
+                name,
+                new ModelName(repository.kind(), repository.name(), question.revision(), "", PathFilter.ALL).toString(),
+                best.files().commit());
+        return Optional.of(new Branch(best.files().commit(), best.age()));
+    }
+
+    /** The paths of the files that no member has, or whose digests the list does not state. */
+    private Set<String> lacking(CommitFiles list) {
+        return list.entries().stream()
+                .filter(file -> !file.isFolder()
+                        && file.sizeBytes() > 0
+                        && file.digest().filter(isHeld).isEmpty())
+                .map(CommitFiles.Entry::path)
+                .collect(Collectors.toSet());
+    }
+
+    /** @param unwanted the files that the pin leaves out too */
+    private boolean isInRing(HubRepository repository, String commit, Set<String> unwanted)
+            throws HubFailed, InterruptedException {
+        Optional<Set<String>> unlisted = lists(repository, commit).stream()
+                .map(known -> lacking(known.files()))
+                .reduce(Sets::intersection);
+        for (String file : Sets.difference(unlisted.orElse(Set.of()), unwanted)) {
+            // A loader's list has no digests of small files.
+            Optional<HubPath> path = path(() -> repository.file(commit, file));
+            if (path.isEmpty()
+                    || recorded(path.get())
+                            .flatMap(response -> response.answer().file())
+                            .filter(found -> isHeld.test(found.digest()))
+                            .isEmpty()) {
+                return false;
+            }
+        }
+        return unlisted.isPresent();
     }
 
     private static boolean isUpToDate(Response own, Branch branch) {
@@ -73,12 +175,17 @@ final class OutageAnswers {
     }
 
     private Optional<Response> recorded(HubPath path, boolean ofAnyAge) throws HubFailed, InterruptedException {
+        return recorded(path, ofAnyAge, records::isUsable);
+    }
+
+    private Optional<Response> recorded(HubPath path, boolean ofAnyAge, Predicate<Duration> isUsable)
+            throws HubFailed, InterruptedException {
         if (path.source().isEmpty()) {
             return Optional.empty();
         }
         ImageName tag = new ImageName(path.source().get(), HubOrigin.TAG);
         for (SharedRecords.Found record : records.all(tag)) {
-            boolean isRecent = records.isUsable(record.age());
+            boolean isRecent = isUsable.test(record.age());
             Optional<HubAnswer> answer =
                     isRecent || ofAnyAge ? reader.read(tag, record.digest(), record.sizeBytes()) : Optional.empty();
             if (answer.filter(found -> isRecent || found.isCacheable()).isPresent()) {
@@ -90,12 +197,13 @@ final class OutageAnswers {
     }
 
     /** The commit of the latest pull, or of the latest answer about the branch. */
-    private Optional<Branch> branch(HubQuestion question) throws HubFailed, InterruptedException {
-        Optional<Branch> pulled = records.recall(question.repository(), question.revision()).stream()
+    private Optional<Branch> branch(HubQuestion question, Predicate<Duration> isUsable)
+            throws HubFailed, InterruptedException {
+        Optional<Branch> pulled = records.recall(question.repository(), question.revision(), isUsable).stream()
                 .findFirst()
                 .map(known -> new Branch(known.files().commit(), known.age()));
         Optional<HubPath> info = path(() -> question.repository().info(question.revision()));
-        Optional<Response> response = info.isEmpty() ? Optional.empty() : recorded(info.get());
+        Optional<Response> response = info.isEmpty() ? Optional.empty() : recorded(info.get(), false, isUsable);
         if (response.isEmpty()
                 || pulled.filter(branch ->
                                 branch.age.compareTo(response.get().age().orElseThrow()) <= 0)

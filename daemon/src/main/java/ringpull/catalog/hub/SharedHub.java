@@ -77,7 +77,7 @@ public final class SharedHub implements Hub {
         this.records = records;
         this.isHeld = isHeld;
         this.reader = new AnswerReader(homes, documents, timeouts);
-        this.outage = new OutageAnswers(origin, access, records, reader);
+        this.outage = new OutageAnswers(origin, access, records, reader, isHeld);
         this.recovery = new HubRecovery(origin, timeouts.clock());
     }
 
@@ -210,6 +210,9 @@ public final class SharedHub implements Hub {
                 }
                 origin.learn(path, answer.get());
                 access.reported(path, answer.get());
+                if (!path.isFixed()) {
+                    outage.answered(path, answer.get());
+                }
                 // An answer from a home's cache does not override a refusal.
                 yield answer.get().isRefusal() || !access.isRefused(path)
                         ? new Response(answer.get(), Optional.empty())

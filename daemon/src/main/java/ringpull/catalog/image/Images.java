@@ -13,6 +13,7 @@ import java.util.Set;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import ringpull.catalog.tag.Tags;
 import ringpull.core.blob.ContentKind;
 import ringpull.core.blob.Digest;
@@ -93,6 +94,21 @@ public final class Images {
     public Image inspect(ImageName name, Optional<Platform> platform) throws ImageFailed, InterruptedException {
         return walk(name, platform, request -> peek(name.source(), request), _ -> {})
                 .image();
+    }
+
+    /** Whether members have all blobs of an image for this node's platform. The origin is not asked. */
+    public boolean isInRing(ImageName name, Digest root, Predicate<Digest> isHeld) throws InterruptedException {
+        Blobs held = request -> isHeld.test(request.digest())
+                ? blobs.peek(request)
+                : new Delivery.Nowhere(Reason.NOT_HELD, "no node has it");
+        try {
+            return describe(new ImageName(name.source(), root.toString()), Optional.of(Platform.host()), held)
+                    .parts()
+                    .stream()
+                    .allMatch(part -> part.foreign() || part.sizeBytes() == 0 || isHeld.test(part.digest()));
+        } catch (ImageFailed e) {
+            return false;
+        }
     }
 
     private Delivery peek(Source source, BlobRequest request) throws InterruptedException {

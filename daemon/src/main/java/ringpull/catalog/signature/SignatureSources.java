@@ -10,6 +10,7 @@ import ringpull.catalog.grant.PublicBlobs;
 import ringpull.catalog.image.ImageFailed;
 import ringpull.catalog.image.ManifestReader;
 import ringpull.catalog.tag.SharedTags;
+import ringpull.catalog.tag.Tags;
 import ringpull.catalog.tag.Tags.TagOutcome;
 import ringpull.core.blob.ContentKind;
 import ringpull.core.blob.Digest;
@@ -30,6 +31,7 @@ public final class SignatureSources {
     private static final Duration RECHECK = Duration.ofMinutes(15);
 
     private final SharedTags tags;
+    private final Tags withPins;
     private final Timeouts timeouts;
     private final PublicBlobs blobs;
     private final ManifestReader reader;
@@ -43,12 +45,14 @@ public final class SignatureSources {
 
     public SignatureSources(
             SharedTags tags,
+            Tags withPins,
             PublicBlobs blobs,
             PrivateImages privateImages,
             BooleanSupplier hasPeers,
             Timeouts timeouts) {
         this.timeouts = timeouts;
         this.tags = tags;
+        this.withPins = withPins;
         this.blobs = blobs;
         this.reader = new ManifestReader(blobs, timeouts);
         this.privateImages = privateImages;
@@ -76,7 +80,7 @@ public final class SignatureSources {
 
     /** The registry, which one member asks for all. */
     SignatureSource shared(Repository repository) {
-        return source(repository, tags::resolve);
+        return source(repository, withPins::resolve);
     }
 
     /** Whether the registry refuses to show this node an image's signatures, and offers clients a way to log in. */

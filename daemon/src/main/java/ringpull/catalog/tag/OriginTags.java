@@ -154,6 +154,10 @@ public final class OriginTags implements Tags, AutoCloseable {
                     why + "; its answer for " + tag + " from " + Earlier.text(known.age())
                             + " ago is too old to use ([mirror] tag_stale_max)");
         }
+        return resolved(known, why);
+    }
+
+    static TagOutcome.Resolved resolved(HomeAnswers.Recalled known, String why) {
         HomeAnswers.Tag answer = known.tag();
         return new TagOutcome.Resolved(
                 answer.digest(),

@@ -159,6 +159,19 @@ public final class SharedTags implements Tags {
         return isExplained && latest instanceof TagOutcome.Unresolved ? own : latest;
     }
 
+    OriginTags origin() {
+        return origin;
+    }
+
+    /** The latest answer that this node or another member has, however old. */
+    Optional<HomeAnswers.Recalled> last(ImageName tag) throws InterruptedException {
+        Optional<HomeAnswers.Recalled> others = hasPeers.getAsBoolean()
+                ? askMembers(tag).filter(known -> mutualTls || known.verdict().isRefusal())
+                : Optional.empty();
+        return Stream.concat(origin.recall(tag).stream(), others.stream())
+                .min(Comparator.comparing(HomeAnswers.Recalled::age));
+    }
+
     /** Asks about the tag and its repository at the same time. */
     private Optional<HomeAnswers.Recalled> askMembers(ImageName tag) throws InterruptedException {
         if (origin.isImported(tag)) {

@@ -57,9 +57,17 @@ public final class Attestations implements PublicContent.Observer {
 
     /** For an outage: the last answer that this node or the home knows, unless it is a refusal or too old for a tag. Blocks. */
     public Optional<Served> last(Subject subject) throws InterruptedException {
+        return last(subject, ImageName.isTag(subject.reference()) ? tagStaleMax : Answer.ANY_AGE);
+    }
+
+    /** The same for a pinned tag. */
+    public Optional<Served> lastOfAnyAge(Subject subject) throws InterruptedException {
+        return last(subject, Answer.ANY_AGE);
+    }
+
+    private Optional<Served> last(Subject subject, Duration ageMax) throws InterruptedException {
         var _ = askHome(subject, Answer.ANY_AGE);
-        return findServed(subject, ImageName.isTag(subject.reference()) ? tagStaleMax : Answer.ANY_AGE)
-                .map(answer -> new Served(answer.digest(), answer.age()));
+        return findServed(subject, ageMax).map(answer -> new Served(answer.digest(), answer.age()));
     }
 
     private Optional<Answer> findServed(Subject subject, Duration ageMax) {

@@ -12,11 +12,13 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 import ringpull.cluster.ring.Member;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.ImageName;
 import ringpull.core.blob.NameMark;
+import ringpull.core.blob.OriginVerdict;
 import ringpull.core.blob.PrivateNames;
 import ringpull.core.blob.Source;
 import ringpull.store.BlobStore;
@@ -124,6 +126,14 @@ public final class SharedRecords {
         markers.bind(marker(key), blob(key, record.digest()));
         if (markers.count() > MARKERS_MAX) {
             announceAll();
+        }
+    }
+
+    /** Replaces a record with one that is derived from others, or withdraws it. The supplier runs under the lock of all records. */
+    public synchronized void derive(ImageName key, Supplier<Optional<TagRecord>> supplier) {
+        Optional<TagRecord> next = supplier.get();
+        if (!next.equals(stored.find(key).filter(own -> !own.verdict().isRefusal()))) {
+            put(key, next.orElseGet(() -> TagRecord.of(OriginVerdict.MISSING, clock.instant())));
         }
     }
 

@@ -238,7 +238,7 @@ public record Config(
     }
 
     /**
-     * @param tagStaleMax maximum age of a tag record that is served while the origin is unreachable
+     * @param tagStaleLimit maximum age of a tag record that is served while the origin is unreachable; empty if it is not configured
      * @param checkRuntime whether a container runtime that does not use the mirror is a problem
      * @param certsDirectories the container runtimes' {@code certs.d} directories; empty to detect them
      * @param excluded the {@link RegistryPattern patterns} of registries that are never mirrored
@@ -246,7 +246,7 @@ public record Config(
     public record Mirror(
             String address,
             int port,
-            Duration tagStaleMax,
+            Optional<Duration> tagStaleLimit,
             boolean checkRuntime,
             PrivateAddresses privateAddresses,
             List<Path> certsDirectories,
@@ -254,6 +254,11 @@ public record Config(
         public Mirror {
             certsDirectories = List.copyOf(certsDirectories);
             excluded = List.copyOf(excluded);
+        }
+
+        /** The limit for a name that no node has pinned. */
+        public Duration tagStaleMax() {
+            return tagStaleLimit.orElse(Duration.ofDays(1));
         }
 
         /** @param registry in lower case */

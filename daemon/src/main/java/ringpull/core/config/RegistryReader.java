@@ -2,7 +2,6 @@ package ringpull.core.config;
 
 import static java.time.Duration.ZERO;
 import static java.time.Duration.ofDays;
-import static java.time.Duration.ofHours;
 
 import java.net.URI;
 import java.nio.file.Path;
@@ -32,7 +31,7 @@ final class RegistryReader {
         Config.Mirror mirror = new Config.Mirror(
                 address,
                 port,
-                keys.get("tag_stale_max", ofHours(24), Values.duration(ZERO, ofDays(30))),
+                keys.find("tag_stale_max", Values.duration(ZERO, ofDays(30))),
                 keys.get("check_runtime", true, Values::flag),
                 keys.get("private_addresses", PrivateAddresses.AUTO, Values.oneOf(PrivateAddresses.class)),
                 keys.get("certs_dirs", List.of(), Values.list(MAX_DIRECTORIES, Values::path)),

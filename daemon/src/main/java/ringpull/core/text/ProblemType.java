@@ -80,6 +80,7 @@ public enum ProblemType {
     VERSION_IGNORED(Text.PRIVATE, "a published version is ignored"),
 
     ORIGIN_FAILING(Text.PRIVATE, "pulls from a registry or hub fail, or bypass Ringpull"),
+    PINNED_VERSION_USED(Text.PRIVATE, "a name resolves to its pinned version, because its origin is down"),
     ORIGIN_LOGIN(Text.PRIVATE, "private images of a registry bypass Ringpull"),
 
     STORE_SMALL(Text.PUBLIC, "the disk is small or nearly full"),

@@ -8,6 +8,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
+import java.util.Optional;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.io.TempDir;
@@ -18,6 +19,7 @@ import ringpull.catalog.hub.SharedHub;
 import ringpull.catalog.image.ManifestReader;
 import ringpull.catalog.tag.LocalTags;
 import ringpull.catalog.tag.OriginTags;
+import ringpull.catalog.tag.PinnedNames;
 import ringpull.catalog.tag.RepositoryAccess;
 import ringpull.cluster.home.HomeAnswers;
 import ringpull.cluster.records.RecordPeers;
@@ -89,7 +91,13 @@ abstract class HubFixture {
         ManifestReader reader = new ManifestReader(documents, timeouts);
         SharedRecords shared = new SharedRecords(
                 store, store.tags(), RecordPeers.NONE, new PrivateNames(new byte[PrivateNames.KEY_BYTES]), clock);
-        HubRecords lists = new HubRecords(store, shared, reader, Duration.ofDays(1), clock);
+        HubRecords lists = new HubRecords(
+                store,
+                shared,
+                reader,
+                Duration.ofDays(1),
+                new PinnedNames(shared, records, Optional.empty(), clock),
+                clock);
         mirror.hub.delegateTo(
                 new SharedHub(origin, access, tags, HomeAnswers.NONE, reader, lists, _ -> false, timeouts));
     }

@@ -1,0 +1,97 @@
+package ringpull.catalog.tag;
+
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import ringpull.cluster.home.HomeAnswers;
+import ringpull.cluster.records.SharedRecords;
+import ringpull.cluster.records.SharedRecords.Found;
+import ringpull.core.blob.ImageName;
+import ringpull.core.blob.OriginVerdict;
+import ringpull.core.blob.Repository;
+import ringpull.core.blob.Source;
+import ringpull.core.limits.Caches;
+import ringpull.core.text.Problem;
+import ringpull.store.TagRecords;
+
+/** Finds the versions of tags and branches that nodes have pinned, and reports those that stand in during an outage. Thread-safe. */
+public final class PinnedNames {
+    private static final int REPORTED_MAX = 64;
+
+    /** Without further requests, nothing shows that the origin is back. */
+    private static final Duration REPORTED_FOR = Duration.ofHours(1);
+
+    private final SharedRecords shared;
+    private final Verdicts verdicts;
+    private final Optional<Duration> ageMax;
+    private final Map<ImageName, Problem> used;
+
+    /** @param ageMax the configured {@code tag_stale_max} */
+    public PinnedNames(SharedRecords shared, RepositoryAccess access, Optional<Duration> ageMax, InstantSource clock) {
+        this.shared = shared;
+        this.verdicts = access.verdicts();
+        this.ageMax = ageMax;
+        this.used = Caches.map(REPORTED_MAX, REPORTED_FOR, clock);
+    }
+
+    /** This node's pinned version and that of another member, the later first. Each has the age of the name's last answer with it. */
+    public List<Found> find(ImageName name) throws InterruptedException {
+        return shared.find(PinRecords.pinnedKey(name));
+    }
+
+    /** Whether a pinned name may use an answer of this age. */
+    public boolean isUsable(Duration age) {
+        return ageMax.filter(limit -> age.compareTo(limit) > 0).isEmpty();
+    }
+
+    /** The hub's refusals of a branch are blobs, which can be evicted. So its deletion has a record of its own. */
+    public static ImageName deletionKey(ImageName name) {
+        return name.source() instanceof Repository ? name : new ImageName(name.source(), "deleted");
+    }
+
+    /** The age of the last answer that the name does not exist. */
+    public Optional<Duration> deletedAgo(ImageName name) {
+        return verdicts.find(deletionKey(name))
+                .filter(last -> last.verdict().isRefusal())
+                .map(HomeAnswers.Recalled::age);
+    }
+
+    /** Tells all members that a pinned name is gone. Its pin may be older than every record that the name was ever served. */
+    public void deleted(ImageName name) throws InterruptedException {
+        ImageName key = deletionKey(name);
+        if (!shared.isAnnounced(PinRecords.pinnedKey(name))) {
+            return;
+        }
+        Optional<Duration> told = verdicts.find(key)
+                .filter(last -> last.verdict() == OriginVerdict.DELETED)
+                .map(HomeAnswers.Recalled::age);
+        if (told.isEmpty()
+                || find(name).stream().anyMatch(pinned -> pinned.age().compareTo(told.get()) < 0)) {
+            verdicts.record(key, TagRecords.TagRecord.of(OriginVerdict.DELETED, verdicts.now()));
+            verdicts.announce(key, true);
+        }
+    }
+
+    /** @param shown the name as users write it */
+    public void reportUse(ImageName name, String shown, String version) {
+        used.put(
+                name,
+                new Problem(
+                        "pinned-version-used",
+                        shown,
+                        shown + " resolves to its pinned version " + version
+                                + ", because its origin is unavailable and the ring lacks parts of the last known"
+                                + " version: when the origin is back, pin the name again"));
+    }
+
+    /** Ends the reports about an origin that has answered. */
+    public void answered(Source origin) {
+        used.keySet().removeIf(name -> name.source().wireHost().equals(origin.wireHost()));
+    }
+
+    public List<Problem> problems() {
+        return List.copyOf(used.values());
+    }
+}

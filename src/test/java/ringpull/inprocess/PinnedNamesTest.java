@@ -1,0 +1,175 @@
+package ringpull.inprocess;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static ringpull.inprocess.NamesTest.APP;
+
+import java.net.http.HttpResponse;
+import java.time.Duration;
+import java.util.Arrays;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import ringpull.origin.hub.ModelHub;
+import ringpull.transport.Await;
+
+/** What a pinned tag or branch resolves to while its origin is down. */
+class PinnedNamesTest extends HubRingFixture {
+    private static final String NEWER = "f".repeat(40);
+    private static final Duration WEEK = Duration.ofDays(7);
+
+    private KnownBlob push() {
+        return ring.image("v1", List.of(ring.blob(20), ring.blob(100_000)));
+    }
+
+    /** Moves the tag and the branch, and has a node look at them. */
+    private KnownBlob move(LocalNode looking) throws Exception {
+        KnownBlob image = push();
+        hub.commit(
+                NEWER, "weights/model.safetensors", KnownBlob.random(1, 200_000).bytes());
+        awaitVersions(looking, image, NEWER);
+        return image;
+    }
+
+    /** A home repeats its last answer for a second. */
+    private void stopOrigins() throws Exception {
+        ring.registry().stop();
+        hub.stop();
+        for (LocalNode node : ring.nodes()) {
+            Await.until(
+                    "the outage",
+                    () -> isStale(node.resolve("v1")) && isStale(node.send("GET", API + "/revision/main")));
+        }
+    }
+
+    private static boolean isStale(HttpResponse<byte[]> answer) {
+        return answer.statusCode() != 200 || !header(answer, "age").isEmpty();
+    }
+
+    private static void awaitVersions(LocalNode node, KnownBlob image, String commit) throws Exception {
+        Await.until(
+                "the image on " + node, () -> Arrays.equals(node.resolve("v1").body(), image.bytes()));
+        Await.until(
+                commit + " on " + node,
+                () -> text(node.send("GET", API + "/revision/main")).contains(commit));
+    }
+
+    private static void awaitNoVersions(LocalNode node) throws Exception {
+        Await.until("no image on " + node, () -> node.resolve("v1").statusCode() >= 400);
+        Await.until(
+                "no model on " + node,
+                () -> node.send("GET", API + "/revision/main").statusCode() >= 400);
+    }
+
+    @Test
+    void aPinOnOneNodeKeepsTheNameForAllUntilItIsReleased() throws Exception {
+        List<LocalNode> nodes = grow(2);
+        KnownBlob image = push();
+        nodes.getFirst().ringpull("pin", APP + ":v1", NAME);
+        stopOrigins();
+        ring.skip(WEEK);
+
+        for (LocalNode node : nodes) {
+            awaitVersions(node, image, ModelHub.COMMIT);
+            snapshot(node);
+            assertThat(node.run("status").toString()).doesNotContain("pinned version");
+        }
+        nodes.getFirst().ringpull("unpin", APP + ":v1");
+        nodes.getFirst().ringpull("unpin", NAME);
+        for (LocalNode node : nodes) {
+            awaitNoVersions(node);
+        }
+    }
+
+    @Test
+    void aVersionThatTheRingLacksDoesNotHideThePinEvenAfterADrain() throws Exception {
+        LocalNode leaving = grow(1).getFirst();
+        KnownBlob pinned = push();
+        leaving.ringpull("pin", APP + ":v1", NAME);
+        KnownBlob newer = move(leaving);
+        assertThat(header(leaving.send("HEAD", FILES + "main/config.json"), "x-repo-commit"))
+                .isEqualTo(NEWER);
+        LocalNode staying = grow(1).getFirst();
+        leaving.ringpull("drain");
+        leaving.stop();
+        staying.stop();
+        LocalNode node = ring.start(staying.config().joining());
+        stopOrigins();
+
+        awaitVersions(node, pinned, ModelHub.COMMIT);
+        assertThat(header(node.send("HEAD", FILES + "main/config.json"), "x-repo-commit"))
+                .isEqualTo(ModelHub.COMMIT);
+        node.ringpull("pull", NAME, "--to", temp.resolve("model").toString());
+        assertThat(temp.resolve("model/weights/model.safetensors")).hasBinaryContent(WEIGHTS);
+        assertThat(node.run("status").toString())
+                .contains(APP + ":v1 resolves to its pinned version", NAME + "@main resolves to its pinned version");
+
+        ring.registry().restart();
+        awaitVersions(node, newer, ModelHub.COMMIT);
+        assertThat(node.run("status").toString()).doesNotContain(APP + ":v1 resolves");
+    }
+
+    @Test
+    void aNewerVersionThatTheRingHasWholeWins() throws Exception {
+        List<LocalNode> nodes = grow(2);
+        push();
+        nodes.getFirst().ringpull("pin", APP + ":v1", NAME);
+        KnownBlob newer = move(nodes.getLast());
+        nodes.getLast().ringpull("pull", APP + ":v1", NAME);
+        stopOrigins();
+        ring.skip(WEEK);
+
+        awaitVersions(nodes.getFirst(), newer, NEWER);
+    }
+
+    @Test
+    void aConfiguredLimitAppliesToPinsToo() throws Exception {
+        LocalNode node = ring.join(
+                ring.config("n").more("[hub]\nendpoints = ['" + hub.url() + "']\nmirror.tag_stale_max = '24 h'\n"));
+        KnownBlob image = push();
+        node.ringpull("pin", APP + ":v1", NAME);
+        stopOrigins();
+        awaitVersions(node, image, ModelHub.COMMIT);
+
+        ring.skip(WEEK);
+
+        awaitNoVersions(node);
+    }
+
+    @Test
+    void aPinByDigestOrCommitDoesNotDecideWhatTheNameMeans() throws Exception {
+        LocalNode node = grow(1).getFirst();
+        node.ringpull("pin", APP + "@" + push().digest(), NAME + "@" + ModelHub.COMMIT);
+        stopOrigins();
+
+        awaitNoVersions(node);
+    }
+
+    @Test
+    void aDeletionEndsAPinnedName() throws Exception {
+        LocalNode node = grow(1).getFirst();
+        push();
+        node.ringpull("pin", APP + ":v1", NAME);
+        ring.registry().clear();
+        hub.rule(exchange -> {
+            exchange.getResponseHeaders().set("X-Error-Code", "RevisionNotFound");
+            ModelHub.send(exchange, 404, new byte[0]);
+            return true;
+        });
+        awaitNoVersions(node);
+        stopOrigins();
+        ring.skip(WEEK);
+
+        awaitNoVersions(node);
+    }
+
+    @Test
+    void aPinDoesNotOpenAModelThatHasBecomeGated() throws Exception {
+        LocalNode node = grow(1).getFirst();
+        node.ringpull("pin", NAME);
+        hub.gate();
+        awaitNoVersions(node);
+        stopOrigins();
+        ring.skip(WEEK);
+
+        assertThat(node.send("GET", FILES + "main/config.json").statusCode()).isEqualTo(401);
+    }
+}
