@@ -123,10 +123,10 @@ class DrainTest extends LocalRingFixture {
     void whatDoesNotFitIsReportedAndTheStateSurvivesARestart() throws Exception {
         LocalNode small = ring.grow(1, config -> config.quota("3 MiB")).getFirst();
         KnownBlob lastCopy = ring.blob(2 * MIB);
-        small.pull(lastCopy);
+        small.add(lastCopy);
         LocalNode leaving = ring.grow(1).getFirst();
-        Path file = Files.write(temp.resolve("added"), TestImages.bytes(2 * MIB, 1));
-        leaving.ringpull("add", file.toString());
+        Path file = Files.write(temp.resolve("added"), TestImages.bytes(2 * MIB, 7));
+        leaving.ringpull("add", "--pin", file.toString());
 
         assertEnds(leaving.run("drain", "--timeout", "soon"), 2, "--timeout takes");
         assertEnds(
@@ -135,13 +135,41 @@ class DrainTest extends LocalRingFixture {
                 "drain failed: ",
                 "not saved: " + file + " (2.0 MiB): n1: its store has no space");
         assertThat(small.storedFile(lastCopy.digest())).exists();
-        assertThat(names(small)).isEmpty();
+        assertThat(names(small)).doesNotContain(file.toString());
 
         leaving.stop();
         LocalNode again = ring.start(leaving.config());
         assertEnds(again.run("status"), 3, "this node is drained");
         assertEnds(again.run("resume"), 0, "works for other nodes again");
         ring.awaitSettled();
+    }
+
+    @Test
+    void inAFullRingAddedFilesDisplaceOnlyTheCacheAndTheRestOfTheCacheStaysBehind() throws Exception {
+        LocalNode full = ring.grow(1, config -> config.quota("5 MiB")).getFirst();
+        KnownBlob oldest = KnownBlob.random(100, 2 * MIB);
+        full.add(oldest);
+        full.pull(ring.blob(2 * MIB));
+        LocalNode leaving = ring.grow(1).getFirst();
+        KnownBlob added = KnownBlob.random(101, 2 * MIB);
+        leaving.add(added);
+        leaving.pull(ring.blob(2 * MIB));
+
+        Ran drain = leaving.run("drain", "--json");
+
+        assertEnds(drain, 0, "2.0 MiB of the cache stay behind: n1: its store has no space");
+        assertThat(drain.json().path("left_bytes").asLong()).isEqualTo(2L * MIB);
+        assertThat(full.storedFile(added.digest())).exists();
+        assertThat(full.storedFile(oldest.digest())).exists();
+    }
+
+    @Test
+    void aTimeoutDuringTheCacheDoesNotFailTheDrain() throws Exception {
+        LocalNode leaving = ring.grow(1).getFirst();
+        leaving.pull(ring.blob(SlowNode.BLOB_BYTES));
+        SlowNode.join(ring);
+
+        assertEnds(leaving.run("drain", "--timeout", "1s"), 0, "of the cache stay behind: the timeout has passed");
     }
 
     @Test

@@ -24,8 +24,9 @@ import ringpull.v1.DrainRequest;
                 + " nothing from other nodes. They stop reading from it what they have elsewhere. Its own clients are"
                 + " still served.",
             "",
-            "Also hands over what is added, published or pinned meanwhile. Lists what it could not save, and then"
-                    + " exits with code 1. It can be run again.",
+            "Pins and content without an origin go first, also if they are added meanwhile. If any of them cannot be"
+                + " saved, the command lists it and exits with code 1. It can be run again. The cache follows, as far"
+                + " as other nodes have space for it.",
             "",
             "With the Helm chart's drain.onCordon, a cordon starts a handover, and the node keeps all its work. --wait"
                     + " repeats that handover for what the node has now, and waits for it."
@@ -36,7 +37,7 @@ import ringpull.v1.DrainRequest;
             "  ringpull drain --wait",
             "",
             "Keys of --json, printed at the end: total_bytes, safe_bytes, copied_bytes, unsaved_total, unsaved [name,"
-                    + " size_bytes, reason]"
+                    + " size_bytes, reason], left_bytes (of the cache), left_reason"
         })
 final class DrainCommand extends ControlCommand {
     private static final long LINE_EVERY_NANOS = TimeUnit.SECONDS.toNanos(2);
@@ -87,6 +88,10 @@ final class DrainCommand extends ControlCommand {
         } else {
             String success = waits ? "handed over: " : "drained: ";
             out().println((isDone ? success : "drain failed: ") + figures());
+        }
+        if (last.getLeftBytes() > 0) {
+            err().println("ringpull: " + Text.bytes(last.getLeftBytes()) + " of the cache stay behind: "
+                    + last.getLeftReason());
         }
         last.getUnsavedList()
                 .forEach(item -> err().println("ringpull: not saved: " + item.getName() + " ("

@@ -88,6 +88,13 @@ public final class Evictions {
         setSuperseded(digests, false);
     }
 
+    /** Whether a stored blob has an origin, or a newer one has replaced it. */
+    public boolean isReplaceable(Digest digest) {
+        return blobs.find(digest)
+                .filter(blob -> blob.has(BlobSummaries.HAS_ORIGIN) || blob.has(BlobSummaries.SUPERSEDED))
+                .isPresent();
+    }
+
     private void setSuperseded(Collection<Digest> digests, boolean isOn) {
         for (Digest digest : digests) {
             if (!isOn) {

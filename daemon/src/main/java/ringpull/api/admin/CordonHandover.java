@@ -1,12 +1,15 @@
 package ringpull.api.admin;
 
+import com.google.common.collect.Comparators;
 import io.grpc.Deadline;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.CancellationException;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import org.slf4j.Logger;
@@ -28,6 +31,7 @@ final class CordonHandover implements AutoCloseable {
     private static final Duration QUIET = Duration.ofSeconds(3);
 
     private static final Duration QUIET_WAIT_MAX = Duration.ofSeconds(30);
+    private static final Duration HURRY_MAX = Duration.ofSeconds(30);
     private static final Duration ATTEMPT_TIMEOUT = Duration.ofHours(1);
     private static final long RETRY_SECONDS_MIN = 5;
     private static final long RETRY_SECONDS_MAX = 600;
@@ -38,6 +42,9 @@ final class CordonHandover implements AutoCloseable {
     private final RingNode ring;
     private final Consumer<Boolean> ended;
     private final Thread thread = Thread.ofVirtual().name("cordon").unstarted(this::run);
+
+    /** For each waiting command, when the cache must stop, so that an attempt ends before its timeout. */
+    private final Queue<Deadline> hurries = new ConcurrentLinkedQueue<>();
 
     /** The progress of the running attempt, or else of the last one. */
     private volatile DrainEvent latest = DrainEvent.getDefaultInstance();
@@ -111,12 +118,14 @@ final class CordonHandover implements AutoCloseable {
                                 state -> state.eligible() && state.member().id().equals(self));
     }
 
-    /** A failed attempt is repeated as soon as another node can take content, such as this node's replacement. */
+    /** An incomplete attempt is repeated as soon as another node can take content, such as this node's replacement. */
     private synchronized void awaitDue(Set<MemberId> tried, Deadline retry) throws InterruptedException {
         while (!isDue && !isClosed) {
             wait(TICK_MILLIS);
             isDue |= drain.changes() != result.changes()
-                    || (result.hasFailed() && (retry.isExpired() || !tried.containsAll(Handover.staying(ring))));
+                    || (result.hasFailed() && retry.isExpired())
+                    || ((result.hasFailed() || result.event().getLeftBytes() > 0)
+                            && !tried.containsAll(Handover.staying(ring)));
         }
         if (isClosed) {
             throw new InterruptedException("the handover has ended");
@@ -128,7 +137,8 @@ final class CordonHandover implements AutoCloseable {
     private Handover.Outcome attempt() throws InterruptedException {
         long changes = drain.changes();
         try {
-            return drain.handOver(id, ATTEMPT_TIMEOUT, event -> latest = event);
+            return drain.handOver(
+                    id, ATTEMPT_TIMEOUT, () -> hurries.stream().anyMatch(Deadline::isExpired), event -> latest = event);
         } catch (IOException | RuntimeException e) {
             log.warn("the handover has failed: {}", e.toString());
             DrainEvent event = DrainEvent.newBuilder()
@@ -157,7 +167,20 @@ final class CordonHandover implements AutoCloseable {
      */
     DrainEvent await(BooleanSupplier holdsNode, Duration timeout, Consumer<DrainEvent> progress)
             throws InterruptedException {
-        Deadline end = OtherMembers.after(timeout);
+        Deadline hurry = OtherMembers.after(timeout.minus(Comparators.min(timeout.dividedBy(2), HURRY_MAX)));
+        hurries.add(hurry);
+        try {
+            return awaitAttempt(holdsNode, OtherMembers.after(timeout), progress);
+        } finally {
+            hurries.remove(hurry);
+            if (hurry.isExpired()) {
+                var _ = request(); // the cache continues for as long as the node stays
+            }
+        }
+    }
+
+    private DrainEvent awaitAttempt(BooleanSupplier holdsNode, Deadline end, Consumer<DrainEvent> progress)
+            throws InterruptedException {
         long first = request();
         Deadline retry = OtherMembers.after(Duration.ofSeconds(RETRY_SECONDS_MIN));
         while (true) {

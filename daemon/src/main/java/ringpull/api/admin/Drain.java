@@ -8,6 +8,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.Semaphore;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
@@ -74,7 +75,7 @@ public final class Drain {
                 WholeFile.write(marker, "", _ -> {});
             }
             ring.setDrained(true);
-            return handOver("", timeout, progress).event();
+            return handOver("", timeout, () -> false, progress).event();
         } finally {
             turn.release();
         }
@@ -91,8 +92,9 @@ public final class Drain {
      * Hands over until nothing has been added meanwhile. The handover of a cordon may run beside that of a drain.
      *
      * @param cordon the id of this node's cordon, or empty for a drain
+     * @param isHurried whether the rest of the cache must stay behind
      */
-    Handover.Outcome handOver(String cordon, Duration timeout, Consumer<DrainEvent> progress)
+    Handover.Outcome handOver(String cordon, Duration timeout, BooleanSupplier isHurried, Consumer<DrainEvent> progress)
             throws IOException, InterruptedException {
         Deadline end = OtherMembers.after(timeout);
         DrainEvent result = DrainEvent.getDefaultInstance();
@@ -106,8 +108,8 @@ public final class Drain {
                             records,
                             cordon,
                             end,
-                            result.getCopiedBytes(),
-                            progress)
+                            isHurried,
+                            new HandoverTally(result.getCopiedBytes(), progress))
                     .run(names, blob -> blob.sizeBytes() > 0 && !isWithheld.test(blob.digest()));
             result = outcome.event();
         } while (outcome.isOutdated() && !end.isExpired());

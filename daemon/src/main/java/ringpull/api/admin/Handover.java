@@ -1,6 +1,7 @@
 package ringpull.api.admin;
 
 import com.google.common.collect.Iterators;
+import com.google.common.collect.Maps;
 import io.grpc.Deadline;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -11,14 +12,19 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Queue;
 import java.util.Set;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 import ringpull.catalog.name.Holdings;
 import ringpull.catalog.name.NameRecorder;
 import ringpull.catalog.publish.PublishedNames;
@@ -31,10 +37,11 @@ import ringpull.cluster.ring.Membership;
 import ringpull.cluster.ring.Restriction;
 import ringpull.cluster.ring.RingLimits;
 import ringpull.cluster.ring.wire.RingNode;
-import ringpull.core.blob.Chunk;
 import ringpull.core.blob.Digest;
+import ringpull.core.blob.ImageName;
 import ringpull.core.blob.Reference;
 import ringpull.core.limits.Tasks;
+import ringpull.core.limits.Wait;
 import ringpull.store.BlobOrigins;
 import ringpull.store.BlobSummary;
 import ringpull.store.FileBlobStore;
@@ -43,6 +50,8 @@ import ringpull.store.Names;
 import ringpull.store.PinOwner;
 import ringpull.store.Pins;
 import ringpull.store.StoredBlob;
+import ringpull.store.TagRecords;
+import ringpull.store.TagRecords.TagRecord;
 import ringpull.v1.DrainEvent;
 import ringpull.v1.MissedNode;
 import ringpull.v1.TakeRequest;
@@ -50,11 +59,15 @@ import ringpull.v1.TakeRequest;
 /**
  * One attempt to get every blob of a drained or cordoned node confirmed by a member that stays. A blob that another member announces is confirmed
  * too, because that member may be draining at the same moment, and relying on this node's copy.
+ *
+ * <p>Pins and blobs without an origin are <em>essential</em>. They go first with their records, may displace a member's cache, and alone
+ * decide whether the attempt has failed. The cache follows, as far as space and time allow.
  */
 final class Handover {
+    private static final Logger log = LoggerFactory.getLogger(Handover.class);
     private static final int BATCHES_AT_ONCE = 4;
     private static final int MEMBERS_TRIED_MAX = 8;
-    private static final int UNSAVED_NAMED_MAX = 1_000;
+
     private static final String TIMED_OUT = "the timeout has passed: run drain again, or raise --timeout";
 
     /** About this many blobs are planned and delivered before the next ones are read. */
@@ -70,21 +83,15 @@ final class Handover {
     private final RecordTransfer records;
     private final Deadline end;
     private final String cordon;
-    private final Consumer<DrainEvent> progress;
+    private final BooleanSupplier isHurried;
+    private final HandoverTally tally;
     private final Set<MemberId> staying;
     private final long changes;
 
-    /** This and the following fields are guarded by the monitor. */
-    private final DrainEvent.Builder figures = DrainEvent.newBuilder();
+    private final Queue<Taken> deliveries = new ConcurrentLinkedQueue<>();
+    private volatile boolean leavesOriginal;
 
-    private final Map<Digest, Member> takers = new HashMap<>();
-    private final Set<Digest> unsaved = new HashSet<>();
-    private final List<Taken> deliveries = new ArrayList<>();
-    private final List<DrainEvent.Unsaved> failures = new ArrayList<>();
-
-    private boolean leavesOriginal;
-
-    private record Taken(String description, NamedContent.Kind kind, List<Digest> blobs, Member by) {}
+    private record Taken(String description, NamedContent header, List<Digest> blobs, Member by, boolean isEssential) {}
 
     /**
      * @param event the final one
@@ -100,8 +107,7 @@ final class Handover {
 
     /**
      * @param cordon the id of this node's cordon, or empty for a drain
-     * @param copiedBytes what earlier attempts of the same command have copied
-     * @param progress is called from one thread at a time
+     * @param isHurried whether the rest of the cache must stay behind
      */
     Handover(
             RingNode ring,
@@ -111,17 +117,17 @@ final class Handover {
             RecordTransfer records,
             String cordon,
             Deadline end,
-            long copiedBytes,
-            Consumer<DrainEvent> progress) {
+            BooleanSupplier isHurried,
+            HandoverTally tally) {
         this.ring = ring;
         this.others = others;
         this.store = store;
         this.published = published;
         this.records = records;
         this.end = end;
-        figures.setCopiedBytes(copiedBytes);
+        this.isHurried = isHurried;
         this.changes = store.names().changes();
-        this.progress = progress;
+        this.tally = tally;
         this.cordon = cordon;
         this.staying = new HashSet<>(staying(ring));
         if (!cordon.isEmpty()) {
@@ -149,32 +155,48 @@ final class Handover {
         // Small blobs without a name are cached answers, which go with their records.
         Predicate<BlobSummary> isWanted =
                 isWorthSaving.and(blob -> blob.sizeBytes() > HomeAnswers.SMALL_BYTES || holdings.isNamed(blob));
-        synchronized (this) {
-            figures.setTotalBytes(store.blobs()
-                    .filter(isWanted)
-                    .mapToLong(BlobSummary::sizeBytes)
-                    .sum());
-            progress.accept(figures.build());
-        }
-        deliverNames(holdings, isWorthSaving);
-        Iterator<List<BlobSummary>> rest = Iterators.partition(
-                store.blobs().filter(isWanted).filter(this::isUntried).iterator(), WINDOW_BLOBS);
-        while (rest.hasNext()) {
-            each(withoutNames(rest.next()), BATCHES_AT_ONCE, this::deliver);
-        }
-        new RecordHandover(ring, others, records, end)
-                .run(takers, blob -> isWorthSaving.test(blob.summary()))
-                .ifPresent(why -> failed("the records by which other nodes find models and URLs", 0, why));
+        tally.expect(
+                store.blobs().filter(isWanted).mapToLong(BlobSummary::sizeBytes).sum());
+        Predicate<StoredBlob> isWorthSending = blob -> isWorthSaving.test(blob.summary());
+
+        Set<String> essentialNames = deliverEssentialNames(holdings, isWorthSaving);
+        deliverBlobs(
+                holdings.unnamed()
+                        .filter(isWanted)
+                        .filter(blob -> !store.evictions().isReplaceable(blob.digest())),
+                true);
+        Map<Digest, Member> essential = tally.takers();
+        Map<ImageName, TagRecord> ofCache = records.all();
+        // Records without a blob say who may read, and what an origin has withdrawn.
+        Map<ImageName, TagRecord> first = new HashMap<>(Maps.filterEntries(
+                ofCache,
+                entry -> entry.getValue().digest().equals(TagRecords.NO_DIGEST)
+                        || records.blob(entry.getKey(), entry.getValue())
+                                .filter(blob -> essential.containsKey(blob.digest()))
+                                .isPresent()));
+        ofCache.keySet().removeAll(first.keySet());
+        RecordHandover sender = new RecordHandover(ring, others, records, end);
+        sender.run(first, essential, isWorthSending)
+                .ifPresent(why -> tally.failed("the records by which other nodes find pinned names", List.of(), why));
         for (String name : published.handOver(() -> !end.isExpired())) {
-            failed("the record of " + name, 0, "no other node has confirmed it: see ringpull members");
+            tally.failed("the record of " + name, List.of(), "no other node has confirmed it: see ringpull members");
         }
-        each(deliveries, BATCHES_AT_ONCE, this::confirm); // a member may have evicted its batch since, or died
+
+        deliverCachedNames(holdings.withHidden(header -> !essentialNames.contains(header.id())), isWorthSaving);
+        deliverBlobs(store.blobs().filter(isWanted).filter(blob -> !isLate(blob, holdings)), false);
+        if (!hasChanged()) {
+            sender.run(ofCache, tally.takers(), isWorthSending)
+                    .ifPresent(why -> log.warn("the records of cached models and URLs were not handed over: {}", why));
+        }
+
+        // A member may have evicted its batch since, or died. The cache may have used up the time for this check.
+        each(List.copyOf(deliveries), BATCHES_AT_ONCE, this::confirm);
 
         // Libraries, imported images and a running add store blobs without a record.
         return result(hasChanged()
                 || store.blobs()
                         .filter(isWanted)
-                        .filter(this::isUntried)
+                        .filter(tally::isUntried)
                         .anyMatch(blob -> isAdded(blob) && holders(blob).isEmpty()));
     }
 
@@ -188,66 +210,122 @@ final class Handover {
                 .isPresent();
     }
 
-    /** Whether a blob has no origin. The file list of a model has none of its own, but the hub can replace it. */
-    private boolean hasOriginal(NamedContent.Kind kind, List<BlobSummary> blobs) {
-        return kind == NamedContent.Kind.FILES
-                ? !blobs.stream()
-                        .flatMap(blob -> store.find(blob.digest()).stream())
-                        .allMatch(BlobOrigins::hasOrigin)
-                : blobs.stream().anyMatch(this::isAdded);
+    /** Whether a blob was added after the essential ones had been handed over. It needs another attempt. */
+    private boolean isLate(BlobSummary blob, Holdings holdings) {
+        return !holdings.isNamed(blob) && !store.evictions().isReplaceable(blob.digest()) && isAdded(blob);
     }
 
-    /** Pinned names and added files come first, then other names with a last copy, each as a whole. */
-    private void deliverNames(Holdings holdings, Predicate<BlobSummary> isWorthSaving)
+    /** The blobs without an origin. The file list of a model has none of its own, but the hub can replace it. */
+    private List<BlobSummary> originals(NamedContent content, List<BlobSummary> blobs) {
+        return blobs.stream()
+                .filter(blob -> content.kind() == NamedContent.Kind.FILES
+                        ? store.find(blob.digest())
+                                .filter(stored -> !BlobOrigins.hasOrigin(stored))
+                                .isPresent()
+                        : isAdded(blob))
+                .toList();
+    }
+
+    /** Old versions of a published name fill a store like a cache. Those that the publisher wants to keep are pinned. */
+    private boolean isReplaced(NamedContent content) {
+        return Reference.parse(content.name()) instanceof Reference.Published
+                && published
+                        .record(content.name())
+                        .filter(newest -> !newest.getRoot().equals(content.version()))
+                        .isPresent();
+    }
+
+    /** Collects batches, and delivers them whenever there are enough. */
+    private final class Window {
+        private final List<HandoverBatch> batches = new ArrayList<>();
+        private final boolean isEssential;
+        private int parts;
+
+        Window(boolean isEssential) {
+            this.isEssential = isEssential;
+        }
+
+        void add(List<HandoverBatch> more) throws InterruptedException {
+            batches.addAll(more);
+            parts += more.stream()
+                    .mapToInt(batch -> batch.content().parts().size())
+                    .sum();
+            if (parts >= WINDOW_BLOBS) {
+                flush();
+            }
+        }
+
+        void flush() throws InterruptedException {
+            each(batches, BATCHES_AT_ONCE, batch -> deliver(batch, isEssential));
+            batches.clear();
+            parts = 0;
+        }
+    }
+
+    /** Delivers the pinned names, and then those with a last copy that has no origin, each as a whole. Returns their ids. */
+    private Set<String> deliverEssentialNames(Holdings holdings, Predicate<BlobSummary> isWorthSaving)
             throws IOException, InterruptedException {
         Set<String> pinned = store.pins().all().stream()
                 .filter(CordonPins::isHandedOver)
                 .map(pin -> pin.content().id())
                 .collect(Collectors.toSet());
         Predicate<NamedContent> isPinned = header -> pinned.contains(header.id());
-        Predicate<NamedContent> isFiles = header -> header.kind() == NamedContent.Kind.FILES;
         Iterator<Holdings.Entry> entries = Iterators.concat(
                 holdings.entries(isPinned).iterator(),
-                holdings.entries(isPinned.negate().and(isFiles)).iterator(),
-                holdings.withHidden(isPinned.or(isFiles).negate()).iterator());
-        List<HandoverBatch> window = new ArrayList<>();
-        int parts = 0;
+                holdings.withHidden(isPinned.or(this::isReplaced).negate()).iterator());
+        Set<String> delivered = new HashSet<>();
+        Window window = new Window(true);
         while (entries.hasNext()) {
             Holdings.Entry entry = entries.next();
             List<BlobSummary> blobs =
                     entry.blobs().stream().filter(isWorthSaving).toList();
-            for (HandoverBatch batch : batches(entry, blobs)) {
-                if (!blobs.isEmpty()
-                        && (batch.isKept()
-                                || blobs.stream().anyMatch(blob -> holders(blob).isEmpty()))) {
-                    window.add(batch);
-                    parts += entry.content().parts().size();
-                }
-            }
-            if (parts >= WINDOW_BLOBS) {
-                each(window, BATCHES_AT_ONCE, this::deliver);
-                window.clear();
-                parts = 0;
+            List<BlobSummary> originals = originals(entry.content(), blobs);
+            if (isPinned.test(entry.content()) ? !blobs.isEmpty() : hasLastCopy(originals)) {
+                delivered.add(entry.content().id());
+                window.add(batches(entry, blobs));
+            } else {
+                window.add(withoutNames(originals));
             }
         }
-        each(window, BATCHES_AT_ONCE, this::deliver);
+        window.flush();
+        return delivered;
     }
 
-    private synchronized boolean isUntried(BlobSummary blob) {
-        return !takers.containsKey(blob.digest()) && !unsaved.contains(blob.digest());
+    private void deliverCachedNames(Stream<Holdings.Entry> names, Predicate<BlobSummary> isWorthSaving)
+            throws InterruptedException {
+        Window window = new Window(false);
+        for (Iterator<Holdings.Entry> entries = names.iterator(); entries.hasNext(); ) {
+            Holdings.Entry entry = entries.next();
+            List<BlobSummary> blobs =
+                    entry.blobs().stream().filter(isWorthSaving).toList();
+            if (hasLastCopy(blobs)) {
+                window.add(List.of(new HandoverBatch(entry.content(), blobs, false, 0, cordon)));
+            }
+        }
+        window.flush();
+    }
+
+    private void deliverBlobs(Stream<BlobSummary> blobs, boolean isEssential) throws InterruptedException {
+        Iterator<List<BlobSummary>> rest =
+                Iterators.partition(blobs.filter(tally::isUntried).iterator(), WINDOW_BLOBS);
+        while (rest.hasNext()) {
+            each(withoutNames(rest.next()), BATCHES_AT_ONCE, batch -> deliver(batch, isEssential));
+        }
+    }
+
+    private boolean hasLastCopy(List<BlobSummary> blobs) {
+        return blobs.stream().anyMatch(blob -> holders(blob).isEmpty());
     }
 
     /** Groups blobs by a member that already has them. */
-    private synchronized List<HandoverBatch> withoutNames(List<BlobSummary> blobs) {
+    private List<HandoverBatch> withoutNames(List<BlobSummary> blobs) {
         List<HandoverBatch> batches = new ArrayList<>();
         Map<Optional<MemberId>, List<BlobSummary>> byHolder = new HashMap<>();
         for (BlobSummary blob : blobs) {
             List<Member> holders = holders(blob);
             if (holders.isEmpty() && blob.sizeBytes() > GROUPED_BYTES_MAX) {
                 batches.addAll(HandoverBatch.of(List.of(blob), cordon));
-            } else if (holders.stream().anyMatch(Handover::isOfEarlierRelease)) {
-                figures.setTotalBytes(figures.getTotalBytes() - blob.sizeBytes());
-            } else {
+            } else if (holders.stream().noneMatch(Handover::isOfEarlierRelease)) {
                 byHolder.computeIfAbsent(
                                 holders.stream().map(Member::id).min(Comparator.naturalOrder()), _ -> new ArrayList<>())
                         .add(blob);
@@ -333,33 +411,38 @@ final class Handover {
         return batch.content().isHidden() && MemberVersion.isBefore05(taker);
     }
 
-    private void deliver(HandoverBatch batch) {
+    private void deliver(HandoverBatch batch, boolean isEssential) {
         // A new checkpoint must not wait for the cache, which the next attempt covers.
-        boolean isCache = !batch.isKept() && !hasOriginal(batch.content().kind(), batch.blobs());
-        BooleanSupplier isWanted = () -> !isCache || !hasChanged();
+        BooleanSupplier isWanted = () -> isEssential || !(hasChanged() || isHurried.getAsBoolean() || end.isExpired());
         if (!isWanted.getAsBoolean()) {
+            tally.leave(batch.blobs(), TIMED_OUT);
             return;
         }
         TakeRequest request = request(batch);
 
         List<String> reasons = new ArrayList<>();
         List<Member> candidates = candidates(batch);
-        // Pinned content may displace the last copies in a full store, but only if no member has space without that.
-        for (boolean mayEvict : batch.isKept() ? List.of(false, true) : List.of(false)) {
+        // Essential content displaces last copies only if no member has space without that.
+        for (boolean mayEvict : isEssential ? List.of(false, true) : List.of(false)) {
             reasons.clear();
-            for (Member member : candidates) {
+            for (Member member : candidates.stream()
+                    .sorted(Comparator.comparing(one -> mayEvict && MemberVersion.isBefore06(one)))
+                    .toList()) {
                 // Release 0.2.0 has only the operator's pin.
                 boolean pin = batch.isPinned() || (batch.isKept() && MemberVersion.isBefore03(member));
-                TakeRequest.Builder sent = request.toBuilder().setPin(pin).setMayEvict(mayEvict);
+                TakeRequest.Builder sent = request.toBuilder().setPin(pin).setReplacesCache(mayEvict);
+                // Earlier releases can only be asked to evict as for any download.
+                sent.setMayEvict(mayEvict && batch.isKept() && MemberVersion.isBefore06(member));
                 if (losesName(batch, member)) {
                     sent.getContentBuilder().clearName().clearVersion().setKind(NamedContent.Kind.FILES.name());
                 }
-                Optional<MissedNode> missed = take(member, sent.build(), isWanted);
+                Optional<MissedNode> missed = take(member, sent.build(), end, isWanted);
                 if (missed.isEmpty()) {
-                    delivered(batch, member);
+                    delivered(batch, member, isEssential);
                     return;
                 }
                 if (!isWanted.getAsBoolean()) {
+                    tally.leave(batch.blobs(), TIMED_OUT);
                     return;
                 }
                 reasons.add(missed.get().getNode() + ": " + missed.get().getDetail());
@@ -375,49 +458,37 @@ final class Handover {
                 && !end.isExpired();
         if (isDivided) {
             // Earlier releases take no long list, and several members may have space together.
-            batch.divide().forEach(this::deliver);
+            batch.divide().forEach(part -> deliver(part, isEssential));
         }
         if (!isDivided || batch.isKept()) {
-            failed(batch.description(), batch.content().kind(), batch.blobs(), why);
+            missed(batch.description(), batch.content(), batch.blobs(), isEssential, end.isExpired() ? TIMED_OUT : why);
         }
     }
 
-    private Optional<MissedNode> take(Member member, TakeRequest request, BooleanSupplier isWanted) {
-        return end.isExpired()
+    private Optional<MissedNode> take(Member member, TakeRequest request, Deadline until, BooleanSupplier isWanted) {
+        return until.isExpired()
                 ? Optional.of(OtherMembers.missed(member.name(), "timeout", TIMED_OUT))
-                : others.take(member, end, request, this::copied, isWanted);
-    }
-
-    private synchronized void copied(long bytes) {
-        progress.accept(figures.setCopiedBytes(figures.getCopiedBytes() + Math.clamp(bytes, 0, Chunk.BLOB_BYTES_MAX))
-                .build());
+                : others.take(member, until, request, tally::copied, isWanted);
     }
 
     /**
      * Once this node no longer announces a blob, others stop reading it from here, and treat their own as the last copy. A cordoned node
      * keeps serving.
      */
-    private synchronized void delivered(HandoverBatch batch, Member member) {
-        deliveries.add(new Taken(
-                batch.description(),
-                batch.content().kind(),
-                batch.blobs().stream().map(BlobSummary::digest).toList(),
-                member));
-        for (BlobSummary blob : batch.blobs()) {
-            if (takers.put(blob.digest(), member) == null) {
-                figures.setSafeBytes(figures.getSafeBytes() + blob.sizeBytes());
-                if (cordon.isEmpty()) {
-                    ring.drop(blob.digest());
-                }
-            }
+    private void delivered(HandoverBatch batch, Member member, boolean isEssential) {
+        List<Digest> digests = batch.blobs().stream().map(BlobSummary::digest).toList();
+        deliveries.add(new Taken(batch.description(), batch.content().header(), digests, member, isEssential));
+        tally.taken(batch.blobs(), member);
+        if (cordon.isEmpty()) {
+            digests.forEach(ring::drop);
         }
-        progress.accept(figures.build());
     }
 
     private void confirm(Taken delivery) {
-        if (hasChanged()) {
+        if (hasChanged() || (!delivery.isEssential && (end.isExpired() || isHurried.getAsBoolean()))) {
             return;
         }
+        Deadline until = end.offset(ring.timeouts().nanos(Wait.ADMIN_CALL), TimeUnit.NANOSECONDS);
         List<BlobSummary> blobs = delivery.blobs.stream()
                 .flatMap(digest -> store.summary(digest).stream())
                 .toList();
@@ -426,54 +497,45 @@ final class Handover {
                         take(
                                 delivery.by,
                                 batch.request(store).setCheckOnly(true).build(),
+                                until,
                                 () -> true)
                                 .stream())
                 .findFirst()
-                .ifPresent(missed -> failed(
-                        delivery.description, delivery.kind, blobs, missed.getNode() + ": " + missed.getDetail()));
+                .ifPresent(node -> {
+                    tally.lost(blobs, delivery.by);
+                    missed(
+                            delivery.description,
+                            delivery.header,
+                            blobs,
+                            delivery.isEssential,
+                            node.getNode() + ": " + node.getDetail());
+                });
     }
 
-    private synchronized void failed(
-            String description, NamedContent.Kind kind, List<BlobSummary> blobs, String reason) {
-        blobs.forEach(blob -> unsaved.add(blob.digest()));
-        leavesOriginal = leavesOriginal || hasOriginal(kind, blobs);
-        failed(
-                description,
-                blobs.stream().mapToLong(BlobSummary::sizeBytes).sum(),
-                end.isExpired() ? TIMED_OUT : reason);
-    }
-
-    private synchronized void failed(String description, long sizeBytes, String reason) {
-        figures.setUnsavedTotal(figures.getUnsavedTotal() + 1);
-        if (failures.size() < UNSAVED_NAMED_MAX) {
-            failures.add(DrainEvent.Unsaved.newBuilder()
-                    .setName(description)
-                    .setSizeBytes(sizeBytes)
-                    .setReason(reason)
-                    .build());
+    private void missed(
+            String description, NamedContent content, List<BlobSummary> blobs, boolean isEssential, String reason) {
+        if (!isEssential) {
+            tally.leave(blobs, reason);
+            return;
+        }
+        tally.failed(description, blobs, reason);
+        if (!originals(content, blobs).isEmpty()) {
+            leavesOriginal = true;
         }
     }
 
     /** What could not be saved stays available to the other members for as long as this node runs. */
-    private synchronized Outcome result(boolean isOutdated) {
+    private Outcome result(boolean isOutdated) {
         if (isOutdated) {
-            failed("content that was added meanwhile", 0, "stop the jobs that add content, and run drain again");
+            tally.failed(
+                    "content that was added meanwhile",
+                    List.of(),
+                    "stop the jobs that add content, and run drain again");
         }
-        unsaved.stream().flatMap(digest -> store.summary(digest).stream()).forEach(blob -> {
-            if (takers.containsKey(blob.digest())) {
-                figures.setSafeBytes(figures.getSafeBytes() - blob.sizeBytes());
-            }
-            ring.hold(blob.digest(), blob.sizeBytes());
-        });
-        // Blobs may have arrived or been evicted since the total was computed.
-        if (unsaved.isEmpty() && !isOutdated) {
-            figures.setTotalBytes(figures.getSafeBytes());
-        }
-        return new Outcome(
-                figures.addAllUnsaved(failures).setFinal(true).build(),
-                leavesOriginal || isOutdated,
-                isOutdated,
-                changes);
+        tally.remaining().stream()
+                .flatMap(digest -> store.summary(digest).stream())
+                .forEach(blob -> ring.hold(blob.digest(), blob.sizeBytes()));
+        return new Outcome(tally.finalEvent(), leavesOriginal || isOutdated, isOutdated, changes);
     }
 
     static <T> void each(List<T> items, int atOnce, Consumer<T> work) throws InterruptedException {

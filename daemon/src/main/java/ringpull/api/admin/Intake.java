@@ -1,12 +1,9 @@
 package ringpull.api.admin;
 
-import com.google.common.collect.Comparators;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import java.io.IOException;
-import java.util.Comparator;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -16,21 +13,19 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.LongConsumer;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import ringpull.catalog.image.Images;
 import ringpull.catalog.image.PartProgress;
 import ringpull.catalog.publish.PublishedNames;
-import ringpull.cluster.ring.MemberId;
 import ringpull.cluster.ring.Restriction;
 import ringpull.cluster.ring.wire.RingNode;
+import ringpull.cluster.swarm.wire.SwarmDecoder;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.Reference;
 import ringpull.core.blob.Source;
 import ringpull.core.manifest.ImagePart;
-import ringpull.store.BlobStore;
-import ringpull.store.BlobSummary;
+import ringpull.core.text.Quantities;
 import ringpull.store.FileBlobStore;
 import ringpull.store.ImportedBlobs;
 import ringpull.store.NamedContent;
@@ -46,9 +41,6 @@ public final class Intake {
     private static final Logger log = LoggerFactory.getLogger(Intake.class);
     private static final int NAME_CHARS_MAX = 4_096;
 
-    /** Limit of blobs that are evicted for one request. */
-    private static final int EVICTED_MAX = 250_000;
-
     private final FileBlobStore store;
     private final Images images;
     private final RingNode ring;
@@ -56,8 +48,7 @@ public final class Intake {
     private final RecordTransfer records;
     private final Cordon cordon;
 
-    /** The blobs that running calls will download. Guarded by the monitor. */
-    private final Set<ImagePart> promised = new HashSet<>();
+    private final IntakeSpace space;
 
     public Intake(
             FileBlobStore store,
@@ -67,6 +58,7 @@ public final class Intake {
             RecordTransfer records,
             Cordon cordon) {
         this.cordon = cordon;
+        this.space = new IntakeSpace(store, ring);
         this.store = store;
         this.images = images;
         this.ring = ring;
@@ -117,13 +109,20 @@ public final class Intake {
                     throw refusal("it is paused: run ringpull resume there");
                 }
                 published.get().awaitHolders(sizes.keySet());
-                if (!request.getMayEvict()) {
-                    makeSpace(missing.keySet(), sizes.keySet());
+                if (!request.getMayEvict() && !space.reserve(missing.keySet(), request.getReplacesCache())) {
+                    throw refusal("its store has no space for "
+                            + Quantities.bytes(missing.keySet().stream()
+                                    .mapToLong(ImagePart::sizeBytes)
+                                    .sum())
+                            + (request.getReplacesCache()
+                                    ? " beside its pins and added files: "
+                                    : " without evicting last copies: ")
+                            + store.capacity().advice(0));
                 }
                 try {
                     download(missing, blobs, received);
                 } finally {
-                    release(missing.keySet());
+                    space.release(request.getMayEvict() ? Set.of() : missing.keySet());
                 }
             }
             blobs.forEach((blob, sources) -> noteOrigins(blob.digest(), sources));
@@ -205,7 +204,23 @@ public final class Intake {
 
     void take(List<HandedRecord> handed) throws IOException, StoreFull {
         refuseIfLeaving();
-        records.take(handed);
+        Set<ImagePart> blobs = handed.stream()
+                .filter(HandedRecord::hasBlob)
+                .map(record -> ImagePart.file(
+                        SwarmDecoder.digest(record.getDigest()),
+                        record.getBlob().getContent().size()))
+                .collect(Collectors.toSet());
+        if (!blobs.isEmpty() && space.reserve(blobs, true)) {
+            try {
+                records.take(handed);
+            } finally {
+                space.release(blobs);
+            }
+        } else { // the blobs are cached answers
+            records.take(handed.stream()
+                    .map(record -> record.toBuilder().clearBlob().build())
+                    .toList());
+        }
         refuseIfLeaving();
     }
 
@@ -249,51 +264,6 @@ public final class Intake {
                 .map(pin -> pin.content().and(present))
                 .orElse(present);
         store.pins().pin(PinOwner.Kind.OPERATOR, key, all);
-    }
-
-    /** Evicts only blobs that a staying member holds. The store's own eviction would also take last copies. */
-    private synchronized void makeSpace(Set<ImagePart> missing, Set<Digest> wanted) throws IOException {
-        Set<Digest> begun =
-                store.partials().stream().map(partial -> partial.digest()).collect(Collectors.toSet());
-        long neededBytes = Stream.concat(promised.stream(), missing.stream())
-                .distinct()
-                .filter(part -> !begun.contains(part.digest())
-                        && store.summary(part.digest()).isEmpty())
-                .mapToLong(ImagePart::sizeBytes)
-                .sum();
-        BlobStore.Usage usage = store.usage();
-        // Without the space that released pins keep for a while.
-        long limitBytes = Math.min(usage.quotaBytes(), store.capacity().quotaBytes());
-        long lackingBytes = neededBytes + usage.usedBytes() + usage.reservedBytes() - limitBytes;
-        List<BlobSummary> replicated = lackingBytes > 0 ? replicated(wanted) : List.of();
-        if (lackingBytes
-                <= replicated.stream().mapToLong(BlobSummary::sizeBytes).sum()) {
-            for (BlobSummary blob : replicated) {
-                if (lackingBytes > 0 && store.discard(blob.digest())) {
-                    lackingBytes -= blob.sizeBytes();
-                }
-            }
-        }
-        if (lackingBytes > 0) {
-            throw refusal("its store has no space for "
-                    + missing.stream().mapToLong(ImagePart::sizeBytes).sum()
-                    + " bytes without evicting last copies: " + store.capacity().advice(0));
-        }
-        promised.addAll(missing);
-    }
-
-    private synchronized void release(Set<ImagePart> parts) {
-        promised.removeAll(parts);
-    }
-
-    /** The blobs that this node can give up, the least recently used first. */
-    private List<BlobSummary> replicated(Set<Digest> wanted) {
-        Set<MemberId> staying = Handover.staying(ring);
-        return store.blobs()
-                .filter(blob -> !wanted.contains(blob.digest()) && store.isEvictable(blob.digest()))
-                .filter(blob -> ring.confirmed(blob.digest()).stream()
-                        .anyMatch(holder -> staying.contains(holder.member().id())))
-                .collect(Comparators.least(EVICTED_MAX, Comparator.comparing(BlobSummary::lastUse)));
     }
 
     private void download(Map<ImagePart, Source> missing, Map<ImagePart, List<String>> sources, LongConsumer received)

@@ -56,10 +56,12 @@ final class RecordHandover {
     /**
      * Returns why shared records of stored blobs were not saved, if any were not. The other records cache an origin's answers.
      *
+     * @param unsaved the records to send; those that were saved are removed
      * @param takers the member that has confirmed each blob. Small blobs that none has are sent with their records
      */
-    Optional<String> run(Map<Digest, Member> takers, Predicate<StoredBlob> isWorthSaving) {
-        Map<ImageName, TagRecord> unsaved = records.all();
+    Optional<String> run(
+            Map<ImageName, TagRecord> unsaved, Map<Digest, Member> takers, Predicate<StoredBlob> isWorthSaving) {
+
         int homes = HOMES_MAX + ring.with(Restriction.CORDONED).size();
         for (int round = 0; round < ROUNDS_MAX; round++) {
             Map<Member, Map<ImageName, TagRecord>> batches = new HashMap<>();
