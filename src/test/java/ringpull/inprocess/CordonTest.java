@@ -249,8 +249,8 @@ class CordonTest extends LocalRingFixture {
         Await.until("a sees its taint", () -> a.ring().has(Restriction.CORDONED));
         assertEnds(
                 LocalRing.outcomeOf(ring.inBackground(() -> a.run("drain", "--wait", "--if-cordoned"))),
-                1,
-                "not saved");
+                0,
+                "of the cache stay behind");
 
         String file = add(a, "file", "--pin");
         Future<Ran> holder = ring.inBackground(() -> a.run("drain", "--wait", "--if-cordoned"));
@@ -279,5 +279,36 @@ class CordonTest extends LocalRingFixture {
         NodeConfig blind = ring.config("blind");
         EmbeddedDaemon.setEnvironment(blind.directory(), api.environment("blind"));
         assertEnds(ring.start(blind).run("drain", "--wait", "--if-cordoned", "--timeout", "1s"), 4, "cannot see");
+    }
+
+    @Test
+    void aCordonedNodeIsExpectedBackUnlessItIsBeingRemoved() throws Exception {
+        List<LocalNode> nodes = watching("staying", "repaired", "removed");
+        LocalNode staying = nodes.getFirst();
+        api.cordon("repaired", true);
+        api.taint("removed", "karpenter.sh/disrupted");
+        for (LocalNode node : nodes.subList(1, 3)) {
+            Await.until(node + " sees its cordon", () -> node.ring().has(Restriction.CORDONED));
+            node.ringpull("drain", "--wait", "--if-cordoned");
+            node.stop();
+        }
+        staying.awaitEligible(1);
+
+        assertEnds(
+                staying.run("rm", "--everywhere", add(staying, "file")),
+                1,
+                "repaired: unreachable",
+                "removed: not asked");
+    }
+
+    @Test
+    void aSlowHandoverOfTheCacheDoesNotFailTheWait() throws Exception {
+        LocalNode leaving = watching("leaving").getFirst();
+        leaving.pull(ring.blob(SlowNode.BLOB_BYTES));
+        SlowNode staying = SlowNode.join(ring);
+        api.cordon("leaving", true);
+        staying.awaitDownload();
+
+        assertEnds(leaving.run("drain", "--wait", "--timeout", "16s"), 0, "of the cache stay behind");
     }
 }

@@ -9,10 +9,15 @@ import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
 import ringpull.api.client.CommandFailed;
 import ringpull.api.client.ControlClient;
 import ringpull.api.client.ExitCode;
+import ringpull.core.text.HostList;
+import ringpull.v1.ForgetReply;
+import ringpull.v1.ForgetRequest;
 import ringpull.v1.MembersReply;
 
 /** {@code ringpull members}. */
@@ -43,18 +48,30 @@ import ringpull.v1.MembersReply;
         },
         footer = {
             "  ringpull members",
+            "  ringpull members --forget node-7",
             "  ringpull members --json | jq '.members[] | select(.problems != [])'",
             "",
             "Keys of --json: total, members [name, id, state, health, eligible, epoch, rack, zone, addresses,"
                 + " control_port, data_port, transports, blobs, last_heard_age_seconds, accusers, problem, standing,"
                 + " standing_reason, standing_until, self, version, restraint, problems, notes], problems and notes"
-                + " [id, summary, nodes, details [text, nodes], details_omitted]"
+                + " [id, summary, nodes, details [text, nodes], details_omitted]. With --forget: forgotten, "
+                    + NodesOption.MISSED_KEYS
         })
 final class MembersCommand extends ControlCommand {
     private static final int ID_CHARS = 8;
 
+    @Option(
+            names = "--forget",
+            paramLabel = "NODE",
+            description = "Tell all nodes that a dead or stopped node will not return, so that it no longer fails their"
+                    + " commands. Also takes a host list, such as gpu[01-04]. The node can still join again.")
+    private @Nullable String forgotten;
+
     @Override
     int ask(ControlClient daemon) throws CommandFailed {
+        if (forgotten != null) {
+            return forget(daemon, forgotten);
+        }
         MembersReply members = daemon.members();
         if (json()) {
             Json.print(out(), json(members));
@@ -63,6 +80,18 @@ final class MembersCommand extends ControlCommand {
             RingReport.print(members.getProblemsList(), members.getNotesList(), out());
         }
         return ExitCode.DONE;
+    }
+
+    private int forget(ControlClient daemon, String nodes) throws CommandFailed {
+        ForgetReply reply =
+                daemon.forget(ForgetRequest.newBuilder().setNodes(nodes).build());
+        if (json()) {
+            Json.print(out(), Json.of(reply));
+        } else {
+            out().println("forgot " + HostList.compress(reply.getForgottenList()));
+        }
+        MissedNodes.print(reply.getMissedList(), err());
+        return reply.getMissedCount() == 0 ? ExitCode.DONE : ExitCode.FAILED;
     }
 
     static void print(MembersReply members, PrintWriter out) {

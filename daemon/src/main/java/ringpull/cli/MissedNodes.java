@@ -33,6 +33,14 @@ final class MissedNodes {
                 });
     }
 
+    /** Names the nodes that a removal has skipped. */
+    static void printLeft(List<String> nodes, PrintWriter err) {
+        if (!nodes.isEmpty()) {
+            err.println("ringpull: " + HostList.compress(nodes)
+                    + ": not asked, because it has left after a drain: repeat this command if it returns");
+        }
+    }
+
     private static void print(List<MissedNode> nodes, String reason, String detail, PrintWriter err) {
         String names = HostList.compress(nodes.stream().map(MissedNode::getNode).toList());
         String count = nodes.size() == 1 ? "" : " (" + nodes.size() + " nodes)";

@@ -39,7 +39,7 @@ import ringpull.v1.RemoveRequest;
             "  ringpull rm --everywhere --dry-run hf://Qwen/Qwen3-8B",
             "",
             "Keys of --json: dry_run, unknown, unchecked (nodes that may keep copies without a name),"
-                    + " nodes [node, names, blobs, freed_bytes, shared_bytes, refusals], "
+                    + " nodes [node, names, blobs, freed_bytes, shared_bytes, refusals], left (after a drain), "
                     + NodesOption.MISSED_KEYS
         })
 final class RemoveCommand extends ControlCommand {
@@ -93,6 +93,7 @@ final class RemoveCommand extends ControlCommand {
         removed.forEach((line, where) -> out().println(prefix(where) + line));
         refused.forEach((why, where) -> err().println("ringpull: " + prefix(where) + why));
         MissedNodes.print(reply.getMissedList(), err());
+        MissedNodes.printLeft(reply.getLeftList(), err());
         if (reply.getUncheckedCount() > 0) {
             err().println("ringpull: " + prefix(reply.getUncheckedList())
                     + "releases before 0.5.0 keep the copies that ordinary users have pulled: update, and see"

@@ -28,7 +28,7 @@ import ringpull.v1.ReleaseOnRequest;
             "  ringpull unpin --on gpu=h100 registry.example/team/image:tag",
             "",
             "Keys of --json: entries [name, version, size_bytes, blobs]; with --everywhere or --on also nodes (that"
-                    + " had a pin), "
+                    + " had a pin), left (after a drain), "
                     + NodesOption.MISSED_KEYS
         })
 final class UnpinCommand extends ControlCommand {
@@ -67,6 +67,7 @@ final class UnpinCommand extends ControlCommand {
                     + HostList.compress(reply.getNodesList()));
         }
         MissedNodes.print(reply.getMissedList(), err());
+        MissedNodes.printLeft(reply.getLeftList(), err());
         if (reply.getMissedCount() == 0 && reply.getNodesCount() == 0) {
             throw new CommandFailed(
                     ExitCode.NOT_FOUND,

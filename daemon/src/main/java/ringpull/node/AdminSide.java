@@ -19,6 +19,7 @@ import ringpull.api.admin.NodeAdmin;
 import ringpull.api.admin.OtherMembers;
 import ringpull.api.admin.RecordTransfer;
 import ringpull.api.admin.RemoteCommands;
+import ringpull.api.admin.RosterExchange;
 import ringpull.api.admin.Savings;
 import ringpull.api.control.MountPinsService;
 import ringpull.api.control.VolumeReports;
@@ -66,14 +67,14 @@ final class AdminSide {
         RingNode ring = members.ring;
         store.evictions().askRing(digest -> !ring.confirmed(digest).isEmpty(), () -> copies(ring));
         others = new OtherMembers(
-                ring,
+                members.roster,
                 ring,
                 ring.timeouts(),
                 jobs.labels::get,
                 () -> members.notReady().filter(_ -> !ring.isDrained()),
                 config.peer().certified());
         if (config.peer().certified()) {
-            context.parts().add("label gossip", LabelGossip.start(ring, others));
+            context.parts().add("label gossip", LabelGossip.start(members.roster, others));
         }
         remote = new RemoteCommands(ring, config.ring().remoteCommands());
         savings = new Savings(meters.traffic(), ring, others);
@@ -92,6 +93,11 @@ final class AdminSide {
         meters.problems().watch(ProblemList.Kind.RING, drain::problems);
         Cordon cordon = cordon(context, drain, ring);
         context.parts().add("pins of cordons", new CordonPins(store.pins(), ring, others, cordon));
+        RosterExchange roster = context.parts()
+                .add(
+                        "roster",
+                        new RosterExchange(members.roster, others, config.peer().certified()));
+        roster.start(() -> drain.isFinished() || cordon.isFinished());
         Intake intake = new Intake(store, fetching.images, ring, published, records, cordon);
         copying = new CopyService(store, ring, others, published);
         mounts = new MountPinsService(store, fetching.names);
@@ -129,8 +135,8 @@ final class AdminSide {
                         .map(policies -> policies.label(content))
                         .orElse(""),
                 removal);
-        service = new AdminService(node, savings, drain, cordon, jobs.pause, context.live()::reload, others);
-        members.serve(new MemberAdminService(node, savings, intake, cordon, others, remote));
+        service = new AdminService(node, savings, drain, cordon, jobs.pause, context.live()::reload, others, roster);
+        members.serve(new MemberAdminService(node, savings, intake, cordon, others, remote, roster));
         rollouts = new RolloutService(runner, tasks, node, others, removal);
         members.serve(new MemberRolloutService(tasks, intake, remote));
         diagnose = new DiagnoseService(

@@ -298,7 +298,7 @@ final class Daemon implements AutoCloseable {
     private StatusPage statusPage(AdminSide admin) {
         return new StatusPage(
                 new StatusPage.Sources(
-                        members.ring,
+                        members.roster,
                         members.ring,
                         node.reputation(),
                         store,
@@ -317,7 +317,7 @@ final class Daemon implements AutoCloseable {
     private ControlServer.Sources answers(FileLoans loans) {
         RingNode ring = members.ring;
         return new ControlServer.Sources(
-                ring,
+                members.roster,
                 ring,
                 ring,
                 store,

@@ -41,7 +41,7 @@ final class HealthSide {
         MemberHealthService own = new MemberHealthService(problems, isMirrorUsed, admin.remote);
         members.serve(own);
         service = new RingStatusService(
-                ring.self().id(), own, () -> new RingHealth(ring, ring, node.reputation()), admin.others);
+                ring.self().id(), own, () -> new RingHealth(members.roster, ring, node.reputation()), admin.others);
 
         Map<String, String> environment = node.live().environment();
         if (!environment.getOrDefault(ProblemEvents.VARIABLE, "").isEmpty()) {

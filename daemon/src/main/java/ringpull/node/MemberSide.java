@@ -44,6 +44,7 @@ import ringpull.cluster.ring.wire.LadderSignatures;
 import ringpull.cluster.ring.wire.LocalBlobs;
 import ringpull.cluster.ring.wire.RememberedMembers;
 import ringpull.cluster.ring.wire.RingNode;
+import ringpull.cluster.ring.wire.Roster;
 import ringpull.cluster.swarm.SwarmEvent;
 import ringpull.cluster.swarm.wire.SwarmNode;
 import ringpull.core.blob.Digest;
@@ -97,6 +98,7 @@ final class MemberSide implements Place {
     private final ControlPort control;
     private final NvmeofSide nvmeof;
     final RingNode ring;
+    final Roster roster;
     final SwarmNode swarm;
     final HomeClient homes;
     private final ChunkStatements statements;
@@ -152,7 +154,7 @@ final class MemberSide implements Place {
         ring = parts.add(
                 "ring",
                 RingNode.start(control, self(identity, rdma.isPresent()), seeded, new StoredBlobs(store), timeouts));
-        rememberMembers(node);
+        roster = rememberMembers(node);
         LadderSignatures signatures = new LadderSignatures(
                 config.ring().cluster(), identity.id(), () -> ring.self().epoch(), tls.map(PeerTls::keys));
         control.add(new LadderService(store::ladderPage, store::growingLadderPage, signatures));
@@ -199,7 +201,7 @@ final class MemberSide implements Place {
                 config.ring().weight());
     }
 
-    private void rememberMembers(NodeContext node) {
+    private Roster rememberMembers(NodeContext node) {
         RememberedMembers file = new RememberedMembers(config.node().state().resolve("members"));
         String settings = config.ring().cluster() + " " + tls.isPresent() + " "
                 + node.live().of(LiveConfig.Part.SEEDS).ring().seeds();
@@ -207,10 +209,14 @@ final class MemberSide implements Place {
         if (!known.isEmpty()) {
             ring.rejoinThrough(known);
         }
-        node.parts().add("last list of members", () -> file.save(settings, ring));
-        node.parts()
-                .add("list of members", Periodic.virtual("save-members"))
-                .start(MEMBERS_SAVED, () -> file.save(settings, ring));
+        Roster all = new Roster(ring, node.state("roster"), settings, node.clock());
+        Runnable save = () -> {
+            file.save(settings, ring);
+            all.trySave();
+        };
+        node.parts().add("last list of members", save::run);
+        node.parts().add("list of members", Periodic.virtual("save-members")).start(MEMBERS_SAVED, save::run);
+        return all;
     }
 
     private record StoredBlobs(RocksBlobStore store) implements LocalBlobs {

@@ -31,7 +31,7 @@ final class PublishSide implements AutoCloseable {
         String cluster = node.config().ring().cluster();
         Predicate<MemberId> isTrusted =
                 id -> members.swarm.member(id).isPresent() && !node.reputation().isQuarantined(id);
-        Solitude solitude = new Solitude(members.ring, node.state("names-in-ring"));
+        Solitude solitude = new Solitude(members.ring, members.roster, node.state("names-in-ring"));
         create = () -> {
             PublishedNames created = new PublishedNames(new PublishedNames.Parts(
                     folder,

@@ -17,6 +17,8 @@ import ringpull.store.NamedContent;
 import ringpull.v1.AdminGrpc;
 import ringpull.v1.DrainEvent;
 import ringpull.v1.DrainRequest;
+import ringpull.v1.ForgetReply;
+import ringpull.v1.ForgetRequest;
 import ringpull.v1.LabelsReply;
 import ringpull.v1.LabelsRequest;
 import ringpull.v1.ListReply;
@@ -49,6 +51,7 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
     private final Pause pause;
     private final Reload reload;
     private final OtherMembers others;
+    private final RosterExchange roster;
     private final Answers answers = new Answers();
 
     /** Reloads the configuration. */
@@ -64,7 +67,9 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
             Cordon cordon,
             Pause pause,
             Reload reload,
-            OtherMembers others) {
+            OtherMembers others,
+            RosterExchange roster) {
+        this.roster = roster;
         this.drain = drain;
         this.cordon = cordon;
         this.pause = pause;
@@ -184,20 +189,29 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
 
     @Override
     public void drain(DrainRequest request, StreamObserver<DrainEvent> caller) {
-        answers.stream(
-                caller,
-                progress ->
-                        request.getWaitSeconds() != 0 ? cordon.await(request, progress) : drain.run(request, progress));
+        answers.stream(caller, progress -> {
+            DrainEvent end =
+                    request.getWaitSeconds() != 0 ? cordon.await(request, progress) : drain.run(request, progress);
+            roster.announce();
+            return end;
+        });
+    }
+
+    @Override
+    public void forget(ForgetRequest request, StreamObserver<ForgetReply> caller) {
+        answers.send(caller, () -> roster.forget(request.getNodes()));
     }
 
     @Override
     public void resume(ResumeRequest request, StreamObserver<ResumeReply> caller) {
-        answers.send(
-                caller,
-                () -> ResumeReply.newBuilder()
-                        .setWasDrained(drain.resume())
-                        .setWasPaused(pause.resume())
-                        .build());
+        answers.send(caller, () -> {
+            ResumeReply reply = ResumeReply.newBuilder()
+                    .setWasDrained(drain.resume())
+                    .setWasPaused(pause.resume())
+                    .build();
+            roster.announce();
+            return reply;
+        });
     }
 
     @Override

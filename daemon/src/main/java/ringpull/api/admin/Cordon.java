@@ -47,6 +47,9 @@ public final class Cordon implements AutoCloseable {
     private volatile @Nullable CordonHandover handover;
     private boolean isClosed;
 
+    /** The id of the last cordon during which the node was marked for removal, or an operator ran {@code drain --wait}. */
+    private volatile String removal = "";
+
     /**
      * @param file exists during a cordon, and has its id and whether its handover has succeeded
      * @param isWatched whether {@link #set} will be called. If not, a stored cordon ends
@@ -82,6 +85,9 @@ public final class Cordon implements AutoCloseable {
             save(Optional.empty());
             handover = null;
             ring.set(Restriction.CORDONED, false);
+        }
+        if (state == State.LEAVING) {
+            removal = id();
         }
         isKnown = state != State.UNKNOWN;
         notifyAll();
@@ -119,6 +125,12 @@ public final class Cordon implements AutoCloseable {
         return current == null ? "" : current.id;
     }
 
+    /** Whether the handover has succeeded, and the node is meant to go. A cordon alone may be for a repair. */
+    public boolean isFinished() {
+        CordonHandover current = handover;
+        return current != null && current.id.equals(removal) && current.hasSucceeded();
+    }
+
     /** False while this node may have been cordoned without knowing it. */
     boolean isKnown() {
         return isKnown;
@@ -129,6 +141,9 @@ public final class Cordon implements AutoCloseable {
         Duration timeout = Drain.timeout(request.getWaitSeconds());
         CordonHandover current = isWatched ? awaitCordon(timeout, request.getIfCordoned()) : handover;
         if (current != null) {
+            if (!request.getIfCordoned()) {
+                removal = current.id;
+            }
             try {
                 return current.await(() -> request.getIfCordoned() && mayBeLeaving, timeout, progress);
             } catch (CancellationException e) {

@@ -66,7 +66,8 @@ final class CordonHandover implements AutoCloseable {
     CordonHandover(String id, boolean isDone, Drain drain, RingNode ring, Consumer<Boolean> ended) {
         this.id = id;
         this.isDue = !isDone;
-        this.result = new Handover.Outcome(DrainEvent.getDefaultInstance(), false, false, drain.changes());
+        this.result =
+                new Handover.Outcome(DrainEvent.newBuilder().setFinal(isDone).build(), false, false, drain.changes());
         this.drain = drain;
         this.ring = ring;
         this.ended = ended;
@@ -221,6 +222,11 @@ final class CordonHandover implements AutoCloseable {
             throw new CancellationException();
         }
         return finished < attempt ? Optional.empty() : Optional.of(result);
+    }
+
+    /** Whether the last attempt has succeeded. */
+    boolean hasSucceeded() {
+        return result.event().getFinal() && !result.hasFailed();
     }
 
     List<Problem> problems() {

@@ -38,9 +38,10 @@ public final class Drain {
     private final OtherMembers others;
     private final Predicate<Digest> isWithheld;
     private final Semaphore turn = new Semaphore(1);
+    private volatile boolean isFinished;
 
     /**
-     * @param marker a file that exists while the node is drained
+     * @param marker a file that exists while the node is drained, and is empty until the drain has succeeded
      * @param isWithheld whether the origin has withdrawn a blob, so that no member may get it
      */
     public Drain(
@@ -61,6 +62,7 @@ public final class Drain {
         this.others = others;
         this.isWithheld = isWithheld;
         if (Files.exists(marker)) {
+            isFinished = marker.toFile().length() > 0;
             ring.setDrained(true);
         }
     }
@@ -71,14 +73,25 @@ public final class Drain {
         others.requireCertificates();
         takeTurn();
         try {
-            if (!request.getUntilRestart()) {
+            isFinished = false;
+            if (!request.getUntilRestart() || Files.exists(marker)) {
                 WholeFile.write(marker, "", _ -> {});
             }
             ring.setDrained(true);
-            return handOver("", timeout, () -> false, progress).event();
+            Handover.Outcome outcome = handOver("", timeout, () -> false, progress);
+            if (!outcome.hasFailed() && Files.exists(marker)) {
+                WholeFile.write(marker, "done\n", _ -> {});
+            }
+            isFinished = !outcome.hasFailed();
+            return outcome.event();
         } finally {
             turn.release();
         }
+    }
+
+    /** Whether the last drain has succeeded, and the node has not resumed. */
+    public boolean isFinished() {
+        return isFinished;
     }
 
     static Duration timeout(int seconds) {
@@ -134,6 +147,7 @@ public final class Drain {
         takeTurn();
         try {
             WholeFile.delete(marker);
+            isFinished = false;
             boolean wasDrained = ring.isDrained();
             if (wasDrained) {
                 ring.setDrained(false);

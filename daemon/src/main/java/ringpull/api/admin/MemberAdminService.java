@@ -18,6 +18,7 @@ import ringpull.v1.NodeRemoval;
 import ringpull.v1.PinReply;
 import ringpull.v1.PinRequest;
 import ringpull.v1.RemoveRequest;
+import ringpull.v1.RosterEntries;
 import ringpull.v1.Saved;
 import ringpull.v1.SavingsRequest;
 import ringpull.v1.ShareLabelsReply;
@@ -39,12 +40,20 @@ public final class MemberAdminService extends MemberAdminGrpc.MemberAdminImplBas
     private final Cordon cordon;
     private final OtherMembers others;
     private final RemoteCommands remote;
+    private final RosterExchange roster;
     private final Answers answers = new Answers();
     private final Answers labelAnswers = new Answers();
     private final Semaphore listBytes = new Semaphore(TakePieces.BYTES_MAX);
 
     public MemberAdminService(
-            NodeAdmin node, Savings savings, Intake intake, Cordon cordon, OtherMembers others, RemoteCommands remote) {
+            NodeAdmin node,
+            Savings savings,
+            Intake intake,
+            Cordon cordon,
+            OtherMembers others,
+            RemoteCommands remote,
+            RosterExchange roster) {
+        this.roster = roster;
         this.intake = intake;
         this.cordon = cordon;
         this.savings = savings;
@@ -98,14 +107,26 @@ public final class MemberAdminService extends MemberAdminGrpc.MemberAdminImplBas
     @Override
     public void shareLabels(ShareLabelsRequest request, StreamObserver<ShareLabelsReply> caller) {
         labelAnswers.send(caller, () -> {
-            if (ControlPort.caller().isEmpty()) {
-                throw Status.PERMISSION_DENIED
-                        .withDescription("its ring has no secret or certificates")
-                        .asRuntimeException();
-            }
+            requireCertificate();
             request.getEntriesList().forEach(others.knownLabels()::merge);
             return ShareLabelsReply.getDefaultInstance();
         });
+    }
+
+    @Override
+    public void shareRoster(RosterEntries request, StreamObserver<RosterEntries> caller) {
+        labelAnswers.send(caller, () -> {
+            requireCertificate();
+            return roster.answer(request);
+        });
+    }
+
+    private static void requireCertificate() {
+        if (ControlPort.caller().isEmpty()) {
+            throw Status.PERMISSION_DENIED
+                    .withDescription("its ring has no secret or certificates")
+                    .asRuntimeException();
+        }
     }
 
     @Override

@@ -24,6 +24,7 @@ import ringpull.cluster.ring.Member;
 import ringpull.cluster.ring.Membership;
 import ringpull.cluster.ring.wire.MemberCalls;
 import ringpull.core.config.NodeSelector;
+import ringpull.core.limits.Periodic;
 import ringpull.core.limits.Tasks;
 import ringpull.core.limits.Timeouts;
 import ringpull.core.limits.Wait;
@@ -51,6 +52,7 @@ public final class OtherMembers {
     private final Supplier<Optional<String>> notJoined;
     private final boolean isCertified;
     private final KnownLabels known = new KnownLabels();
+    private volatile Periodic.Task catchUp = () -> {};
 
     /**
      * @param labels of this node; empty while they are unknown
@@ -72,6 +74,11 @@ public final class OtherMembers {
         this.isCertified = isCertified;
     }
 
+    /** Sets what a command runs first, to learn of absent members. */
+    void beforeSelecting(Periodic.Task task) {
+        catchUp = task;
+    }
+
     /** Throws unless members can tell who sends a command. */
     public void requireCertificates() {
         if (!isCertified) {
@@ -91,6 +98,7 @@ public final class OtherMembers {
      */
     public <T> List<MissedNode> ask(boolean reportsLeft, Function<Channel, T> call, BiConsumer<Member, T> replies)
             throws InterruptedException {
+        catchUp.run();
         return ask(Selection.of(NodeSelector.ALL, ring, this, reportsLeft), call, replies);
     }
 
@@ -147,6 +155,7 @@ public final class OtherMembers {
                     .asRuntimeException();
         }
         NodeSelector selector = on.isEmpty() ? NodeSelector.ALL : NodeSelector.parse(on);
+        catchUp.run();
         if (removes) {
             checkExclusions(selector);
         }

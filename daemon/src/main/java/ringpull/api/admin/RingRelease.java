@@ -53,6 +53,7 @@ final class RingRelease {
                 .addAllEntries(versions.values())
                 .addAllNodes(nodes.stream().sorted().toList())
                 .addAllMissed(missed)
+                .addAllLeft(selection.left())
                 .build();
     }
 

@@ -64,6 +64,7 @@ final class RingRemoval {
                 .addAllNames(onOthers.values().stream().flatMap(List::stream).toList())
                 .build();
         if (selection.isPresent()) {
+            reply.addAllLeft(selection.get().left());
             reply.addAllMissed(others.ask(
                     selection.get(),
                     channel -> MemberAdminGrpc.newBlockingStub(channel).remove(sent),

@@ -29,11 +29,13 @@ public record Selection(
         List<MissedNode> missed,
         List<String> left,
         OtherMembers members) {
+    private static final String FORGET = ". If it will not return, run ringpull members --forget NODE";
 
     /**
      * Selects by name and location, and among absent members also by labels.
      *
-     * @param reportsLeft whether members that have left count as missed, as the dead do. Those in a host list always do
+     * @param reportsLeft whether members that have left count as missed, as the dead do, unless they were drained. If false,
+     *     those in a host list still do
      */
     static Selection of(NodeSelector selector, Membership ring, OtherMembers members, boolean reportsLeft) {
         Optional<Map<String, String>> ownLabels = members.ownLabels();
@@ -64,13 +66,17 @@ public record Selection(
             } else if (state.status().counts()) {
                 others.add(member);
             } else if (!members.isRuledOut(member, selector) && names.add(member.name())) {
-                if (isDead || reportsLeft || selector.listsHosts()) {
+                if (isDead || (reportsLeft ? !ring.hasRetired(member) : selector.listsHosts())) {
                     String unknown = selector.needsLabels()
                                     && members.knownLabels().of(member).isEmpty()
                             ? ", and its labels are unknown"
                             : "";
                     missed.add(OtherMembers.missed(
-                            member.name(), "unreachable", (isDead ? "it is dead" : "it has left the ring") + unknown));
+                            member.name(),
+                            "unreachable",
+                            (isDead ? "it is dead" : "it has left the ring")
+                                    + unknown
+                                    + (isDead || reportsLeft ? FORGET : "")));
                 } else {
                     left.add(member.name());
                 }

@@ -56,6 +56,8 @@ import ringpull.v1.DrainEvent;
 import ringpull.v1.DrainRequest;
 import ringpull.v1.FetchRequest;
 import ringpull.v1.FindPointsRequest;
+import ringpull.v1.ForgetReply;
+import ringpull.v1.ForgetRequest;
 import ringpull.v1.HoldersReply;
 import ringpull.v1.HoldersRequest;
 import ringpull.v1.ImagePullEvent;
@@ -491,6 +493,10 @@ public final class ControlClient implements AutoCloseable {
     /** Releases the operator's pins of a name. */
     public PinReply release(PinRequest request) throws CommandFailed {
         return admin(stub -> stub.release(request));
+    }
+
+    public ForgetReply forget(ForgetRequest request) throws CommandFailed {
+        return admin(stub -> stub.forget(request));
     }
 
     public ReleaseOnReply release(ReleaseOnRequest request) throws CommandFailed {

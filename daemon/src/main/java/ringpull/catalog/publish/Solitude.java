@@ -6,6 +6,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import ringpull.cluster.ring.Membership;
 import ringpull.cluster.ring.wire.RingNode;
+import ringpull.cluster.ring.wire.Roster;
 import ringpull.core.files.WholeFile;
 import ringpull.core.limits.FoldedLog;
 
@@ -17,11 +18,13 @@ public final class Solitude {
     private static final Duration FOUND_WITHIN = Duration.ofSeconds(90);
 
     private final RingNode ring;
+    private final Roster roster;
     private final Path hadPeers;
     private final long startNanos = System.nanoTime();
 
     /** @param hadPeers a file that exists if the ring had other members when this node last used a name */
-    public Solitude(RingNode ring, Path hadPeers) {
+    public Solitude(RingNode ring, Roster roster, Path hadPeers) {
+        this.roster = roster;
         this.ring = ring;
         this.hadPeers = hadPeers;
     }
@@ -30,6 +33,7 @@ public final class Solitude {
     boolean isWholeRing() {
         boolean isAlone = ring.members().stream()
                 .allMatch(state -> state.status() == Membership.Status.LEFT
+                        || roster.isGone(state)
                         || state.member().id().equals(ring.self().id()));
         if (!isAlone || ring.isSeeking()) {
             return false;

@@ -14,8 +14,7 @@ import ringpull.core.text.Problem;
 final class KnownMembers {
     static final Problem NO_PROBLEM = new Problem("", "");
 
-    /** How long members that died or left are remembered. */
-    static final long TOMBSTONE_NANOS = 24 * 3_600 * Time.SECONDS;
+    static final long TOMBSTONE_NANOS = Membership.ABSENT_REMEMBERED.toNanos();
 
     private final Time time;
     private final Outbox outbox;

@@ -9,10 +9,18 @@ public interface Membership {
     /** The {@link MemberState#problemId} of a member whose data port did not answer when this node dialled it. */
     String DATA_PORT_PROBLEM = "data-port-unreachable";
 
+    /** How long a member that has died or left is remembered. */
+    Duration ABSENT_REMEMBERED = Duration.ofDays(1);
+
     Member self();
 
     /** Returns all known members, including this node and, for a while, those that died or left. */
     List<MemberState> members();
+
+    /** Whether the member has finished a drain, so that nobody expects it back once it is absent. */
+    default boolean hasRetired(Member member) {
+        return false;
+    }
 
     /**
      * Has another member connect to this node's ports. Unlike the other methods, this one blocks, for some seconds.

@@ -87,7 +87,7 @@ final class RingCodec {
         return wire.build();
     }
 
-    private static Rumor decode(RingRumor wire) {
+    static Rumor decode(RingRumor wire) {
         atMost(wire.getAddressesCount(), RingLimits.ADDRESSES_PER_MEMBER);
         atMost(wire.getTransportsCount(), RingLimits.TRANSPORTS_PER_MEMBER);
         Member member = new Member(
