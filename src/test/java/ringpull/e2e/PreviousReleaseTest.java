@@ -204,14 +204,15 @@ class PreviousReleaseTest extends ClusterFixture {
     }
 
     @Test
-    void theLastReleaseTakesAUsersFileWithoutItsNameAndRmSaysSo(@TempDir(factory = ShareFolder.class) Path share)
+    void anOlderReleaseTakesAUsersFileWithoutItsNameAndRmSaysSo(@TempDir(factory = ShareFolder.class) Path share)
             throws IOException, InterruptedException {
         Files.write(share.resolve("weights"), first.bytes());
         NodeProcess current = cluster.start(
                 config("n1", "127.0.0.1").more("[users]\ngroups = ['*']\n[[share]]\npath = '" + share + "'"));
         Ran pull = Ran.against(Config.Users.socket(current.socket()), "pull", "file://" + share, "--to=" + temp + "/a");
         assertThat(pull.exitCode()).as("%s", pull).isZero();
-        NodeProcess old = lastRelease.start(cluster, config("o1", "127.0.0.1").joining(current.control()));
+        NodeProcess old = new PreviousRelease(PreviousRelease.WITHOUT_HIDDEN_NAMES, build.resolve("older"))
+                .start(cluster, config("o1", "127.0.0.1").joining(current.control()));
         Cluster.awaitAllEligible(List.of(old, current));
 
         Ran drain = Ran.against(current.socket(), "drain");
@@ -220,6 +221,31 @@ class PreviousReleaseTest extends ClusterFixture {
         assertThat(drain.exitCode()).as("%s", drain).isZero();
         assertThat(removal.err()).contains("o1: releases before 0.5.0");
         assertThat(Ran.against(old.socket(), "ls", "--unnamed").out()).contains("3.0 MiB");
+    }
+
+    @Test
+    void theLastReleaseRemovesAPathButNotAPublishedNameOfTheSameFiles() throws IOException, InterruptedException {
+        NodeProcess old = lastRelease.start(cluster, config("o1", "127.0.0.1"));
+        NodeProcess current = cluster.start(config("n1", "127.0.0.1").joining(old.control()));
+        Cluster.awaitAllEligible(List.of(old, current));
+        String path = Files.write(temp.resolve("weights"), first.bytes()).toString();
+        String root = Ran.against(current.socket(), "add", "--json", path)
+                .json()
+                .path("root")
+                .asText();
+        Cluster.awaitHolder(old, current.name(), Digest.parse(root));
+        lastRelease.ringpull(old, "pull", root);
+        lastRelease.ringpull(old, "add", path, "--name", "best");
+        assertThat(Ran.against(old.socket(), "ls", "--json").json().findValuesAsText("name"))
+                .containsExactly("ring://best", root);
+
+        Ran removal = Ran.against(current.socket(), "rm", "--everywhere", path);
+
+        assertThat(removal.exitCode()).as("%s", removal).isZero();
+        assertThat(Ran.against(old.socket(), "ls", "--json").json().path("entries"))
+                .singleElement()
+                .matches(entry -> entry.path("name").asText().equals("ring://best")
+                        && entry.path("complete").asBoolean());
     }
 
     private void assertPasses(TestBlob blob, NodeProcess from, NodeProcess to)
