@@ -70,6 +70,10 @@ public final class Images {
         return stored;
     }
 
+    public boolean isStored(Digest digest) {
+        return blobs.isStored(digest);
+    }
+
     /** Downloads one blob and returns its final state. */
     public PartProgress pull(ImagePart part, Source source) throws InterruptedException {
         return new PartPull(part, source, blobs, journal, wait, _ -> {}).run();

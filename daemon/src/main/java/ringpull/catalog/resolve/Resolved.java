@@ -5,8 +5,10 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import ringpull.catalog.grant.TenantPull;
 import ringpull.catalog.hub.ModelFiles;
@@ -17,6 +19,7 @@ import ringpull.catalog.image.Images;
 import ringpull.catalog.image.PartProgress;
 import ringpull.catalog.name.NamePattern;
 import ringpull.catalog.name.NameRecorder;
+import ringpull.core.blob.Digest;
 import ringpull.core.blob.ImageName;
 import ringpull.core.blob.Source;
 import ringpull.core.manifest.ImagePart;
@@ -152,6 +155,7 @@ public sealed interface Resolved extends AutoCloseable {
         @Override
         public List<PartProgress> pull(Images images, Consumer<PartProgress> progress)
                 throws ImageFailed, InterruptedException {
+            restoreManifests(images);
             try {
                 return (tenant.isPresent()
                                 ? tenant.get().layers(manifests, progress)
@@ -159,6 +163,21 @@ public sealed interface Resolved extends AutoCloseable {
                         .parts();
             } catch (OriginException e) {
                 throw tenant.orElseThrow().explain(e);
+            }
+        }
+
+        /** The manifests were read before the caller could pin them, so a full store may have evicted or refused one. */
+        private void restoreManifests(Images images) throws ImageFailed, InterruptedException {
+            Set<Digest> read = manifests.parts().stream()
+                    .map(end -> end.part().digest().content())
+                    .collect(Collectors.toSet());
+            for (ImagePart part : blobs().keySet()) {
+                Digest digest = part.digest().content();
+                if (read.contains(digest) && !images.isStored(part.digest())) {
+                    var _ = tenant.isPresent()
+                            ? tenant.get().manifest(digest)
+                            : images.manifest(digest, image().name().source());
+                }
             }
         }
 

@@ -13,13 +13,16 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import ringpull.catalog.image.ImageFailed;
 import ringpull.catalog.image.Images;
 import ringpull.catalog.image.PartProgress;
 import ringpull.core.blob.Digest;
+import ringpull.core.blob.Repository;
 import ringpull.core.blob.Source;
 import ringpull.core.limits.Background;
 import ringpull.core.limits.Periodic;
 import ringpull.core.manifest.ImagePart;
+import ringpull.core.manifest.ManifestJson;
 import ringpull.core.text.Problem;
 import ringpull.core.text.Quantities;
 import ringpull.store.BlobStore;
@@ -139,7 +142,7 @@ public final class PinKeeper implements AutoCloseable {
             }
             Source source = Source.ofWire(part.source()).orElse(Source.RING_ONLY);
             PartProgress end = images.pull(ImagePart.file(part.digest(), part.sizeBytes()), source);
-            if (end.state() == PartProgress.State.FAILED) {
+            if (end.state() == PartProgress.State.FAILED && !restoresManifest(part, source)) {
                 return Optional.of(end.note() + ". Pull or add it again, or unpin it");
             }
         }
@@ -150,6 +153,18 @@ public final class PinKeeper implements AutoCloseable {
                     pin.content().name());
         }
         return Optional.empty();
+    }
+
+    /** A pin does not say which parts are manifests, and a registry does not serve those as blobs. */
+    private boolean restoresManifest(NamedContent.Part part, Source source) throws InterruptedException {
+        try {
+            if (source instanceof Repository && part.sizeBytes() <= ManifestJson.BYTES_MAX) {
+                var _ = images.manifest(part.digest(), source);
+            }
+            return !store.names().isMissing(part);
+        } catch (ImageFailed e) {
+            return false;
+        }
     }
 
     private List<NamedContent.Part> missing(Pins.Pin pin) {
