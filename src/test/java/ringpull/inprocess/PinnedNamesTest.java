@@ -108,6 +108,39 @@ class PinnedNamesTest extends HubRingFixture {
     }
 
     @Test
+    void aLoadThatHasBegunWithANewerCommitGetsNoFilesOfThePinnedOne() throws Exception {
+        LocalNode node = grow(1).getFirst();
+        node.ringpull("pin", NAME);
+        hub.commit(
+                NEWER, "weights/model.safetensors", KnownBlob.random(1, 200_000).bytes());
+        assertThat(header(node.send("GET", FILES + "main/config.json"), "x-repo-commit"))
+                .isEqualTo(NEWER);
+        hub.stop();
+
+        assertThat(node.send("GET", FILES + "main/weights/model.safetensors").statusCode())
+                .isGreaterThanOrEqualTo(400);
+
+        ring.skip(Duration.ofMinutes(11));
+        for (String file : hub.files().keySet()) {
+            assertThat(header(node.send("GET", FILES + "main/" + file), "x-repo-commit"))
+                    .isEqualTo(ModelHub.COMMIT);
+        }
+        assertThat(node.run("status").toString()).contains("resolves to its pinned version");
+    }
+
+    @Test
+    void aLaterPinOfOneFileDoesNotHideAWholeVersion() throws Exception {
+        List<LocalNode> nodes = grow(3);
+        KnownBlob image = push();
+        nodes.get(0).ringpull("pin", APP + ":v1", NAME);
+        move(nodes.get(1));
+        nodes.get(1).ringpull("pin", "--include", "config.json", NAME);
+        stopOrigins();
+
+        awaitVersions(nodes.get(2), image, ModelHub.COMMIT);
+    }
+
+    @Test
     void aNewerVersionThatTheRingHasWholeWins() throws Exception {
         List<LocalNode> nodes = grow(2);
         push();

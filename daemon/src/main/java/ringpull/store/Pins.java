@@ -4,12 +4,10 @@ import java.io.IOException;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.BiConsumer;
 import java.util.function.Supplier;
-import org.jspecify.annotations.Nullable;
 import ringpull.core.blob.Digest;
 
 /** The pins that outlast a command and a restart. Each keeps one version of a name for one owner. Thread-safe. */
@@ -35,7 +33,7 @@ public final class Pins {
 
     /** Is told of each pin that is set, renewed or released, under the lock of all pins. */
     public interface Listener {
-        void changed(Optional<Pin> before, Optional<Pin> after);
+        void changed(Pin pin, boolean isReleased);
     }
 
     /** Restores the stored pins, even if they no longer fit. */
@@ -92,7 +90,7 @@ public final class Pins {
                 && pin.owner == PinOwner.Kind.PREFETCH
                 && before.pin.content.id().equals(content.id())
                 && before.pin.content.parts().equals(pin.content.parts())) {
-            tell(before.pin, before.pin);
+            tell(before.pin, false);
             return;
         }
         try {
@@ -110,7 +108,7 @@ public final class Pins {
             throw e;
         }
         held.put(pin.id(), new Held(pin, holder));
-        tell(before == null ? null : before.pin, pin);
+        tell(pin, false);
         if (pin.owner == PinOwner.Kind.OPERATOR || pin.owner == PinOwner.Kind.PUBLISHER) {
             names.changes.incrementAndGet();
         }
@@ -144,7 +142,7 @@ public final class Pins {
         folder.sync();
         Held released = held.remove(pin.id());
         if (released != null) {
-            tell(released.pin, null);
+            tell(released.pin, true);
             released.blobs.close();
         }
     }
@@ -152,11 +150,11 @@ public final class Pins {
     /** Adds a listener, and tells it of the present pins. */
     public synchronized void listen(Listener listener) {
         listeners.add(listener);
-        all().forEach(pin -> listener.changed(Optional.empty(), Optional.of(pin)));
+        all().forEach(pin -> listener.changed(pin, false));
     }
 
-    private void tell(@Nullable Pin before, @Nullable Pin after) {
-        listeners.forEach(listener -> listener.changed(Optional.ofNullable(before), Optional.ofNullable(after)));
+    private void tell(Pin pin, boolean isReleased) {
+        listeners.forEach(listener -> listener.changed(pin, isReleased));
     }
 
     public List<Pin> all() {

@@ -2,6 +2,7 @@ package ringpull.catalog.tag;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.time.InstantSource;
@@ -17,48 +18,77 @@ import ringpull.core.blob.PrivateNames;
 import ringpull.core.config.Config;
 import ringpull.store.NamedContent;
 import ringpull.store.PinOwner;
+import ringpull.store.StoreFull;
 import ringpull.store.TagRecords.TagRecord;
+import ringpull.store.TestBlob;
 import ringpull.store.rocksdb.RocksBlobStore;
 
 class PinRecordsTest {
+    private static final ImageName PINNED = ImageName.parse("registry.test/app:stable");
+
+    private static SharedRecords follow(RocksBlobStore store) {
+        SharedRecords shared = new SharedRecords(
+                store,
+                store.tags(),
+                RecordPeers.NONE,
+                new PrivateNames(new byte[PrivateNames.KEY_BYTES]),
+                InstantSource.system());
+        PinRecords.start(store, shared, _ -> List.of());
+        return shared;
+    }
+
+    private static void pin(RocksBlobStore store, TestBlob root) throws IOException, StoreFull {
+        List<NamedContent.Part> parts = List.of(new NamedContent.Part(root.digest(), root.size(), "", PINNED.source()));
+        store.pins()
+                .pin(
+                        PinOwner.Kind.PREFETCH,
+                        "entry",
+                        new NamedContent(
+                                PINNED.toString(),
+                                NamedContent.Kind.IMAGE,
+                                root.digest().toString(),
+                                parts,
+                                Instant.EPOCH));
+    }
+
+    @Test
+    void thePreviousVersionStandsInWhileAPrefetchLacksTheNextOne(@TempDir Path directory) throws Exception {
+        InstantSource clock = InstantSource.system();
+        try (RocksBlobStore store = RocksBlobStore.open(directory, Config.Store.UNLIMITED, clock)) {
+            SharedRecords shared = follow(store);
+            TestBlob previous = TestBlob.of(1, 10);
+            TestBlob next = TestBlob.of(2, 10);
+            ImageName key = PinRecords.pinnedKeys(PINNED).getFirst();
+            previous.store(store);
+            pin(store, previous);
+
+            pin(store, next);
+            assertThat(shared.own(key).map(SharedRecords.Found::digest)).contains(previous.digest());
+            next.store(store);
+            pin(store, next);
+            assertThat(shared.own(key).map(SharedRecords.Found::digest)).contains(next.digest());
+        }
+    }
+
     @Test
     void newTagsDoNotEvictTheDeletionOfAPinnedOne(@TempDir Path directory) throws Exception {
         InstantSource clock = InstantSource.system();
         try (RocksBlobStore store = RocksBlobStore.open(directory, Config.Store.UNLIMITED, clock)) {
-            PinRecords.start(
-                    store,
-                    new SharedRecords(
-                            store,
-                            store.tags(),
-                            RecordPeers.NONE,
-                            new PrivateNames(new byte[PrivateNames.KEY_BYTES]),
-                            clock),
-                    _ -> List.of());
-            ImageName pinned = ImageName.parse("registry.test/app:stable");
-            Digest root = Digest.of(new byte[1]);
-            store.pins()
-                    .pin(
-                            PinOwner.Kind.OPERATOR,
-                            "key",
-                            new NamedContent(
-                                    pinned.toString(),
-                                    NamedContent.Kind.IMAGE,
-                                    root.toString(),
-                                    List.of(new NamedContent.Part(root, 1, "", pinned.source())),
-                                    Instant.EPOCH));
-            store.tags().record(pinned, TagRecord.of(OriginVerdict.DELETED, Instant.EPOCH));
+            follow(store);
+            pin(store, TestBlob.of(1, 10));
+            store.tags().record(PINNED, TagRecord.of(OriginVerdict.DELETED, Instant.EPOCH));
 
             for (int i = 1; i <= 17_000; i++) {
                 store.tags()
                         .record(
-                                new ImageName(pinned.source(), "build-" + i),
+                                new ImageName(PINNED.source(), "build-" + i),
                                 new TagRecord(Digest.of(new byte[2]), "", 2, Instant.ofEpochSecond(i)));
             }
             store.syncTags();
 
-            assertThat(store.tags().find(new ImageName(pinned.source(), "build-1")))
+            assertThat(store.tags().find(new ImageName(PINNED.source(), "build-1")))
                     .isEmpty();
-            assertThat(store.tags().find(pinned)).isPresent();
+            assertThat(store.tags().find(PINNED)).isPresent();
         }
     }
 }

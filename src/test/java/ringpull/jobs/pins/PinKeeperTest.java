@@ -12,6 +12,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import ringpull.api.control.TestDaemon;
 import ringpull.api.control.TestImages;
+import ringpull.core.blob.ContentKind;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.PrivateNames;
 import ringpull.core.config.TestConfig;
@@ -52,6 +53,20 @@ class PinKeeperTest {
             daemon.publish(layer);
             Await.until("the blob is back", () -> keeper.incomplete() == 0);
             assertThat(keeper.problems()).isEmpty();
+        }
+    }
+
+    @Test
+    void aLostManifestIsRequestedAsOne(@TempDir Path directory) throws Exception {
+        try (TestDaemon daemon = new TestDaemon(directory);
+                PinKeeper keeper =
+                        PinKeeper.start(daemon.store, daemon.images, Background.ALWAYS, Duration.ofMillis(20))) {
+            Digest manifest = daemon.origin.put(
+                    TestDaemon.REPOSITORY, ContentKind.MANIFEST, "application/json", new byte[] {'{', '}'});
+
+            daemon.store.pins().pin(PinOwner.Kind.OPERATOR, "key", content(NamedContent.Kind.IMAGE, manifest, 2));
+
+            Await.until("the manifest", () -> keeper.incomplete() == 0);
         }
     }
 

@@ -9,6 +9,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.stream.Stream;
 import ringpull.catalog.name.NamePattern;
 import ringpull.cluster.ring.MemberVersion;
 import ringpull.core.blob.Reference;
@@ -127,10 +128,11 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
 
     /** On another node, the same path may stand for other files. A bare digest would also select their published names. */
     private List<String> namesOnOthers(String name, Selection selection) throws IOException {
-        if (!(Reference.parse(name) instanceof Reference.Added)) {
-            return List.of(name);
-        }
         boolean hasOlder = selection.others().stream().anyMatch(MemberVersion::isBefore06);
+        if (!(Reference.parse(name) instanceof Reference.Added)) {
+            return Stream.concat(Stream.of(name), NamePattern.withoutTag(name).filter(_ -> hasOlder).stream())
+                    .toList();
+        }
         List<String> names = new ArrayList<>();
         for (NamedContent added : node.added(name)) {
             names.add(NamePattern.ofAdded(added));

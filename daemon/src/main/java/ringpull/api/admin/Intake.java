@@ -210,7 +210,7 @@ public final class Intake {
                         SwarmDecoder.digest(record.getDigest()),
                         record.getBlob().getContent().size()))
                 .collect(Collectors.toSet());
-        if (!blobs.isEmpty() && space.reserve(blobs, true)) {
+        if (!blobs.isEmpty() && space.reserve(blobs, false)) {
             try {
                 records.take(handed);
             } finally {

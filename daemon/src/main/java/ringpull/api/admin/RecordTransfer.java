@@ -95,7 +95,9 @@ public final class RecordTransfer {
             ImageName image = ImageName.parse(name);
             // An imported tag is not an answer of the registry.
             if (!shared.isAnnounced(SharedRecords.imported(image))) {
-                store.tags().find(image).ifPresent(record -> found.put(image, record));
+                for (ImageName key : List.of(image, PinRecords.resolvedKey(image, content.version()))) {
+                    store.tags().find(key).ifPresent(record -> found.put(key, record));
+                }
             }
             all().forEach((key, record) -> {
                 if (key.source().equals(image.source())

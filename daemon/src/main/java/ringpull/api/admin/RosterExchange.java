@@ -7,6 +7,7 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.BooleanSupplier;
@@ -85,13 +86,15 @@ public final class RosterExchange implements AutoCloseable {
             alive.sort(Comparator.comparing(
                     member -> member.epoch() > ownStart - PERIOD.toMillis() * ROUNDS_PER_COMPARISON));
         }
-        var _ = exchange(alive.stream().limit(partners).toList(), Wait.LABELS_CALL);
+        var _ = exchange(roster.shared(), alive.stream().limit(partners).toList(), Wait.LABELS_CALL);
     }
 
     /** Tells all members if this node has finished a drain, or has resumed. */
     synchronized void announce() throws InterruptedException {
-        if (roster.setRetired(isRetired.getAsBoolean())) {
+        Optional<RosterEntries> notice = roster.setRetired(isRetired.getAsBoolean());
+        if (notice.isPresent()) {
             var _ = exchange(
+                    notice.get(),
                     members(Membership.Status::counts)
                             .filter(member -> !MemberVersion.isBefore06(member))
                             .toList(),
@@ -124,13 +127,17 @@ public final class RosterExchange implements AutoCloseable {
         roster.save();
         return ForgetReply.newBuilder()
                 .addAllForgotten(names)
-                .addAllMissed(exchange(members(Membership.Status::counts).toList(), Wait.ADMIN_CALLS))
+                .addAllMissed(exchange(
+                        roster.shared(), members(Membership.Status::counts).toList(), Wait.ADMIN_CALLS))
                 .build();
     }
 
     /** Answers another member. */
     RosterEntries answer(RosterEntries theirs) {
         roster.merge(theirs);
+        if (theirs.getIsNotice()) {
+            return RosterEntries.getDefaultInstance();
+        }
         if (theirs.getEntriesCount() > 0) {
             roster.trySave();
         }
@@ -144,11 +151,11 @@ public final class RosterExchange implements AutoCloseable {
                 .filter(member -> !member.id().equals(roster.self().id()));
     }
 
-    private List<MissedNode> exchange(List<Member> members, Wait wait) throws InterruptedException {
+    private List<MissedNode> exchange(RosterEntries own, List<Member> members, Wait wait) throws InterruptedException {
         if (!isCertified || members.isEmpty()) {
             return List.of();
         }
-        RosterEntries own = roster.shared();
+
         return others.ask(
                 members,
                 wait,
@@ -156,7 +163,9 @@ public final class RosterExchange implements AutoCloseable {
                 (_, theirs) -> {
                     try {
                         roster.merge(theirs);
-                        hasCompared = true;
+                        if (!own.getIsNotice()) {
+                            hasCompared = true;
+                        }
                     } catch (IllegalArgumentException e) {
                         throw Status.INTERNAL
                                 .withDescription("its answer is malformed: " + e.getMessage())

@@ -43,6 +43,7 @@ public final class HubRecords implements Commits {
     private final ManifestReader documents;
     private final Duration staleMax;
     final PinnedNames pins;
+    final InstantSource clock;
 
     private final PrivateCommits privateCommits;
     private final Map<Digest, CommitFiles> lists = Caches.mapOfBytes(CACHE_BYTES, CommitFiles::memoryBytes);
@@ -59,6 +60,7 @@ public final class HubRecords implements Commits {
             PinnedNames pins,
             InstantSource clock) {
         this.pins = pins;
+        this.clock = clock;
         this.store = store;
         this.shared = shared;
         this.documents = documents;

@@ -5,11 +5,13 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import ringpull.catalog.hub.Hub.Response;
 import ringpull.catalog.tag.PinnedNames;
 import ringpull.cluster.records.SharedRecords;
@@ -17,6 +19,7 @@ import ringpull.core.blob.Digest;
 import ringpull.core.blob.ImageName;
 import ringpull.core.blob.Reason;
 import ringpull.core.files.PathFilter;
+import ringpull.core.limits.Caches;
 import ringpull.origin.hub.CommitAnswers;
 import ringpull.origin.hub.CommitFiles;
 import ringpull.origin.hub.HubAnswer;
@@ -32,17 +35,24 @@ import ringpull.origin.hub.RepositoryInfo;
  * means that commit only if the ring has its files, and otherwise the pinned one. Thread-safe.
  */
 final class OutageAnswers {
+    private static final int LOADS_MAX = 1_024;
+    private static final Duration LOAD_LASTS = Duration.ofMinutes(10);
+
     private final HubOrigin origin;
     private final HubAccess access;
     private final HubRecords records;
     private final AnswerReader reader;
     private final Predicate<Digest> isHeld;
 
+    /** The commits of the branches that loaders are reading file by file. */
+    private final Map<ImageName, String> loading;
+
     private record Branch(String commit, Duration age) {}
 
     OutageAnswers(
             HubOrigin origin, HubAccess access, HubRecords records, AnswerReader reader, Predicate<Digest> isHeld) {
         this.isHeld = isHeld;
+        this.loading = Caches.map(LOADS_MAX, LOAD_LASTS, records.clock);
         this.origin = origin;
         this.access = access;
         this.records = records;
@@ -64,7 +74,7 @@ final class OutageAnswers {
                     ? own
                     : atCommit(path, question.get(), question.get().revision());
         }
-        Optional<Branch> pinned = pinned(question.get());
+        Optional<Branch> pinned = pinned(question.get(), own);
         if (pinned.isPresent()) {
             // An answer about another commit would mix two versions.
             Optional<Response> same = own.filter(
@@ -74,6 +84,7 @@ final class OutageAnswers {
                     : atCommit(path, question.get(), pinned.get().commit)
                             .map(response -> new Response(response.answer(), Optional.of(pinned.get().age)));
         }
+
         Optional<Branch> branch = branch(question.get(), records::isUsable);
         if (branch.isEmpty()
                 || own.filter(response -> isUpToDate(response, branch.get())).isPresent()) {
@@ -90,14 +101,22 @@ final class OutageAnswers {
                 HubQuestion.of(path).flatMap(question -> HubRecords.tag(question.repository(), question.revision()));
         if (name.isPresent()) {
             records.pins.answered(name.get().source());
-            if (answer.header("x-error-code").equals(Optional.of("RevisionNotFound"))) {
+            answer.header("x-repo-commit")
+                    .filter(commit -> path.isFile() && HubPath.isCommit(commit))
+                    .ifPresent(commit -> loading.put(name.get(), commit));
+            if (isGone(answer)) {
                 records.pins.deleted(name.get());
             }
         }
     }
 
+    private static boolean isGone(HubAnswer branch) {
+        return branch.header("x-error-code").equals(Optional.of("RevisionNotFound"));
+    }
+
     /** The commit of a pinned branch. Empty if the pin changes nothing. */
-    private Optional<Branch> pinned(HubQuestion question) throws HubFailed, InterruptedException {
+    private Optional<Branch> pinned(HubQuestion question, Optional<Response> own)
+            throws HubFailed, InterruptedException {
         HubRepository repository = question.repository();
         PinnedNames pins = records.pins;
         ImageName name = HubRecords.tag(repository, question.revision()).orElse(null);
@@ -110,28 +129,48 @@ final class OutageAnswers {
         }
         Optional<Branch> last = branch(question, pins::isUsable);
         Duration servedAgo = last.map(Branch::age).orElse(pinned.getFirst().age());
-        if (pins.deletedAgo(name).filter(age -> age.compareTo(servedAgo) <= 0).isPresent()) {
+        Optional<HubPath> info =
+                path(() -> repository.info(question.revision())).filter(_ -> last.isEmpty());
+        Optional<Response> about = info.isEmpty() ? Optional.empty() : recorded(info.get(), false, _ -> true);
+        Stream<Duration> goneAgo = Stream.concat(own.stream(), about.stream())
+                .filter(response -> isGone(response.answer()))
+                .flatMap(response -> response.age().stream());
+        if (Stream.concat(pins.deletedAgo(name).stream(), goneAgo).anyMatch(age -> age.compareTo(servedAgo) <= 0)) {
             return Optional.empty();
         }
         // The pin of a running prefetch lacks files, like one with patterns.
         Commits.Known best = pinned.stream()
                 .min(Comparator.comparingInt(known -> lacking(known.files()).size()))
                 .orElseThrow();
-        if (last.isPresent()
-                && (last.get().commit.equals(best.files().commit())
-                        || isInRing(repository, last.get().commit, lacking(best.files())))) {
-            // The hub's own answers to these have more details, and state no commit.
-            boolean isList = question.route() != HubQuestion.Route.FILE && question.route() != HubQuestion.Route.INFO;
-            return last.filter(branch -> !(isList && records.isUsable(branch.age)));
+        String commit = best.files().commit();
+        boolean usesLast = last.isPresent()
+                && (last.get().commit.equals(commit) || isInRing(repository, last.get().commit, lacking(best.files())));
+        Branch chosen = usesLast ? last.get() : new Branch(commit, best.age());
+        String begun = loading.getOrDefault(name, chosen.commit);
+        if (question.route() == HubQuestion.Route.FILE && !begun.equals(chosen.commit)) {
+            // A running load must not continue with the files of another commit.
+            return Optional.of(new Branch(begun, LOAD_LASTS)).filter(branch -> pins.isUsable(branch.age));
         }
-        if (!pins.isUsable(best.age())) {
+        boolean isLeftToRecords = switch (question.route()) {
+            case FILE, INFO -> false;
+            // The hub's own answers have more details, and state no commit.
+            case TREE, PATHS, REFS -> usesLast && records.isUsable(chosen.age);
+        };
+        if (isLeftToRecords || !pins.isUsable(chosen.age)) {
             return Optional.empty();
         }
-        pins.reportUse(
-                name,
-                new ModelName(repository.kind(), repository.name(), question.revision(), "", PathFilter.ALL).toString(),
-                best.files().commit());
-        return Optional.of(new Branch(best.files().commit(), best.age()));
+        boolean hidesLater = own.filter(response -> response.age().orElseThrow().compareTo(chosen.age) < 0)
+                .flatMap(response -> RepositoryInfo.commit(response.answer()))
+                .filter(later -> !later.equals(chosen.commit))
+                .isPresent();
+        if (!usesLast || hidesLater) {
+            pins.reportUse(
+                    name,
+                    new ModelName(repository.kind(), repository.name(), question.revision(), "", PathFilter.ALL)
+                            .toString(),
+                    chosen.commit);
+        }
+        return Optional.of(chosen);
     }
 
     /** The paths of the files that no member has, or whose digests the list does not state. */

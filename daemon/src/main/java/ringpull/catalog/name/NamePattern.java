@@ -79,6 +79,15 @@ public final class NamePattern {
         return new ImageName(Source.RING_ONLY, added.version()).wireName() + "@" + added.version();
     }
 
+    /** For {@code NAME:TAG@DIGEST}, the text with which releases before 0.6.0 select {@code NAME@DIGEST} and no other tag. */
+    public static Optional<String> withoutTag(String text) {
+        return Reference.parse(text) instanceof Reference.Image image
+                        && image.isInRegistry()
+                        && !image.name().equals(image.listedName())
+                ? Optional.of(image.name() + "@" + image.name().reference())
+                : Optional.empty();
+    }
+
     /** @param anyTag whether an image's name without a tag selects every tag, and not {@code latest} */
     private static Predicate<NamedContent> named(Reference reference, boolean anyTag) {
         return switch (reference) {

@@ -7,7 +7,6 @@ import java.time.Instant;
 import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
@@ -18,7 +17,6 @@ import ringpull.core.blob.ImageName;
 import ringpull.core.blob.Source;
 import ringpull.store.FileBlobStore;
 import ringpull.store.NamedContent;
-import ringpull.store.PinOwner;
 import ringpull.store.Pins;
 import ringpull.store.TagRecords;
 import ringpull.store.TagRecords.TagRecord;
@@ -32,6 +30,7 @@ import ringpull.store.TagRecords.TagRecord;
  */
 public final class PinRecords implements TagRecords.OfPins, Pins.Listener {
     private static final String PINNED = "pinned";
+    private static final String PARTLY_PINNED = "partly-pinned";
     private static final String RESOLVED = "resolved";
 
     private final FileBlobStore store;
@@ -40,6 +39,9 @@ public final class PinRecords implements TagRecords.OfPins, Pins.Listener {
 
     /** The pinned versions, under the key of each record that they depend on. */
     private final SetMultimap<ImageName, Held> byKey = Multimaps.synchronizedSetMultimap(HashMultimap.create());
+
+    /** Guarded by {@link #byKey}. */
+    private final SetMultimap<String, Held> byPin = HashMultimap.create();
 
     /**
      * A pinned version of a name.
@@ -63,7 +65,11 @@ public final class PinRecords implements TagRecords.OfPins, Pins.Listener {
         }
     }
 
-    private record Held(PinOwner.Kind owner, String key, Version version, Instant since, boolean isComplete) {}
+    private record Held(String pin, Version version, Instant since, boolean isComplete) {
+        boolean isWhole() {
+            return isComplete && !version.isSelection;
+        }
+    }
 
     private PinRecords(FileBlobStore store, SharedRecords shared, Function<NamedContent, List<Version>> versionsOf) {
         this.store = store;
@@ -97,8 +103,9 @@ public final class PinRecords implements TagRecords.OfPins, Pins.Listener {
                 .toList();
     }
 
-    static ImageName pinnedKey(ImageName name) {
-        return SharedRecords.key(name.wireName(), PINNED);
+    /** The keys for whole versions and for others. Members return only the latest record of a key, which must not hide a better one. */
+    static List<ImageName> pinnedKeys(ImageName name) {
+        return List.of(SharedRecords.key(name.wireName(), PINNED), SharedRecords.key(name.wireName(), PARTLY_PINNED));
     }
 
     /** The key of the record that says when a name last resolved to this digest or commit. */
@@ -108,7 +115,8 @@ public final class PinRecords implements TagRecords.OfPins, Pins.Listener {
 
     /** Whether the record describes this node's pins, and so is not true of another node. */
     public static boolean isDerived(ImageName key) {
-        return key.source() instanceof Source.Url && key.reference().equals(PINNED);
+        return key.source() instanceof Source.Url
+                && Set.of(PINNED, PARTLY_PINNED).contains(key.reference());
     }
 
     /** Private content has none, because a pin gives no client a right to it. */
@@ -121,26 +129,28 @@ public final class PinRecords implements TagRecords.OfPins, Pins.Listener {
     }
 
     @Override
-    public void changed(Optional<Pins.Pin> before, Optional<Pins.Pin> after) {
+    public void changed(Pins.Pin pin, boolean isReleased) {
+        NamedContent content = pin.content();
+        List<Version> versions = isReleased ? List.of() : versions(pin);
+        boolean isComplete = versions.isEmpty() || content.parts().stream().noneMatch(store.names()::isMissing);
+        String id = pin.owner() + " " + pin.key();
         Set<ImageName> names = new HashSet<>();
         synchronized (byKey) {
-            before.ifPresent(pin -> versions(pin).forEach(version -> {
+            for (Held old : List.copyOf(byPin.get(id))) {
+                // Prefetching pins the next version before its download. The previous one serves for as long as it is
+                // stored.
+                if (isComplete || !old.isComplete) {
+                    names.add(old.version.name);
+                    byPin.remove(id, old);
+                    old.version.keys().forEach(key -> byKey.remove(key, old));
+                }
+            }
+            for (Version version : versions) {
+                Held held = new Held(id, version, content.recordedAt(), isComplete);
                 names.add(version.name);
-                version.keys()
-                        .forEach(key -> byKey.get(key)
-                                .removeIf(held -> held.owner == pin.owner() && held.key.equals(pin.key())));
-            }));
-            after.ifPresent(pin -> versions(pin).forEach(version -> {
-                names.add(version.name);
-                NamedContent content = pin.content();
-                Held held = new Held(
-                        pin.owner(),
-                        pin.key(),
-                        version,
-                        content.recordedAt(),
-                        content.parts().stream().noneMatch(store.names()::isMissing));
+                byPin.put(id, held);
                 version.keys().forEach(key -> byKey.put(key, held));
-            }));
+            }
         }
         names.forEach(this::update);
     }
@@ -182,14 +192,18 @@ public final class PinRecords implements TagRecords.OfPins, Pins.Listener {
                             .isEmpty())
                     .ifPresent(at -> shared.adopt(key, record(held, at)));
         }
-        shared.derive(
-                pinnedKey(name),
-                () -> held(name).stream()
-                        .flatMap(held -> resolvedAt(held).map(at -> Map.entry(held, at)).stream())
-                        .max(Map.Entry.<Held, Instant>comparingByKey(Comparator.comparing(Held::isComplete)
-                                        .thenComparing(held -> !held.version.isSelection))
-                                .thenComparing(Map.Entry.comparingByValue()))
-                        .map(best -> record(best.getKey(), best.getValue())));
+        shared.derive(pinnedKeys(name).getFirst(), () -> best(name, true));
+        shared.derive(pinnedKeys(name).getLast(), () -> best(name, false));
+    }
+
+    private Optional<TagRecord> best(ImageName name, boolean isWhole) {
+        return held(name).stream()
+                .filter(held -> held.isWhole() == isWhole
+                        && (held.version.isStated || resolvedAt(held).isPresent()))
+                .max(Comparator.comparing(Held::isComplete)
+                        .thenComparing(held -> resolvedAt(held).orElse(Instant.MIN))
+                        .thenComparing(Held::since))
+                .map(held -> record(held, resolvedAt(held).orElse(held.since)));
     }
 
     private boolean isRoot(Digest blob, ImageName name) {
@@ -199,8 +213,7 @@ public final class PinRecords implements TagRecords.OfPins, Pins.Listener {
     private Optional<Instant> resolvedAt(Held held) {
         return store.tags()
                 .find(resolvedKey(held.version.name, held.version.id))
-                .map(TagRecord::resolvedAt)
-                .or(() -> Optional.of(held.since).filter(_ -> held.version.isStated));
+                .map(TagRecord::resolvedAt);
     }
 
     private static TagRecord record(Held held, Instant at) {

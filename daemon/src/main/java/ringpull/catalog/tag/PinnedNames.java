@@ -2,6 +2,7 @@ package ringpull.catalog.tag;
 
 import java.time.Duration;
 import java.time.InstantSource;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -36,9 +37,13 @@ public final class PinnedNames {
         this.used = Caches.map(REPORTED_MAX, REPORTED_FOR, clock);
     }
 
-    /** This node's pinned version and that of another member, the later first. Each has the age of the name's last answer with it. */
+    /** A few pinned versions of this node and of others, the whole and the later ones first. Each has the age of the name's last answer with it. */
     public List<Found> find(ImageName name) throws InterruptedException {
-        return shared.find(PinRecords.pinnedKey(name));
+        List<Found> all = new ArrayList<>();
+        for (ImageName key : PinRecords.pinnedKeys(name)) {
+            all.addAll(shared.find(key));
+        }
+        return all;
     }
 
     /** Whether a pinned name may use an answer of this age. */
@@ -61,7 +66,7 @@ public final class PinnedNames {
     /** Tells all members that a pinned name is gone. Its pin may be older than every record that the name was ever served. */
     public void deleted(ImageName name) throws InterruptedException {
         ImageName key = deletionKey(name);
-        if (!shared.isAnnounced(PinRecords.pinnedKey(name))) {
+        if (PinRecords.pinnedKeys(name).stream().noneMatch(shared::isAnnounced)) {
             return;
         }
         Optional<Duration> told = verdicts.find(key)

@@ -185,13 +185,13 @@ public final class Roster implements Membership {
         isChanged |= before == null || !before.at(before.status, entry.seen).equals(entry);
     }
 
-    /** Sets whether this node has finished a drain. Returns whether that is news. */
-    public synchronized boolean setRetired(boolean isRetired) {
+    /** Sets whether this node has finished a drain. Returns the notice for other members, if that is news. */
+    public synchronized Optional<RosterEntries> setRetired(boolean isRetired) {
         var _ = observe();
         Entry own = Objects.requireNonNull(entries.get(self().id()));
         Entry next = own.with(isRetired ? Departure.DRAINED : Departure.NONE);
         put(next);
-        return !next.equals(own);
+        return Optional.of(encode(Stream.of(next)).setIsNotice(true).build()).filter(_ -> !next.equals(own));
     }
 
     /** Declares the absent members with these names as gone. If a name has none, it changes nothing, and returns those names. */
