@@ -5,7 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.sun.net.httpserver.HttpExchange;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import org.junit.jupiter.api.Test;
@@ -17,7 +19,7 @@ import ringpull.demo.SampleImage;
 class EvictedManifestTest extends LocalRingFixture {
     @Override
     LocalRing make(Path directory) throws IOException {
-        return LocalRing.withSecret(directory);
+        return LocalRing.secure(directory);
     }
 
     @Test
@@ -46,6 +48,42 @@ class EvictedManifestTest extends LocalRingFixture {
 
             assertThat(registry.requests(Digest.of(index))).hasSize(2);
             assertThat(node.storedFile(Digest.of(index))).exists();
+            assertThat(NamesTest.names(node)).contains(NamesTest.APP + ":v1");
         }
+    }
+
+    @Test
+    void aRolloutStoresWhatHasJustBypassedAFullStore() throws Exception {
+        LocalNode node = ring.grow(1).getFirst();
+        node.ringpull(
+                "add",
+                "--pin",
+                Files.write(temp.resolve("large"), new byte[2 * LocalRing.MIB]).toString());
+        LocalNode.write(node.config().quota("1 MiB"));
+        node.ringpull("reload");
+        KnownBlob layer = ring.blob(200_000);
+        KnownBlob manifest = ring.image("v1", List.of(ring.blob(20), layer));
+        node.get(layer);
+        NamesTest.assertEnds(node.run("pull", "--everywhere", NamesTest.APP + ":v1"), 1, "raise [store] quota");
+        LocalNode.write(node.config());
+        node.ringpull("reload");
+
+        node.ringpull("pull", "--everywhere", NamesTest.APP + ":v1");
+
+        assertThat(node.storedFile(manifest.digest())).exists();
+        assertThat(node.storedFile(layer.digest())).exists();
+    }
+
+    @Test
+    void layersKeepTheirNameIfTheManifestIsLostRightAfterThePull() throws Exception {
+        LocalNode node = ring.grow(1).getFirst();
+        KnownBlob layer = ring.blob(200_000);
+        KnownBlob manifest = ring.image("v1", List.of(ring.blob(20), layer));
+        node.ringpull("pull", NamesTest.APP + ":v1");
+        Files.delete(node.storedFile(manifest.digest()));
+
+        node.ringpull("rm", NamesTest.APP + ":v1");
+
+        assertThat(node.storedFile(layer.digest())).doesNotExist();
     }
 }

@@ -96,7 +96,7 @@ public final class Fetcher implements Blobs, AutoCloseable {
         this.early = early;
         this.journal = journal;
         this.meters = meters;
-        this.storeFull = new StoreFullCache(timeouts.clock());
+        this.storeFull = new StoreFullCache(store::isPinned, timeouts.clock());
         this.manifestSizes = new ManifestSizes(sources.origin());
         this.wrongBytes = new WrongBytes(journal, meters, wrongBytesLeft);
         this.parts = new Parts(

@@ -1,8 +1,9 @@
 package ringpull.fetch;
 
 import java.time.Duration;
-import java.util.Set;
+import java.util.Map;
 import java.util.function.LongSupplier;
+import java.util.function.Predicate;
 import ringpull.core.blob.Digest;
 import ringpull.core.limits.Caches;
 
@@ -14,17 +15,23 @@ final class StoreFullCache {
     private static final Duration LASTS = Duration.ofSeconds(30);
     private static final int DIGESTS_MAX = 1024;
 
-    private final Set<Digest> recent;
+    /** Whether each blob was pinned when it did not fit. */
+    private final Map<Digest, Boolean> recent;
 
-    StoreFullCache(LongSupplier nanoTime) {
-        recent = Caches.set(DIGESTS_MAX, LASTS, nanoTime);
+    private final Predicate<Digest> isPinned;
+
+    StoreFullCache(Predicate<Digest> isPinned, LongSupplier nanoTime) {
+        this.isPinned = isPinned;
+        recent = Caches.map(DIGESTS_MAX, LASTS, nanoTime);
     }
 
     void add(Digest digest) {
-        recent.add(digest);
+        recent.put(digest, isPinned.test(digest));
     }
 
+    /** False if a pin has reserved the blob's space since. */
     boolean contains(Digest digest) {
-        return recent.contains(digest);
+        Boolean wasPinned = recent.get(digest);
+        return wasPinned != null && (wasPinned || !isPinned.test(digest));
     }
 }

@@ -112,6 +112,9 @@ public interface BlobStore extends AutoCloseable {
     /** Used and allowed space in bytes, as {@code status} shows it. */
     Usage usage();
 
+    /** Whether any owner has pinned the blob, which need not be stored yet. Does not block. */
+    boolean isPinned(Digest digest);
+
     /** The space for the pins of commands. */
     Capacity capacity();
 

@@ -303,6 +303,11 @@ public abstract class FileBlobStore implements BlobStore {
     }
 
     @Override
+    public final boolean isPinned(Digest digest) {
+        return pins.isPinned(digest);
+    }
+
+    @Override
     public final List<PartialInfo> partials() {
         return added.resumable().map(FileBlobStore::info).toList();
     }

@@ -198,6 +198,7 @@ final class ContentCall {
         } else if (resolved instanceof Resolved.Artifact artifact) {
             sources.names().image(artifact.listedName(), artifact.image().root());
         }
+        sources.names().record();
     }
 
     /** Downloads all blobs of a resolved name, and ends the call. */
@@ -224,6 +225,9 @@ final class ContentCall {
     /** A file that cannot be downloaded counts as failed. */
     private void fetchAll(Resolved resolved) throws ImageFailed, StoreFull, InterruptedException {
         List<PartProgress> ended = download(resolved, call);
+        if (resolved instanceof Resolved.Artifact) {
+            recordName(resolved); // a manifest may have been missing before
+        }
         List<String> notes = new ArrayList<>(resolved.notes().get());
         long foreign = ended.stream()
                 .filter(end -> end.state() == PartProgress.State.SKIPPED)

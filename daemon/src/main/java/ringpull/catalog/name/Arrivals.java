@@ -30,4 +30,7 @@ public interface Arrivals {
 
     /** All files of an S3 folder were pulled. */
     void folder(NamedContent content);
+
+    /** Writes the names that have arrived, before a crash or the eviction of a manifest can lose them. Blocks. */
+    default void record() {}
 }

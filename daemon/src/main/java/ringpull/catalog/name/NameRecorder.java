@@ -250,6 +250,11 @@ public final class NameRecorder implements Arrivals, AutoCloseable {
         flushOrLog();
     }
 
+    @Override
+    public void record() {
+        flushOrLog();
+    }
+
     private void add(Key key, NamedContent.Part part) {
         newParts.computeIfAbsent(key, _ -> new ArrayList<>()).add(part);
     }
