@@ -33,7 +33,7 @@ final class History {
     private static final List<String> REMOTE =
             List.of(APP + ":v1", APP + ":stable", "hf://team/base", "hf://team/base-chat");
     private static final String PUBLISHED = "ring://policy";
-    private static final String NO_SPACE = "not enough space|no space for|does not fit|do not fit";
+    private static final String NO_SPACE = "not enough space|no space for|does not fit|do not fit|the store is full";
 
     final List<String> log = new ArrayList<>();
 
@@ -293,7 +293,11 @@ final class History {
         if (outageSteps == 0) {
             String name = pick(REMOTE, random);
             log.add("  " + node + ": a client loads " + name);
-            assertThat(site.loads(node, name)).isTrue();
+            double spaceBytes = node.metric("ringpull_store_limit_bytes", Map.of())
+                    - node.metric("ringpull_store_pinned_bytes", Map.of());
+            // The origin has no TLS, so a blob that does not fit is refused.
+            assertThat(site.loads(node, name) || spaceBytes < 2 * HistorySite.FILE_BYTES)
+                    .isTrue();
         }
     }
 

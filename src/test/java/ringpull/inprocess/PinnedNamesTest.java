@@ -154,6 +154,22 @@ class PinnedNamesTest extends HubRingFixture {
     }
 
     @Test
+    void aNewerVersionDoesNotWinOnANodeThatHasNoSpaceForIt() throws Exception {
+        List<LocalNode> nodes = grow(2);
+        LocalNode full = nodes.getFirst();
+        KnownBlob pinned = push();
+        full.ringpull("pin", APP + ":v1", NAME);
+        move(nodes.getLast());
+        nodes.getLast().ringpull("pull", APP + ":v1", NAME);
+        full.awaitHolder(nodes.getLast().name(), KnownBlob.random(1, 200_000).digest());
+        LocalNode.write(full.config().quota("1200 KiB"));
+        full.ringpull("reload");
+        stopOrigins();
+
+        awaitVersions(full, pinned, ModelHub.COMMIT);
+    }
+
+    @Test
     void aConfiguredLimitAppliesToPinsToo() throws Exception {
         LocalNode node = ring.join(
                 ring.config("n").more("[hub]\nendpoints = ['" + hub.url() + "']\nmirror.tag_stale_max = '24 h'\n"));

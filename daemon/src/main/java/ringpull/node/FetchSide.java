@@ -168,8 +168,9 @@ final class FetchSide {
                 tags, fetcher, smallBlobs, store, meters, members.limiters.upload(), node.timeouts());
         members.answer(new PublicHomeAnswers(home, blobs), blobs::isWithheld, node.reputation());
         PinRecords.start(store, records, HubRecords::pinnedVersions);
-        PinnedNames pins = new PinnedNames(records, access, config.mirror().tagStaleLimit(), clock);
-        pinnedTags = new PinnedTags(tags, pins, this::isInRing, store::hasLastingPin);
+        PinnedNames pins = new PinnedNames(
+                records, access, store, fetcher::isHeld, config.mirror().tagStaleLimit(), clock);
+        pinnedTags = new PinnedTags(tags, pins, (name, root) -> isInRing(name, root, pins), store::hasLastingPin);
         hub = hub(models, hubAccess, pins);
         published = parts.add("published names", new PublishSide(node, members, this));
         images = new Images(published.and(pinnedTags), blobs, journal, privateImages::name, node.timeouts());
@@ -205,8 +206,8 @@ final class FetchSide {
         return node.config().mirror().excludes(registry);
     }
 
-    private boolean isInRing(ImageName name, Digest root) throws InterruptedException {
-        return images.isInRing(name, root, fetcher::isHeld);
+    private boolean isInRing(ImageName name, Digest root, PinnedNames pins) throws InterruptedException {
+        return images.isInRing(name, root, pins::isAvailable);
     }
 
     private SharedHub hub(HubOrigin models, HubAccess access, PinnedNames pins) {

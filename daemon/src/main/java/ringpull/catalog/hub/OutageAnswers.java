@@ -15,7 +15,6 @@ import java.util.stream.Stream;
 import ringpull.catalog.hub.Hub.Response;
 import ringpull.catalog.tag.PinnedNames;
 import ringpull.cluster.records.SharedRecords;
-import ringpull.core.blob.Digest;
 import ringpull.core.blob.ImageName;
 import ringpull.core.blob.Reason;
 import ringpull.core.files.PathFilter;
@@ -42,16 +41,14 @@ final class OutageAnswers {
     private final HubAccess access;
     private final HubRecords records;
     private final AnswerReader reader;
-    private final Predicate<Digest> isHeld;
 
     /** The commits of the branches that loaders are reading file by file. */
     private final Map<ImageName, String> loading;
 
     private record Branch(String commit, Duration age) {}
 
-    OutageAnswers(
-            HubOrigin origin, HubAccess access, HubRecords records, AnswerReader reader, Predicate<Digest> isHeld) {
-        this.isHeld = isHeld;
+    OutageAnswers(HubOrigin origin, HubAccess access, HubRecords records, AnswerReader reader) {
+
         this.loading = Caches.map(LOADS_MAX, LOAD_LASTS, records.clock);
         this.origin = origin;
         this.access = access;
@@ -173,12 +170,14 @@ final class OutageAnswers {
         return Optional.of(chosen);
     }
 
-    /** The paths of the files that no member has, or whose digests the list does not state. */
+    /** The paths of the files that this node cannot get, or whose digests the list does not state. */
     private Set<String> lacking(CommitFiles list) {
         return list.entries().stream()
                 .filter(file -> !file.isFolder()
                         && file.sizeBytes() > 0
-                        && file.digest().filter(isHeld).isEmpty())
+                        && file.digest()
+                                .filter(digest -> records.pins.isAvailable(digest, file.sizeBytes()))
+                                .isEmpty())
                 .map(CommitFiles.Entry::path)
                 .collect(Collectors.toSet());
     }
@@ -195,7 +194,7 @@ final class OutageAnswers {
             if (path.isEmpty()
                     || recorded(path.get())
                             .flatMap(response -> response.answer().file())
-                            .filter(found -> isHeld.test(found.digest()))
+                            .filter(found -> records.pins.isAvailable(found.digest(), found.sizeBytes()))
                             .isEmpty()) {
                 return false;
             }

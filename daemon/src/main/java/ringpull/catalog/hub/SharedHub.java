@@ -77,7 +77,7 @@ public final class SharedHub implements Hub {
         this.records = records;
         this.isHeld = isHeld;
         this.reader = new AnswerReader(homes, documents, timeouts);
-        this.outage = new OutageAnswers(origin, access, records, reader, isHeld);
+        this.outage = new OutageAnswers(origin, access, records, reader);
         this.recovery = new HubRecovery(origin, timeouts.clock());
     }
 

@@ -11,9 +11,9 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BiPredicate;
 import java.util.function.Consumer;
 import java.util.function.Function;
-import java.util.function.Predicate;
 import ringpull.catalog.tag.Tags;
 import ringpull.core.blob.ContentKind;
 import ringpull.core.blob.Digest;
@@ -100,16 +100,19 @@ public final class Images {
                 .image();
     }
 
-    /** Whether members have all blobs of an image for this node's platform. The origin is not asked. */
-    public boolean isInRing(ImageName name, Digest root, Predicate<Digest> isHeld) throws InterruptedException {
-        Blobs held = request -> isHeld.test(request.digest())
+    /** Whether this node can get all blobs of an image for its platform from the ring. The origin is not asked. */
+    public boolean isInRing(ImageName name, Digest root, BiPredicate<Digest, Long> isAvailable)
+            throws InterruptedException {
+        Blobs held = request -> isAvailable.test(request.digest(), 0L)
                 ? blobs.peek(request)
                 : new Delivery.Nowhere(Reason.NOT_HELD, "no node has it");
         try {
             return describe(new ImageName(name.source(), root.toString()), Optional.of(Platform.host()), held)
                     .parts()
                     .stream()
-                    .allMatch(part -> part.foreign() || part.sizeBytes() == 0 || isHeld.test(part.digest()));
+                    .allMatch(part -> part.foreign()
+                            || part.sizeBytes() == 0
+                            || isAvailable.test(part.digest(), part.sizeBytes()));
         } catch (ImageFailed e) {
             return false;
         }

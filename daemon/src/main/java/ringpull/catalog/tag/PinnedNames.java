@@ -6,15 +6,18 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Predicate;
 import ringpull.cluster.home.HomeAnswers;
 import ringpull.cluster.records.SharedRecords;
 import ringpull.cluster.records.SharedRecords.Found;
+import ringpull.core.blob.Digest;
 import ringpull.core.blob.ImageName;
 import ringpull.core.blob.OriginVerdict;
 import ringpull.core.blob.Repository;
 import ringpull.core.blob.Source;
 import ringpull.core.limits.Caches;
 import ringpull.core.text.Problem;
+import ringpull.store.BlobStore;
 import ringpull.store.TagRecords;
 
 /** Finds the versions of tags and branches that nodes have pinned, and reports those that stand in during an outage. Thread-safe. */
@@ -26,12 +29,22 @@ public final class PinnedNames {
 
     private final SharedRecords shared;
     private final Verdicts verdicts;
+    private final BlobStore store;
+    private final Predicate<Digest> isHeld;
     private final Optional<Duration> ageMax;
     private final Map<ImageName, Problem> used;
 
     /** @param ageMax the configured {@code tag_stale_max} */
-    public PinnedNames(SharedRecords shared, RepositoryAccess access, Optional<Duration> ageMax, InstantSource clock) {
+    public PinnedNames(
+            SharedRecords shared,
+            RepositoryAccess access,
+            BlobStore store,
+            Predicate<Digest> isHeld,
+            Optional<Duration> ageMax,
+            InstantSource clock) {
         this.shared = shared;
+        this.store = store;
+        this.isHeld = isHeld;
         this.verdicts = access.verdicts();
         this.ageMax = ageMax;
         this.used = Caches.map(REPORTED_MAX, REPORTED_FOR, clock);
@@ -44,6 +57,14 @@ public final class PinnedNames {
             all.addAll(shared.find(key));
         }
         return all;
+    }
+
+    /** Whether this node can serve a blob without its origin. One from another member must fit beside this node's pins. */
+    public boolean isAvailable(Digest blob, long sizeBytes) {
+        return store.summary(blob).isPresent()
+                || (isHeld.test(blob)
+                        && (store.isPinned(blob)
+                                || sizeBytes <= store.capacity().availableBytes()));
     }
 
     /** Whether a pinned name may use an answer of this age. */
@@ -87,8 +108,8 @@ public final class PinnedNames {
                         "pinned-version-used",
                         shown,
                         shown + " resolves to its pinned version " + version
-                                + ", because its origin is unavailable and the ring lacks parts of the last known"
-                                + " version: when the origin is back, pin the name again"));
+                                + ", because its origin is unavailable, and the last known version is incomplete or"
+                                + " does not fit: when the origin is back, pin the name again"));
     }
 
     /** Ends the reports about an origin that has answered. */

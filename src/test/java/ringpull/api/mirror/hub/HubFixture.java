@@ -96,7 +96,7 @@ abstract class HubFixture {
                 shared,
                 reader,
                 Duration.ofDays(1),
-                new PinnedNames(shared, records, Optional.empty(), clock),
+                new PinnedNames(shared, records, store, _ -> false, Optional.empty(), clock),
                 clock);
         mirror.hub.delegateTo(
                 new SharedHub(origin, access, tags, HomeAnswers.NONE, reader, lists, _ -> false, timeouts));
