@@ -5,9 +5,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
@@ -49,5 +51,18 @@ class CachesTest {
         map.put("large", new byte[1000]);
 
         assertThat(map).containsOnlyKeys("large");
+    }
+
+    @Test
+    void aComputedValueExpiresHoweverOftenItIsRead() {
+        AtomicLong now = new AtomicLong();
+        Map<String, Long> map = Caches.map(1, Duration.ofNanos(3), now::get);
+        List<Long> values = new ArrayList<>();
+
+        for (; now.get() < 5; now.incrementAndGet()) {
+            values.add(map.computeIfAbsent("key", _ -> now.get()));
+        }
+
+        assertThat(values).containsExactly(0L, 0L, 0L, 3L, 3L);
     }
 }
