@@ -1,6 +1,7 @@
 package ringpull.fetch;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.time.Duration;
 import java.time.Instant;
@@ -295,5 +296,21 @@ class FetcherTest extends FetchFixture {
     private static Tags.TagOutcome.Resolved resolved(Tags.TagOutcome outcome) {
         assertThat(outcome).isInstanceOf(Tags.TagOutcome.Resolved.class);
         return (Tags.TagOutcome.Resolved) outcome;
+    }
+
+    @Test
+    void aHangUpWhileAStoredManifestIsReadIsNoFailureOfTheStore() throws Exception {
+        byte[] manifest = bytes(100, 2);
+        store(store, Digest.of(manifest), manifest);
+        BlobRequest request = new BlobRequest(Digest.of(manifest), ContentKind.MANIFEST, Optional.empty());
+
+        try {
+            Thread.currentThread().interrupt();
+            assertThatThrownBy(() -> fetcher.deliver(request)).isInstanceOf(InterruptedException.class);
+        } finally {
+            var _ = Thread.interrupted();
+        }
+
+        assertThat(stored(request.digest())).isEqualTo(manifest);
     }
 }

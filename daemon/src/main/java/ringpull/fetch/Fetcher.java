@@ -26,6 +26,7 @@ import ringpull.core.files.FileProblem;
 import ringpull.core.layer.Sink;
 import ringpull.core.limits.ClientShare;
 import ringpull.core.limits.FoldedLog;
+import ringpull.core.limits.Tasks;
 import ringpull.core.limits.Timeouts;
 import ringpull.core.metrics.Meters;
 import ringpull.core.trace.BlobTrace;
@@ -152,6 +153,7 @@ public final class Fetcher implements Blobs, AutoCloseable {
                 return new Delivery.Complete(here.get(), mediaType);
             }
         } catch (IOException e) {
+            Tasks.throwIfInterrupted(e);
             log.warn("{} is in the store and cannot be read: {}", digest, e.toString());
             return new Delivery.Nowhere(Reason.STORE_FAILED, FileProblem.describe(e));
         }

@@ -100,6 +100,9 @@ final class ManifestSizes {
             }
         } catch (MalformedManifest | EOFException e) {
             return; // rejecting a malformed manifest is left to the client
+        } catch (IOException e) {
+            read.remove(new Named(repository, manifest.digest())); // the next request tries again
+            throw e;
         }
     }
 

@@ -13,6 +13,7 @@ import ringpull.core.blob.Reason;
 import ringpull.core.files.FileProblem;
 import ringpull.core.limits.FoldedLog;
 import ringpull.core.limits.MemoryBudget;
+import ringpull.core.limits.Tasks;
 
 /**
  * Runs one request on its own virtual thread, and turns each failure into an error response or an abort. Headers or a 404 are sent
@@ -61,6 +62,7 @@ record ClientRequest(Exchange exchange, Protocol protocol, ConnectionSlot slot) 
         } catch (MemoryBudget.Exhausted e) {
             fail(Refusal.busy(String.valueOf(e.getMessage())));
         } catch (IOException e) {
+            Tasks.throwIfInterrupted(e);
             log.warn("answering {} failed: {}", exchange.record().blob(), e.toString());
             fail(Refusal.unknown(ContentKind.BLOB, Reason.STORE_FAILED, FileProblem.describe(e)));
         } catch (RuntimeException | Error e) {

@@ -14,6 +14,7 @@ import ringpull.core.blob.Verification;
 import ringpull.core.limits.Caches;
 import ringpull.core.limits.FoldedLog;
 import ringpull.core.limits.SingleFlight;
+import ringpull.core.limits.Tasks;
 import ringpull.core.metrics.Meters;
 import ringpull.core.trace.BlobTrace;
 import ringpull.core.trace.Journal;
@@ -73,7 +74,7 @@ public final class SmallBlobs {
         return kind == ContentKind.MANIFEST ? HomeAnswers.INLINE_BYTES : HomeAnswers.SMALL_BYTES;
     }
 
-    private Optional<Inline> stored(Digest digest, ContentKind kind) {
+    private Optional<Inline> stored(Digest digest, ContentKind kind) throws InterruptedException {
         try (BlobFile file = store.open(digest).orElse(null)) {
             if (file == null || file.sizeBytes() > bytesMax(kind)) {
                 return Optional.empty();
@@ -82,6 +83,7 @@ public final class SmallBlobs {
             String type = store.find(digest).map(StoredBlob::mediaType).orElse("");
             return verified(digest, bytes) ? Optional.of(new Inline(bytes, type)) : Optional.empty();
         } catch (IOException e) {
+            Tasks.throwIfInterrupted(e);
             log.warn("{} is in the store and cannot be read: {}", digest, e.toString());
             return Optional.empty();
         }

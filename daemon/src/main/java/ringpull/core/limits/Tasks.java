@@ -139,4 +139,11 @@ public final class Tasks {
     public static IOException asIOException(Throwable failure) {
         return failure instanceof IOException io ? io : new IOException(failure);
     }
+
+    /** An interrupt, as after a client's hang-up, closes the file that the thread is reading. That is no failure of the file. */
+    public static void throwIfInterrupted(IOException failure) throws InterruptedException {
+        if (Thread.interrupted()) {
+            throw new InterruptedException(failure.toString());
+        }
+    }
 }

@@ -19,6 +19,7 @@ import ringpull.core.blob.ImageName;
 import ringpull.core.blob.PrivateNames;
 import ringpull.core.layer.RestartPoint;
 import ringpull.core.limits.FoldedLog;
+import ringpull.core.limits.Tasks;
 import ringpull.core.limits.Timeouts;
 import ringpull.core.limits.Wait;
 import ringpull.fetch.BlobRequest;
@@ -73,6 +74,7 @@ public final class SharedPoints {
                     return points;
                 }
             } catch (IOException e) {
+                Tasks.throwIfInterrupted(e);
                 log.warn("cannot read the restart points of {}: {}", layer, e.toString());
             }
         }
