@@ -18,6 +18,9 @@ import java.time.ZonedDateTime;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Queue;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Consumer;
 import org.junit.platform.engine.TestExecutionResult;
 import org.junit.platform.engine.support.descriptor.ClassSource;
 import org.junit.platform.engine.support.descriptor.MethodSource;
@@ -33,6 +36,9 @@ public final class RunLog implements TestExecutionListener {
     private static final int LINES_MAX = 100;
     private static final int COLUMNS_MAX = 500;
     private static final Duration PROGRESS_PERIOD = Duration.ofSeconds(10);
+
+    /** Each gets every line of all running tests. */
+    public static final Set<Consumer<String>> READERS = ConcurrentHashMap.newKeySet();
 
     /** The last lines of each running test and class. Like all fields, it is guarded by this object's monitor. */
     private final Map<TestIdentifier, Queue<String>> running = new HashMap<>();
@@ -101,6 +107,7 @@ public final class RunLog implements TestExecutionListener {
     }
 
     private synchronized void log(String text) {
+        READERS.forEach(reader -> reader.accept(text));
         String line = stamped(text);
         file.println(line);
         running.values().forEach(lines -> lines.add(Ascii.truncate(line, COLUMNS_MAX, "...")));

@@ -109,12 +109,16 @@ final class PartialFiles {
     /** Opens a file that was idle when it was listed. Returns empty if it has since been opened or dropped. */
     Optional<PartialFile> openUntouched(PartialFile seen) throws IOException {
         synchronized (admission) {
+            return isUntouched(seen) ? Optional.of(resume(seen)) : Optional.empty();
+        }
+    }
+
+    /** Whether no thread has opened, completed or removed a file since it was listed as idle. */
+    boolean isUntouched(PartialFile seen) {
+        synchronized (admission) {
             synchronized (lock) {
-                if (closed || files.get(seen.digest()) != seen || !seen.isIdle()) {
-                    return Optional.empty();
-                }
+                return !closed && files.get(seen.digest()) == seen && seen.isIdle();
             }
-            return Optional.of(resume(seen));
         }
     }
 

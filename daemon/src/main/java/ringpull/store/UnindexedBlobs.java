@@ -72,6 +72,11 @@ final class UnindexedBlobs implements AutoCloseable {
         try (BlobFile file = seen.open()) {
             verifiedBlob = FileVerification.of(file, () -> true).orElseThrow();
             mediaType = types.of(file).orElse("");
+        } catch (IOException | DigestMismatch e) {
+            if (Thread.currentThread().isInterrupted() || partials.isUntouched(seen)) {
+                throw e;
+            }
+            return false; // the other thread may have moved or rewritten the file
         }
         return partials.completeUntouched(seen, verifiedBlob, mediaType);
     }

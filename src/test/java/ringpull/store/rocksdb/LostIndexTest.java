@@ -13,9 +13,14 @@ import java.time.Instant;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.rocksdb.RocksDBException;
+import ringpull.RunLog;
 import ringpull.core.blob.ByteRange;
 import ringpull.core.blob.Digest;
 import ringpull.core.config.Config;
@@ -184,6 +189,42 @@ class LostIndexTest {
         try (RocksBlobStore store = open()) {
             assertThat(store.partials()).isEmpty();
             assertThat(state.resolve("partial")).isEmptyDirectory();
+        }
+    }
+
+    @Test
+    void aFileThatARequestHasCompletedMeanwhileIsNotReportedAsUnreadable() throws Exception {
+        TestBlob completed = TestBlob.of(71, 200);
+        TestBlob deleted = TestBlob.of(72, 300);
+        open().close();
+        for (TestBlob each : List.of(other, completed, deleted)) {
+            Files.write(file(each.digest()), each.bytes());
+        }
+        List<String> lines = new CopyOnWriteArrayList<>();
+        Consumer<String> reader = lines::add;
+        RunLog.READERS.add(reader);
+        CompletableFuture<Boolean> listed = new CompletableFuture<>();
+        CompletableFuture<Optional<String>> firstType = new CompletableFuture<>();
+        try (RocksBlobStore store = open()) {
+            store.verifyUnindexed(_ -> {
+                listed.complete(true);
+                return firstType.join();
+            });
+            Await.until("the smallest file", listed::isDone);
+            store.receive(completed.digest(), completed.size()).complete(completed.verification(), "", "");
+            try (Stream<Path> all = Files.walk(state)) {
+                Files.delete(all.filter(path ->
+                                path.toString().contains(deleted.digest().hex()))
+                        .findAny()
+                        .orElseThrow());
+            }
+            firstType.complete(Optional.empty());
+
+            Await.until("the true warning", () -> lines.toString().contains("unindexed blob " + deleted.digest()));
+            assertThat(lines).noneMatch(line -> line.contains("unindexed blob " + completed.digest()));
+            assertThat(held(store)).containsExactlyInAnyOrder(other.digest(), completed.digest());
+        } finally {
+            RunLog.READERS.remove(reader);
         }
     }
 }
