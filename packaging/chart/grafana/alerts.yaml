@@ -76,7 +76,7 @@ groups:
         for: 15m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} cannot prefetch all that is listed"
+          summary: "{{ $labels.instance }} cannot prefetch or unpack all that it should"
           description: "Run ringpull status on this node; see docs/reference/troubleshooting.md#prefetch."
       - alert: RingpullStoreTooSmall
         expr: sum without (kind) (increase(ringpull_store_evicted_bytes_total[1h])) > ringpull_store_limit_bytes

@@ -72,7 +72,6 @@ class TidyTest {
             Map.entry("FolderLock", "polls a shared file system"),
             Map.entry("StepFile", "polls a lock whose holder may be suspended"),
             Map.entry("ImageRun", "polls another process"),
-            Map.entry("KeptImages", "polls another process"),
             Map.entry("Mounts", "retries a busy unmount"),
             Map.entry("LocalDaemon", "polls another process"),
             Map.entry("DockerEngine", "polls another process"),

@@ -20,6 +20,7 @@ import ringpull.BesideOthers;
 import ringpull.cli.Ran;
 import ringpull.core.blob.ImageName;
 import ringpull.core.pki.RingSecret;
+import ringpull.demo.NodeConfig;
 import ringpull.demo.NodeProcess;
 import ringpull.demo.Programs;
 import ringpull.demo.SampleImage;
@@ -108,10 +109,8 @@ class UnpackPrivateTest extends ClusterFixture {
         Files.setPosixFilePermissions(secret, PosixFilePermissions.fromString("rw-------"));
         tokens.allow("team", "team-password", IMAGE.repository().path());
         SampleImage image = cluster.push(List.of(new Layer(MIB, Compression.GZIP), new Layer(MIB, Compression.NONE)));
-        UnpackingNode node = new UnpackingNode(
-                cluster,
-                temp.resolve("u"),
-                cluster.config("n1").peer("address = '127.0.0.1'", "secret_file = '" + secret + "'"));
+        NodeConfig config = cluster.config("n1").peer("address = '127.0.0.1'", "secret_file = '" + secret + "'");
+        UnpackingNode node = new UnpackingNode(cluster, temp.resolve("u"), config);
         Path login = Files.writeString(
                 temp.resolve("auth.json"),
                 "{\"auths\": {\"" + Cluster.REGISTRY
@@ -142,5 +141,21 @@ class UnpackPrivateTest extends ClusterFixture {
         rollout.add("--dry-run"); // probes the unpacker, as the daemon does periodically
         assertThat(Programs.run(temp.resolve("full"), CEILING, rollout).exit()).isZero();
         assertThat(node.ctr("leases", "ls")).doesNotContain("ringpull/key");
+
+        // The pin stores what the login was granted, so a daemon that never had the login can unpack the image.
+        for (String name : node.ctr("images", "ls", "-q").lines().toList()) {
+            node.ctr("images", "rm", name);
+        }
+        rollout.removeLast();
+        rollout.set(rollout.indexOf("pull"), "pin");
+        assertThat(Programs.run(temp.resolve("pin"), CEILING, rollout).output()).contains("no_space");
+        Cluster.await("the snapshots to go", () -> {
+            node.collectGarbage();
+            return !node.snapshots(image).contains(true);
+        });
+        node.daemon.kill();
+        node.restartUnpacker("--min-free=0");
+        node.startDaemon(config);
+        Cluster.await("the snapshots", () -> !node.snapshots(image).contains(false));
     }
 }

@@ -18,9 +18,11 @@ import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.security.KeyPairGenerator;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.Base64;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.Future;
 import java.util.function.UnaryOperator;
@@ -149,8 +151,7 @@ class UnpackTest {
         assertPullsFromSnapshots(node, image);
         assertThat(status(node.daemon)).contains("{\"unpacked\":" + node.layers("unpacked") + ",");
         node.awaitClean();
-        node.ctr("leases", "create", "--id", "collect");
-        node.ctr("leases", "delete", "--sync", "collect");
+        node.collectGarbage();
         String files = node.files(image);
 
         remove(node, image);
@@ -302,7 +303,7 @@ class UnpackTest {
         SampleImage image = push();
         Digest key = Digest.of(new byte[0]);
         try (UnpackerClient docker = UnpackerClient.connect(node.socket())) {
-            UnpackState refused = docker.begin(new UnpackerClient.Purpose.Keep("moby", key, CEILING), diffIds(image));
+            UnpackState refused = docker.begin(keep("moby", key, CEILING), diffIds(image));
             assertThat(refused.declined().orElseThrow().outcome()).isEqualTo(Outcome.OTHER_SETUP);
         }
         try (UnpackerClient unpacker = UnpackerClient.connect(node.socket());
@@ -310,7 +311,7 @@ class UnpackTest {
                 Descriptor device = Descriptor.open(Path.of("/dev/zero"))) {
             assertThatThrownBy(() -> unpacker.layer(0, first)).isInstanceOf(IOException.class);
             assertThatThrownBy(() -> unpacker.release("..", key)).isInstanceOf(IOException.class);
-            var _ = unpacker.begin(new UnpackerClient.Purpose.Keep("k8s.io", key, CEILING), diffIds(image));
+            var _ = unpacker.begin(keep("k8s.io", key, CEILING), diffIds(image));
             var _ = unpacker.start();
             assertThatThrownBy(() -> unpacker.layer(0, device)).isInstanceOf(IOException.class);
             assertThatThrownBy(() -> unpacker.layer(3, first)).isInstanceOf(IOException.class);
@@ -335,8 +336,7 @@ class UnpackTest {
 
         assertThat(output).contains("3 of 3 layers unpacked");
         node.awaitClean();
-        node.ctr("leases", "create", "--id", "collect");
-        node.ctr("leases", "delete", "--sync", "collect");
+        node.collectGarbage();
         assertThat(node.snapshots(image)).containsOnly(true);
     }
 
@@ -352,8 +352,7 @@ class UnpackTest {
         assertThat(node.ctr("leases", "ls")).contains("ringpull/key", "gc.expire");
         Cluster.await(
                 "the working lease to end", () -> !node.ctr("leases", "ls").contains("ringpull/config"));
-        node.ctr("leases", "create", "--id", "collect");
-        node.ctr("leases", "delete", "--sync", "collect");
+        node.collectGarbage();
         assertThat(node.snapshots(image)).containsOnly(true);
 
         Files.writeString(file, plain);
@@ -535,5 +534,9 @@ class UnpackTest {
         assertThat(other.layers("other_setup")).isEqualTo(LAYERS.size());
         assertThat(other.snapshots(image)).as("of overlayfs").containsOnly(false);
         assertThat(status(other.daemon)).contains("only the overlayfs snapshotter", "{\"unpacked\":0,");
+    }
+
+    static UnpackerClient.Purpose keep(String namespace, Digest key, Duration lifetime) {
+        return new UnpackerClient.Purpose.Keep(namespace, key, lifetime, Optional.empty(), Instant.now(), false);
     }
 }

@@ -58,7 +58,7 @@ class UnpackerUnitTest extends UnitFixture {
                 .bytes();
         try (UnpackerClient unpacker = UnpackerClient.connect(machine.file(UnpackerClient.SOCKET.toString()));
                 Descriptor layer = Descriptor.open(Files.write(directory.resolve("layer"), tar))) {
-            var keep = new UnpackerClient.Purpose.Keep("k8s.io", Digest.of(new byte[0]), Cluster.CEILING);
+            var keep = UnpackTest.keep("k8s.io", Digest.of(new byte[0]), Cluster.CEILING);
             assertThat(unpacker.begin(keep, List.of(Digest.of(tar))).declined()).isEmpty();
             assertThat(unpacker.start().declined()).isEmpty();
             unpacker.layer(0, layer);

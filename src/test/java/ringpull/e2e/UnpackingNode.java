@@ -180,4 +180,16 @@ final class UnpackingNode {
         Cluster.await(
                 "the active snapshots to go", () -> !ctr("snapshots", "ls").contains("Active"));
     }
+
+    /** Returns when containerd has deleted all that nothing keeps. */
+    void collectGarbage() throws IOException, InterruptedException {
+        ctr("leases", "create", "--id", "collect");
+        ctr("leases", "delete", "--sync", "collect");
+    }
+
+    void kill() throws InterruptedException {
+        daemon.kill();
+        unpacker.destroyForcibly().waitFor();
+        containerd.kill();
+    }
 }

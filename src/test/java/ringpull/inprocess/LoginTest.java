@@ -183,4 +183,22 @@ class LoginTest extends GatewayFixture {
 
         assertPrivate(node);
     }
+
+    @Test
+    void anExpiredLoginForPrefetchingIsAProblemUntilItIsRenewed() throws Exception {
+        String login = "{\"auths\": {\"" + HOST + "\": {\"username\": \"ada\", \"password\": \"right\"}}}";
+        Path file = Files.writeString(temp.resolve("pull-secret"), login);
+        Path more = Files.writeString(temp.resolve("more.toml"), "[prefetch]\nimages = []");
+        LocalNode node =
+                node("[prefetch]\nimages = ['%s']\ndocker_config = '%s'\nfile = '%s'\n".formatted(SECRET, file, more));
+        Await.until("the image", () -> node.run("ls", "--json", SECRET).out().contains("\"complete\":true"));
+        String problem = SECRET + " stays at its stored version";
+
+        Files.writeString(file, login.replace("right", "expired"));
+        Files.writeString(more, "[prefetch]\nimages = ['" + PUBLIC + "']"); // starts the next pass
+        Await.until("the problem", () -> node.run("status", "--json").out().contains(problem));
+
+        Files.writeString(file, login);
+        Await.until("its end", () -> !node.run("status", "--json").out().contains(problem));
+    }
 }

@@ -494,7 +494,9 @@ class ObjectStoresTest extends LocalRingFixture {
 
         store.rule = _ -> "403 AccessDenied";
         restarted.stop();
-        awaitPrefetched(ring.join(node.config()));
+        LocalNode refused = ring.join(node.config());
+        awaitPrefetched(refused);
+        Await.until("the problem", () -> refused.run("status", "--json").out().contains("stays at its stored version"));
     }
 
     private static void awaitPrefetched(LocalNode node) throws Exception {

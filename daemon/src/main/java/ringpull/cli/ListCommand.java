@@ -37,6 +37,9 @@ import ringpull.v1.ListRequest;
             "An image that lacks blobs is partly cached, unless it is pinned. It may well be running: a container"
                     + " runtime does not request layers that it has, and keeps those that the store evicts.",
             "",
+            "An image is unpacked if containerd has the snapshots that --unpack or [prefetch] unpack asked for. If"
+                    + " a pinned one is not unpacked, ringpull status says why.",
+            "",
             "Pins and downloads are those of this node. With --everywhere or --on, they are counted on all selected"
                 + " nodes, and with a NAME, the command also names the nodes that lack each version or its pin. It"
                 + " exits with code 3 if a node did not answer. Nodes whose daemon was stopped have left the ring, and"
@@ -49,6 +52,7 @@ import ringpull.v1.ListRequest;
             "Keys of --json: total, selected (the number of nodes that were asked), unnamed_blobs, unnamed_bytes,"
                     + " entries [name, kind, version, size_bytes, present_bytes, blobs, last_use, nodes, complete,"
                     + " private, pinned_by (operator, prefetch, mount, publisher), pinned_nodes, pins [owner, nodes],"
+                    + " unpacked_nodes, not_unpacked_nodes,"
                     + " downloading_nodes, download_percent (of the slowest), holders (the first 8, with --everywhere),"
                     + " lacking and unpinned (host lists), mount_points (not with --everywhere), signature (this node's"
                     + " last verdict; empty without a policy, and with --everywhere)], "
@@ -175,9 +179,19 @@ final class ListCommand extends ControlCommand {
                 .orElse(flag);
     }
 
+    private static String on(int nodes, int selected) {
+        return selected == 0 ? "" : " on " + nodes + " of " + selected;
+    }
+
     private static String state(ListEntry entry, int selected) {
         List<String> flags = new ArrayList<>();
         entry.getPinnedByList().forEach(owner -> flags.add(pin(entry, owner, selected)));
+        if (entry.getUnpackedNodes() > 0) {
+            flags.add("unpacked" + on(entry.getUnpackedNodes(), selected));
+        }
+        if (entry.getNotUnpackedNodes() > 0) {
+            flags.add("not unpacked" + on(entry.getNotUnpackedNodes(), selected));
+        }
         if (entry.getPrivate()) {
             flags.add("private");
         }
@@ -185,7 +199,7 @@ final class ListCommand extends ControlCommand {
             flags.add(entry.getSignature().equals("unsigned") ? "unsigned" : "signature " + entry.getSignature());
         }
         if (entry.getDownloadingNodes() > 0) {
-            flags.add("downloading" + (selected == 0 ? "" : " on " + entry.getDownloadingNodes() + " of " + selected)
+            flags.add("downloading" + on(entry.getDownloadingNodes(), selected)
                     + (entry.getDownloadingNodes() > 1 ? " (slowest " : " (") + entry.getDownloadPercent() + " %)");
         } else if (!entry.getComplete()) {
             String present = " (" + Text.bytes(entry.getPresentBytes()) + " present)";

@@ -20,9 +20,11 @@ final class SnapshotsOption {
             names = "--unpack",
             description = "Also unpack images into containerd's snapshots, so that containers start at once. This"
                     + " includes private images. Needs ringpull setup containerd --unpack. Unused snapshots stay for"
-                    + " 3 days after pull and 90 after pin, or until unpin, rm or a nearly full disk.")
+                    + " 3 days after pull, unless newer images need their space. A pinned image is kept unpacked."
+                    + " unpin and rm release the snapshots.")
     private boolean unpack;
 
+    private final long startMillis = System.currentTimeMillis();
     private boolean hasRemarked;
 
     boolean isWanted() {
@@ -61,7 +63,7 @@ final class SnapshotsOption {
     }
 
     /** Unpacks a name that this command has downloaded to this node. Returns empty if it is not a container image. */
-    private static Optional<Placed> keep(ControlClient daemon, PullReport pull, boolean isPinned) throws CommandFailed {
+    private Optional<Placed> keep(ControlClient daemon, PullReport pull, boolean isPinned) throws CommandFailed {
         String name = pull.image();
         if (name.isEmpty() || !(Reference.parse(name) instanceof Reference.Image image && image.isInRegistry())) {
             return Optional.empty();
@@ -71,6 +73,7 @@ final class SnapshotsOption {
                 .setVersion(pull.root())
                 .addAllGranted(granted(pull))
                 .setIsPinned(isPinned)
+                .setSinceMs(startMillis)
                 .build();
         var reply = daemon.keepUnpacked(request);
         String failure = reply.getDeclined();

@@ -61,7 +61,10 @@ final class UnpackerCommand implements Callable<Integer> {
                     + " unpack. Default: k8s.io. An empty name allows none.")
     private String prefetchNamespace = "k8s.io";
 
-    @Option(names = "--sync", description = "Sync each layer before it is committed, even if containerd does not.")
+    @Option(
+            names = "--sync",
+            description = "Sync the layers of containerd's own pulls, even if containerd does not. Layers that are"
+                    + " unpacked in advance are always synced.")
     private boolean sync;
 
     @Option(

@@ -157,8 +157,8 @@ final class Daemon implements AutoCloseable {
                 parts,
                 next -> members.ring.prepareSeeds(next.ring().seeds()));
         fetching = new FetchSide(node, members, privateNames);
-        unpack = new UnpackSide(node, fetching, privateNames);
-        jobs = new JobSide(node, members, fetching, unpack);
+        jobs = new JobSide(node, members, fetching);
+        unpack = new UnpackSide(node, fetching, privateNames, jobs.throttle);
         host = parts.add(
                 "host watch", HostWatch.start(config, members.dataAddress().getAddress()));
         parts.add("idle heap", IdleHeap.start(fetching.fetcher::isBusy));

@@ -22,7 +22,6 @@ import ringpull.jobs.local.Library;
 import ringpull.jobs.prefetch.NodeLabels;
 import ringpull.jobs.prefetch.Prefetch;
 import ringpull.jobs.prefetch.Prefetched;
-import ringpull.jobs.prefetch.Snapshots;
 import ringpull.jobs.prefetch.StalledPrefetch;
 import ringpull.jobs.prefetch.WantedNames;
 import ringpull.jobs.scrub.Scrubber;
@@ -41,7 +40,7 @@ final class JobSide implements AutoCloseable {
     private volatile StalledPrefetch stalled;
     private boolean isClosed;
 
-    JobSide(NodeContext node, MemberSide members, FetchSide fetching, Snapshots snapshots) throws IOException {
+    JobSide(NodeContext node, MemberSide members, FetchSide fetching) throws IOException {
         this.clock = node.clock();
         Config config = node.config();
         LiveConfig live = node.live();
@@ -77,15 +76,7 @@ final class JobSide implements AutoCloseable {
                 () -> names.of(live.of(LiveConfig.Part.PREFETCH).prefetch());
         PrefetchConfig wanted = current.get();
         prefetch = Prefetch.start(
-                wanted,
-                fetching.images,
-                fetching.catalog,
-                store,
-                members,
-                throttle,
-                fetching.fetcher::isBusy,
-                snapshots,
-                clock);
+                wanted, fetching.images, fetching.catalog, store, members, throttle, fetching.fetcher::isBusy, clock);
         stalled = stalled(wanted);
         parts.add("prefetch", this);
         live.follow(LiveConfig.Part.PREFETCH, parts, _ -> () -> replace(current)); // also follows [node] labels

@@ -4,11 +4,15 @@ import java.io.IOException;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.BiConsumer;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import ringpull.core.blob.Digest;
+import ringpull.v1.StoredName;
 
 /** The pins that outlast a command and a restart. Each keeps one version of a name for one owner. Thread-safe. */
 public final class Pins {
@@ -21,11 +25,32 @@ public final class Pins {
     private final Map<String, Held> held = new ConcurrentHashMap<>();
 
     private volatile BiConsumer<Digest, Long> mounted = (_, _) -> {};
+    private volatile Runnable unpackChanged = () -> {};
 
     /** @param key distinguishes the pins of one owner: the content's id, a {@code [prefetch]} entry, or a mount point */
-    public record Pin(PinOwner.Kind owner, String key, NamedContent content) {
+    public record Pin(PinOwner.Kind owner, String key, NamedContent content, Optional<Unpack> unpack) {
+        public Pin(PinOwner.Kind owner, String key, NamedContent content) {
+            this(owner, key, content, Optional.empty());
+        }
+
         private String id() {
-            return owner.name() + " " + key;
+            return Pins.id(owner, key);
+        }
+
+        private Pin with(Optional<Unpack> wish) {
+            return new Pin(owner, key, content, wish);
+        }
+    }
+
+    /**
+     * The wish that a pinned image stays unpacked on this node. A pin that replaces another inherits it.
+     *
+     * @param version differs from the pin's while a {@code [prefetch]} entry downloads its next version
+     * @param granted the digests whose private copies may be read. The pin's parts prove no right, because a manifest can name any blob
+     */
+    public record Unpack(String version, Set<Digest> granted) {
+        public Unpack {
+            granted = Set.copyOf(granted);
         }
     }
 
@@ -44,13 +69,35 @@ public final class Pins {
         this.blobs = blobs;
         this.sync = sync;
         this.capacity = capacity;
-        for (Pin pin : folder.readAll(
-                stored -> new Pin(PinOwner.Kind.valueOf(stored.getOwner()), stored.getKey(), folder.decode(stored)))) {
+        for (Pin pin : folder.readAll(stored -> new Pin(
+                PinOwner.Kind.valueOf(stored.getOwner()), stored.getKey(), folder.decode(stored), wish(stored)))) {
             PinOwner owner = new PinOwner(pin.owner, blobs, capacity);
             owner.set(sizes(pin.content));
             held.put(pin.id(), new Held(pin, owner));
         }
         blobs.follow(this::all);
+    }
+
+    private static String id(PinOwner.Kind owner, String key) {
+        return owner.name() + " " + key;
+    }
+
+    private static Optional<Unpack> wish(StoredName stored) {
+        Set<Digest> granted = stored.getUnpack().getGrantedList().stream()
+                .flatMap(text -> Digest.tryParse(text).stream())
+                .collect(Collectors.toSet());
+        return stored.hasUnpack()
+                ? Optional.of(new Unpack(stored.getUnpack().getVersion(), granted))
+                : Optional.empty();
+    }
+
+    private void save(Pin pin) throws IOException {
+        StoredName.Builder stored =
+                NameFolder.encode(pin.content).setOwner(pin.owner.name()).setKey(pin.key);
+        pin.unpack.ifPresent(wish -> stored.setUnpack(StoredName.Unpack.newBuilder()
+                .setVersion(wish.version)
+                .addAllGranted(wish.granted.stream().map(Digest::toString).toList())));
+        folder.write(pin.id(), stored.build());
     }
 
     private static Map<Digest, Long> sizes(NamedContent content) {
@@ -80,8 +127,9 @@ public final class Pins {
         }
     }
 
-    private synchronized void write(Pin pin, NamedContent content) throws StoreFull, IOException {
-        Held before = held.get(pin.id());
+    private synchronized void write(Pin next, NamedContent content) throws StoreFull, IOException {
+        Held before = held.get(next.id());
+        Pin pin = before == null ? next : next.with(before.pin.unpack);
         PinOwner holder = before == null ? new PinOwner(pin.owner, blobs, capacity) : before.blobs;
         holder.replace(sizes(pin.content));
         // Prefetching repeats its pins periodically. A command writes its pin again, because the last sync may have
@@ -94,12 +142,7 @@ public final class Pins {
             return;
         }
         try {
-            folder.write(
-                    pin.id(),
-                    NameFolder.encode(pin.content)
-                            .setOwner(pin.owner.name())
-                            .setKey(pin.key)
-                            .build());
+            save(pin);
         } catch (IOException e) {
             holder.set(before == null ? Map.of() : sizes(before.pin.content));
             if (before == null) {
@@ -116,6 +159,23 @@ public final class Pins {
             sizes(pin.content).forEach(mounted);
         }
         names.record(content);
+    }
+
+    /** Sets or clears the wish of a pin, durably. Returns false if there is no such pin. */
+    public synchronized boolean setUnpack(PinOwner.Kind owner, String key, Optional<Unpack> wish) throws IOException {
+        Held now = held.get(id(owner, key));
+        if (now != null && !now.pin.unpack.equals(wish)) {
+            Pin pin = now.pin.with(wish);
+            save(pin);
+            held.put(pin.id(), new Held(pin, now.blobs));
+            unpackChanged.run();
+        }
+        return now != null;
+    }
+
+    /** Sets the listener that runs when an {@link Unpack} has changed or ended. It must return quickly. */
+    public void onUnpackChange(Runnable listener) {
+        unpackChanged = listener;
     }
 
     /** Sets the listener that receives each blob of a new mount, with its size. It must return quickly. */
@@ -144,6 +204,7 @@ public final class Pins {
         if (released != null) {
             tell(released.pin, true);
             released.blobs.close();
+            released.pin.unpack.ifPresent(_ -> unpackChanged.run());
         }
     }
 

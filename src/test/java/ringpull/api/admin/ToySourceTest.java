@@ -41,7 +41,6 @@ import ringpull.host.os.Mounts;
 import ringpull.jobs.prefetch.Place;
 import ringpull.jobs.prefetch.Prefetch;
 import ringpull.jobs.prefetch.Prefetched;
-import ringpull.jobs.prefetch.Snapshots;
 import ringpull.store.rocksdb.RocksBlobStore;
 import ringpull.transport.Await;
 import ringpull.v1.AdminGrpc;
@@ -175,7 +174,6 @@ class ToySourceTest {
                 place,
                 Background.ALWAYS,
                 () -> false,
-                Snapshots.NONE,
                 InstantSource.system())) {
             Await.until(
                     () -> prefetch.state().toString(),

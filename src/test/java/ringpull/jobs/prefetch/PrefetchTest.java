@@ -17,7 +17,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -35,6 +34,7 @@ import ringpull.core.files.PathFilter;
 import ringpull.core.limits.Background;
 import ringpull.origin.hub.HubAnswer;
 import ringpull.origin.hub.HubPath;
+import ringpull.store.Pins;
 import ringpull.store.StoreFull;
 import ringpull.store.TestBlob;
 import ringpull.store.memory.MemoryBlobStore;
@@ -52,7 +52,6 @@ class PrefetchTest {
     private final byte[] otherLayer = TestImages.bytes(3 << 20, 3);
     private final AtomicBoolean busy = new AtomicBoolean();
     private final AtomicBoolean isFirst = new AtomicBoolean();
-    private final AtomicInteger unpacks = new AtomicInteger();
     private final Place place = new Place() {
         @Override
         public Optional<String> notJoined() {
@@ -82,15 +81,7 @@ class PrefetchTest {
         daemon.publish(otherLayer);
         daemon.publish("tag", TestImages.manifest(config, layer));
         prefetch = Prefetch.start(
-                settings,
-                daemon.images,
-                daemon.catalog,
-                daemon.store,
-                place,
-                Background.ALWAYS,
-                busy::get,
-                (_, _, _, _) -> unpacks.incrementAndGet() > 0,
-                clock);
+                settings, daemon.images, daemon.catalog, daemon.store, place, Background.ALWAYS, busy::get, clock);
     }
 
     private static PrefetchConfig often(List<String> images, List<String> models, Optional<Hours> hours) {
@@ -181,7 +172,6 @@ class PrefetchTest {
                 place,
                 Background.ALWAYS,
                 busy::get,
-                Snapshots.NONE,
                 InstantSource.system());
         TestBlob.of(9, 3 << 20).store(daemon.store);
         assertThat(has(otherLayer)).isFalse();
@@ -223,18 +213,37 @@ class PrefetchTest {
     }
 
     @Test
-    void snapshotsAreRenewedWhileTheNameCannotBeResolved() throws Exception {
+    void thePreviousVersionStaysUnpackedUntilTheNextIsComplete() throws Exception {
         start(64 << 20, often(List.of(IMAGE), List.of(), Optional.empty()), InstantSource.system());
-        awaitStates(Prefetched.State.HERE);
+        Optional<String> first =
+                Optional.of(Digest.of(TestImages.manifest(config, layer)).toString());
+        Await.until("the wish", () -> unpackedVersion().equals(first));
         byte[] foreign =
                 TestImages.index(List.of(TestImages.Entry.of("linux/s390x", TestImages.manifest(config, otherLayer))));
 
         daemon.publish("tag", foreign);
         Await.until("a check that fails", () -> has(foreign));
-
-        int before = unpacks.get();
-        Await.until("a renewal", () -> unpacks.get() > before);
         awaitStates(Prefetched.State.HERE);
+        busy.set(true);
+        String next =
+                daemon.publish("tag", TestImages.manifest(config, otherLayer)).toString();
+        Await.until(
+                "the next pin",
+                () -> daemon.store.pins().all().getFirst().content().version().equals(next));
+        assertThat(unpackedVersion()).isEqualTo(first);
+
+        busy.set(false);
+        Await.until("the next wish", () -> unpackedVersion().equals(Optional.of(next)));
+        prefetch = prefetch.restartWith(
+                TestConfig.of("[prefetch]\nimages = ['" + IMAGE + "']").prefetch());
+        assertThat(unpackedVersion()).isEmpty();
+    }
+
+    private Optional<String> unpackedVersion() {
+        return daemon.store.pins().all().stream()
+                .findAny()
+                .flatMap(Pins.Pin::unpack)
+                .map(Pins.Unpack::version);
     }
 
     @Test

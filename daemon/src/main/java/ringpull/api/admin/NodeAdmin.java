@@ -83,6 +83,11 @@ public final class NodeAdmin {
         void removing(Stream<Holdings.Entry> versions);
 
         default void unpinned(NamedContent version) {}
+
+        /** Adds the state outside the store to a row of a listing. */
+        default ListEntry.Builder listed(ListEntry.Builder row) {
+            return row;
+        }
     }
 
     /**
@@ -163,7 +168,7 @@ public final class NodeAdmin {
         holdings.withHidden(pattern.isPresent() ? pattern.get()::selects : holdings::isListed)
                 .forEach(entry -> {
                     if (reply.getEntriesCount() < ENTRIES_MAX) {
-                        reply.addEntries(describe.apply(entry));
+                        reply.addEntries(listener.listed(describe.apply(entry)));
                     }
                     reply.setTotal(reply.getTotal() + 1);
                 });

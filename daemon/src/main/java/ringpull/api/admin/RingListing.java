@@ -102,6 +102,8 @@ final class RingListing {
         row.setPinnedNodes(all.pinned.cardinality()).clearPinnedBy().clearPins();
         all.byOwner.forEach((owner, some) -> row.addPinnedBy(owner)
                 .addPins(ListEntry.Pins.newBuilder().setOwner(owner).setNodes(some.cardinality())));
+        row.setUnpackedNodes(row.getUnpackedNodes() + Math.clamp(entry.getUnpackedNodes(), 0, 1))
+                .setNotUnpackedNodes(row.getNotUnpackedNodes() + Math.clamp(entry.getNotUnpackedNodes(), 0, 1));
         if (entry.getDownloadingNodes() > 0) {
             int least = all.downloading.isEmpty() ? 100 : row.getDownloadPercent();
             all.downloading.set(node);

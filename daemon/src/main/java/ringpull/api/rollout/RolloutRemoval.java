@@ -18,6 +18,7 @@ import ringpull.core.limits.Timeouts;
 import ringpull.core.limits.Wait;
 import ringpull.jobs.unpack.KeptImages;
 import ringpull.store.NamedContent;
+import ringpull.v1.ListEntry;
 
 /** Stops the rollouts of names that {@code rm} removes, so that nothing brings them back, and releases their snapshots. Thread-safe. */
 public final class RolloutRemoval implements NodeAdmin.Listener {
@@ -39,6 +40,11 @@ public final class RolloutRemoval implements NodeAdmin.Listener {
         this.unpacked = unpacked;
         this.cancelDownload = cancelDownload;
         this.timeouts = timeouts;
+    }
+
+    @Override
+    public ListEntry.Builder listed(ListEntry.Builder row) {
+        return unpacked.describe(row);
     }
 
     @Override

@@ -2,6 +2,7 @@ package ringpull.api.rollout;
 
 import io.grpc.StatusRuntimeException;
 import java.io.IOException;
+import java.time.Instant;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -260,6 +261,7 @@ public record TaskRunner(
             return;
         }
         progress.beginUnpacking();
+        Instant since = Instant.now(); // containerd's clock
         Set<String> failures = new LinkedHashSet<>();
         for (NamedContent image : contents.stream()
                 .filter(content -> content.kind() == NamedContent.Kind.IMAGE)
@@ -268,7 +270,8 @@ public record TaskRunner(
                 if (options.getDryRun()) {
                     unpacked.check();
                 } else {
-                    var _ = unpacked.keep(image.name(), image.version(), image.privateDigests(), options.getPin());
+                    var _ = unpacked.keep(
+                            image.name(), image.version(), image.privateDigests(), options.getPin(), since);
                 }
             } catch (KeptImages.NotUnpacked e) {
                 failures.add(String.valueOf(e.getMessage()));

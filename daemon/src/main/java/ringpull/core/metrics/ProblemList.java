@@ -41,7 +41,7 @@ public final class ProblemList {
         STORE,
         /** Files that are shared in place: containerd's blobs and libraries. */
         SHARING,
-        /** Prefetching and node labels. */
+        /** Prefetching, unpacking in advance, and node labels. */
         PREFETCH,
         /** RDMA and NVMe-oF. */
         TRANSPORT,

@@ -94,6 +94,8 @@ public enum ProblemType {
     CONTAINERD_SHARING(Text.PRIVATE, "containerd's images cannot be shared"),
     LIBRARY(Text.PRIVATE, "a library cannot be shared"),
     PREFETCH_MISSING(Text.PRIVATE, "an entry of [prefetch] is missing"),
+    PREFETCH_REFUSED(Text.PRIVATE, "an entry of [prefetch] is no longer updated, because its origin refuses it"),
+    PIN_NOT_UNPACKED(Text.PRIVATE, "a pinned image is not unpacked"),
     PREFETCH_FILE_INVALID(Text.PRIVATE, "the file with the lists of [prefetch] is invalid"),
     NODE_LABELS(Text.PUBLIC, "the node labels cannot be written"),
 

@@ -5,6 +5,7 @@ import containerd.runtime.v1.ImageFsInfoRequest;
 import containerd.runtime.v1.ImageServiceGrpc;
 import containerd.services.content.v1.ContentGrpc;
 import containerd.services.content.v1.InfoRequest;
+import containerd.services.content.v1.ListContentRequest;
 import containerd.services.content.v1.ListStatusesRequest;
 import containerd.services.introspection.v1.IntrospectionGrpc;
 import containerd.services.introspection.v1.PluginsRequest;
@@ -13,6 +14,7 @@ import containerd.services.leases.v1.CreateRequest;
 import containerd.services.leases.v1.DeleteRequest;
 import containerd.services.leases.v1.LeasesGrpc;
 import containerd.services.leases.v1.ListRequest;
+import containerd.services.leases.v1.ListResourcesRequest;
 import containerd.services.leases.v1.Resource;
 import containerd.services.namespaces.v1.ListNamespacesRequest;
 import containerd.services.namespaces.v1.Namespace;
@@ -23,6 +25,7 @@ import containerd.services.snapshots.v1.Mount;
 import containerd.services.snapshots.v1.PrepareSnapshotRequest;
 import containerd.services.snapshots.v1.SnapshotKey;
 import containerd.services.snapshots.v1.SnapshotsGrpc;
+import containerd.services.snapshots.v1.UsageResponse;
 import containerd.services.version.v1.VersionGrpc;
 import containerd.services.version.v1.VersionRequest;
 import io.grpc.Channel;
@@ -34,6 +37,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
+import java.time.format.DateTimeParseException;
 import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.Map;
@@ -56,6 +60,9 @@ public final class Snapshotter implements AutoCloseable {
     /** With this label, Prepare fails if the named snapshot exists, and adds that one to the lease. */
     private static final String TARGET = "containerd.io/snapshot.ref";
 
+    private static final String EXPIRY = "containerd.io/gc.expire";
+    private static final int COMMITTED = 3;
+
     private static final Pattern SUPPORTED = Pattern.compile("v?(1\\.[67]|2\\.[0-3])(\\D.*)?");
 
     /** Long, because a commit measures the disk usage of its layer. */
@@ -72,7 +79,22 @@ public final class Snapshotter implements AutoCloseable {
         }
     }
 
-    public record Lease(String namespace, String id, Map<String, String> labels) {}
+    public record Lease(String namespace, String id, Map<String, String> labels, Instant created) {
+        /** Zero for a lease without a valid expiry. */
+        public Duration lifetime() {
+            try {
+                return Duration.between(created, Instant.parse(labels.getOrDefault(EXPIRY, "")));
+            } catch (DateTimeParseException e) {
+                return Duration.ZERO;
+            }
+        }
+    }
+
+    /**
+     * @param parent empty for a bottom layer
+     * @param isCommitted false for a container's root, and for an extraction in progress
+     */
+    public record Snapshot(String name, String parent, boolean isCommitted) {}
 
     /** Fills a new snapshot. */
     public interface Filler {
@@ -176,10 +198,10 @@ public final class Snapshotter implements AutoCloseable {
         CreateRequest request = CreateRequest.newBuilder()
                 .setId("ringpull-unpack-" + UUID.randomUUID())
                 .putAllLabels(labels)
-                .putLabels("containerd.io/gc.expire", end.toString())
+                .putLabels(EXPIRY, end.toString())
                 .build();
         var _ = call(() -> timed(LeasesGrpc.newBlockingStub(in(namespace))).create(request));
-        return new Lease(namespace, request.getId(), labels);
+        return new Lease(namespace, request.getId(), request.getLabelsMap(), Instant.now());
     }
 
     /** Lists the leases of all programs. */
@@ -187,15 +209,77 @@ public final class Snapshotter implements AutoCloseable {
         return call(() -> timed(LeasesGrpc.newBlockingStub(in(namespace))).list(ListRequest.getDefaultInstance()))
                 .getLeasesList()
                 .stream()
-                .map(lease -> new Lease(namespace, lease.getId(), lease.getLabelsMap()))
+                .map(lease -> new Lease(
+                        namespace,
+                        lease.getId(),
+                        lease.getLabelsMap(),
+                        Instant.ofEpochSecond(
+                                lease.getCreatedAt().getSeconds(),
+                                lease.getCreatedAt().getNanos())))
                 .toList();
     }
 
+    public List<Snapshot> snapshots(String namespace) throws IOException {
+        ListSnapshotsRequest request =
+                ListSnapshotsRequest.newBuilder().setSnapshotter(OVERLAY).build();
+        return call(() -> Streams.stream(
+                        timed(SnapshotsGrpc.newBlockingStub(in(namespace))).list(request))
+                .flatMap(page -> page.getInfoList().stream())
+                .map(info -> new Snapshot(info.getName(), info.getParent(), info.getKind() == COMMITTED))
+                .toList());
+    }
+
+    /** The snapshots that were added to a lease. They need not exist. */
+    public List<String> snapshotsOf(Lease lease) throws IOException {
+        ListResourcesRequest request =
+                ListResourcesRequest.newBuilder().setId(lease.id).build();
+        return callUnless(
+                        Status.Code.NOT_FOUND,
+                        () -> timed(LeasesGrpc.newBlockingStub(in(lease.namespace)))
+                                .listResources(request))
+                .stream()
+                .flatMap(found -> found.getResourcesList().stream())
+                .filter(resource -> resource.getType().equals("snapshots/" + OVERLAY))
+                .map(Resource::getId)
+                .toList();
+    }
+
+    /** The topmost snapshot of each image that containerd has. */
+    public List<String> snapshotsOfImages(String namespace) throws IOException {
+        return call(() -> Streams.stream(
+                        timed(ContentGrpc.newBlockingStub(in(namespace))).list(ListContentRequest.getDefaultInstance()))
+                .flatMap(page -> page.getInfoList().stream())
+                .flatMap(info -> Stream.ofNullable(info.getLabelsMap().get(REFERENCE)))
+                .toList());
+    }
+
+    /** The disk space that containerd recorded at a snapshot's commit; 0 if it does not exist. */
+    public long sizeBytes(String namespace, String snapshot) throws IOException {
+        return callUnless(
+                        Status.Code.NOT_FOUND,
+                        () -> timed(SnapshotsGrpc.newBlockingStub(in(namespace)))
+                                .usage(key(snapshot)))
+                .map(UsageResponse::getSize)
+                .orElse(0L);
+    }
+
+    /** Returns when containerd has deleted the snapshots that nothing keeps. */
+    public void collectGarbage(String namespace) throws IOException {
+        delete(lease(namespace, Map.of(), Duration.ofMinutes(1)), true);
+    }
+
     public void delete(Lease lease) throws IOException {
+        delete(lease, false);
+    }
+
+    private void delete(Lease lease, boolean collects) throws IOException {
         var _ = callUnless(
                 Status.Code.NOT_FOUND,
                 () -> timed(LeasesGrpc.newBlockingStub(in(lease.namespace)))
-                        .delete(DeleteRequest.newBuilder().setId(lease.id).build()));
+                        .delete(DeleteRequest.newBuilder()
+                                .setId(lease.id)
+                                .setSync(collects)
+                                .build()));
     }
 
     /** Adds a snapshot to a lease, which then also keeps the snapshots below it. Returns false if it does not exist. */
@@ -213,7 +297,7 @@ public final class Snapshotter implements AutoCloseable {
     }
 
     /** Does nothing if the lease has ended. The snapshot need not exist. */
-    private void add(Lease lease, String snapshot) throws IOException {
+    public void add(Lease lease, String snapshot) throws IOException {
         AddResourceRequest request = AddResourceRequest.newBuilder()
                 .setId(lease.id)
                 .setResource(Resource.newBuilder().setId(snapshot).setType("snapshots/" + OVERLAY))
@@ -223,7 +307,7 @@ public final class Snapshotter implements AutoCloseable {
                 () -> timed(LeasesGrpc.newBlockingStub(in(lease.namespace))).addResource(request));
     }
 
-    private boolean exists(String namespace, Digest chainId) throws IOException {
+    public boolean exists(String namespace, Digest chainId) throws IOException {
         return callUnless(
                         Status.Code.NOT_FOUND,
                         () -> timed(SnapshotsGrpc.newBlockingStub(in(namespace)))

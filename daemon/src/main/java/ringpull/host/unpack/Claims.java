@@ -47,13 +47,18 @@ final class Claims {
         /** Replaces the reservation, unless it would grow and all together would exceed the spare bytes. */
         boolean reserve(long bytes, long spareBytes) {
             synchronized (all) {
-                long othersBytes =
-                        all.stream().mapToLong(claim -> claim.reservedBytes).sum() - reservedBytes;
-                if (bytes > reservedBytes && bytes > spareBytes - othersBytes) {
+                if (bytes > reservedBytes && bytes > spareBytes - othersBytes()) {
                     return false;
                 }
                 reservedBytes = bytes;
                 return true;
+            }
+        }
+
+        /** The space that the other images have reserved. */
+        long othersBytes() {
+            synchronized (all) {
+                return all.stream().mapToLong(claim -> claim.reservedBytes).sum() - reservedBytes;
             }
         }
 

@@ -2,6 +2,7 @@ package ringpull.host.unpack;
 
 import static ringpull.host.unpack.UnpackerConnection.require;
 
+import com.google.common.math.LongMath;
 import com.google.common.util.concurrent.Uninterruptibles;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -21,8 +22,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
+import java.util.concurrent.FutureTask;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 import ringpull.core.blob.Digest;
@@ -58,6 +61,8 @@ final class ImageCommit implements AutoCloseable {
     private final Claims.Claim claim;
     private final AtomicInteger lowestFailed = new AtomicInteger(Integer.MAX_VALUE);
     private volatile Optional<Extractor> launched = Optional.empty();
+    private @Nullable FutureTask<Boolean> sync;
+    private boolean needsAmpleSpace;
     private long progress;
     private int present;
     private @Nullable Thread committer;
@@ -118,6 +123,46 @@ final class ImageCommit implements AutoCloseable {
         return claim.reserve(bytes, disk().getUsableSpace() - freeBytesMin());
     }
 
+    /** The space that must be freed before this much can be reserved. */
+    long lackingBytes(long bytes) throws IOException {
+        require(bytes >= 0, "a size is negative");
+        return LongMath.saturatedAdd(bytes, claim.othersBytes() + freeBytesMin() - disk().getUsableSpace());
+    }
+
+    /** Raises the space that must stay free to {@link UnpackerServer.Settings#ampleBytes}. */
+    void requireAmpleSpace() {
+        needsAmpleSpace = true;
+    }
+
+    /** Writes the existing snapshots to disk, which their own pull may not have done. Returns false until that has ended. */
+    boolean sync() throws IOException {
+        if (sync == null) {
+            sync = new FutureTask<>(() -> {
+                syncFileSystem(staging.resolveSibling(""));
+                return true;
+            });
+            Thread.ofPlatform().daemon().name("sync").start(sync);
+        }
+        try {
+            return Uninterruptibles.getUninterruptibly(sync, CHANGE_WAIT_MILLIS, TimeUnit.MILLISECONDS);
+        } catch (TimeoutException e) {
+            return false;
+        } catch (ExecutionException e) {
+            throw new IOException("cannot sync containerd's file system: " + e.getCause(), e);
+        }
+    }
+
+    private static void syncFileSystem(Path folder) throws IOException {
+        try (Descriptor open = Descriptor.openFolderItself(folder)) {
+            open.syncFileSystem();
+        }
+    }
+
+    /** The snapshot of the last layer, which may not exist yet. */
+    Digest last() {
+        return chain.getLast();
+    }
+
     /** The device number of the snapshots' file system. */
     long device() throws IOException {
         return (Long) Files.getAttribute(staging.resolveSibling(""), "unix:dev");
@@ -129,19 +174,23 @@ final class ImageCommit implements AutoCloseable {
     }
 
     boolean isFull() throws IOException {
-        return disk().getUsableSpace() <= freeBytesMin();
+        return disk().getUsableSpace() <= settings.freeBytesMin(disk());
     }
 
     private long freeBytesMin() throws IOException {
-        return settings.freeBytesMin(disk());
+        return needsAmpleSpace ? settings.ampleBytes(disk()) : settings.freeBytesMin(disk());
     }
 
     private FileStore disk() throws IOException {
         return Files.getFileStore(staging.resolveSibling(""));
     }
 
-    /** Starts an extractor for the other layers. */
-    UnpackState start() throws IOException {
+    /**
+     * Starts an extractor for the other layers.
+     *
+     * @param syncs whether each layer is on disk before its commit, which containerd makes durable at once
+     */
+    UnpackState start(boolean syncs) throws IOException {
         require(committer == null && declined.isEmpty() && snapshots < chain.size(), "nothing is left to start");
         long freeBytesMin = freeBytesMin();
         if (isFull()) {
@@ -149,7 +198,7 @@ final class ImageCommit implements AutoCloseable {
         } else if (!claim.takeExtractor()) {
             decline(Outcome.BUSY, "the unpacker is working on other images");
         } else {
-            committer = Thread.ofPlatform().daemon().name("commit").start(() -> commitAll(freeBytesMin));
+            committer = Thread.ofPlatform().daemon().name("commit").start(() -> commitAll(freeBytesMin, syncs));
         }
         return state();
     }
@@ -206,10 +255,9 @@ final class ImageCommit implements AutoCloseable {
     }
 
     /** Also starts the extractor, so that the daemon can download meanwhile. */
-    private void commitAll(long freeBytesMin) {
+    private void commitAll(long freeBytesMin, boolean syncs) {
         try {
             extractor.complete(Extractor.start(staging, freeBytesMin, process -> launched = Optional.of(process)));
-            boolean syncs = settings.syncs().getAsBoolean();
             for (int layer = present; layer < chain.size(); layer++) {
                 ExtractedLayer files = extracted.get(layer).get();
                 if (files.recordedPoints().isPresent()) { // the daemon reopens their descriptor
@@ -221,9 +269,7 @@ final class ImageCommit implements AutoCloseable {
                     files.complete(lower);
                     Files.move(files.folder(), folder, StandardCopyOption.ATOMIC_MOVE);
                     if (syncs) {
-                        try (Descriptor open = Descriptor.openFolderItself(folder)) {
-                            open.syncFileSystem();
-                        }
+                        syncFileSystem(folder);
                     }
                 });
                 snapshots = layer + 1;

@@ -2,6 +2,8 @@ package ringpull.host.unpack;
 
 import java.io.IOException;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -18,6 +20,8 @@ import ringpull.host.containerd.Snapshotter.Lease;
 final class Leases {
     private static final String CONFIG = "ringpull/config";
     private static final String KEY = "ringpull/key";
+    private static final String RENEWER = "ringpull/renewer";
+    private static final String TOP = "ringpull/top";
     private static final String PROCESS = "ringpull/process";
     private static final Duration PULL_MAX = Duration.ofHours(2);
     private static final Duration KEEP_MAX = Duration.ofDays(90);
@@ -40,11 +44,16 @@ final class Leases {
     }
 
     /**
-     * Replaces the lease of a key. It gets only committed snapshots, so an unpacker that is killed leaves no others under it.
-     *
-     * @param top the topmost snapshot that exists
+     * Replaces the lease of a key. It gets only committed snapshots, so an unpacker that is killed leaves no others under it. It keeps
+     * the image's last snapshot from the moment of its commit.
      */
-    Lease forKey(Snapshotter containerd, String namespace, Digest key, Duration lifetime, Optional<Digest> top)
+    synchronized Lease forKey(
+            Snapshotter containerd,
+            String namespace,
+            Digest key,
+            Duration lifetime,
+            Optional<Digest> renewer,
+            ImageCommit image)
             throws IOException {
         long others = containerd.leases(namespace).stream()
                 .map(lease -> lease.labels().get(KEY))
@@ -54,7 +63,12 @@ final class Leases {
             throw new IOException("the unpacker keeps at most " + KEYS_MAX + " images: unpin or rm others");
         }
         Duration bounded = lifetime.compareTo(KEEP_MAX) < 0 ? lifetime : KEEP_MAX;
-        Lease lease = containerd.lease(namespace, Map.of(KEY, key.toString()), bounded.plus(PULL_MAX));
+        Map<String, String> labels =
+                new HashMap<>(Map.of(KEY, key.toString(), TOP, image.last().toString()));
+        renewer.ifPresent(daemon -> labels.put(RENEWER, daemon.toString()));
+        Lease lease = containerd.lease(namespace, labels, bounded.plus(PULL_MAX));
+        containerd.add(lease, image.last().toString());
+        Optional<Digest> top = image.top();
         if (top.isPresent()) {
             var _ = containerd.retain(lease, top.get());
         }
@@ -80,15 +94,31 @@ final class Leases {
         }
     }
 
-    /** Deletes the leases of all keys, and returns their number. */
-    int releaseKeys(Snapshotter containerd, String namespace) throws IOException {
-        List<Lease> kept = containerd.leases(namespace).stream()
-                .filter(lease -> lease.labels().containsKey(KEY))
-                .toList();
-        for (Lease lease : kept) {
-            containerd.delete(lease);
+    static Optional<Digest> key(Lease lease) {
+        return label(lease, KEY);
+    }
+
+    /** Whether this is the lease of a {@code pull --unpack}. */
+    static boolean isOfPull(Lease lease) {
+        return key(lease).isPresent()
+                && label(lease, RENEWER).isEmpty()
+                && lease.lifetime()
+                                .minus(PULL_MAX)
+                                .minus(KeptLease.AFTER_PULL)
+                                .abs()
+                                .toMinutes()
+                        < 5;
+    }
+
+    /** Lists the leases of all keys. */
+    static List<KeptLease> kept(Snapshotter containerd, String namespace) throws IOException {
+        List<KeptLease> kept = new ArrayList<>();
+        for (Lease lease : containerd.leases(namespace)) {
+            Optional<Digest> top = label(lease, TOP);
+            boolean isComplete = top.isPresent() && containerd.exists(namespace, top.get());
+            key(lease).ifPresent(key -> kept.add(new KeptLease(key, label(lease, RENEWER), isComplete)));
         }
-        return kept.size();
+        return kept;
     }
 
     boolean hasAdopted() {
@@ -137,6 +167,10 @@ final class Leases {
     }
 
     private static Optional<Digest> config(Lease lease) {
-        return Digest.tryParse(lease.labels().getOrDefault(CONFIG, ""));
+        return label(lease, CONFIG);
+    }
+
+    private static Optional<Digest> label(Lease lease, String name) {
+        return Digest.tryParse(lease.labels().getOrDefault(name, ""));
     }
 }

@@ -1,9 +1,12 @@
 package ringpull.host.unpack;
 
+import com.google.common.primitives.Longs;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import ringpull.core.blob.Digest;
@@ -38,8 +41,25 @@ public final class UnpackerClient implements AutoCloseable {
         /** containerd has this config in a namespace. */
         record Import(String namespace, Digest config) implements Purpose {}
 
-        /** The snapshots stay for some time, or until others are kept under the same key. */
-        record Keep(String namespace, Digest key, Duration lifetime) implements Purpose {}
+        /**
+         * The snapshots stay for some time, or until others are kept under the same key.
+         *
+         * @param renewer identifies the daemon that will renew the lease; empty for a pull
+         * @param since only pulls before this time give way, so that a command does not displace its own images
+         * @param isRepeat whether this renews or restores earlier snapshots. Missing layers then need ample space
+         */
+        record Keep(
+                String namespace,
+                Digest key,
+                Duration lifetime,
+                Optional<Digest> renewer,
+                Instant since,
+                boolean isRepeat)
+                implements Purpose {}
+
+        default boolean isRepeat() {
+            return false;
+        }
     }
 
     /** @param points the restart points that were recorded, which the caller must close */
@@ -66,11 +86,76 @@ public final class UnpackerClient implements AutoCloseable {
         String request = switch (purpose) {
             case Purpose.Pull(Digest config) -> "pull " + config.hex();
             case Purpose.Import(String namespace, Digest config) -> "import " + namespace + " " + config.hex();
-            case Purpose.Keep(String namespace, Digest key, Duration lifetime) ->
-                "keep " + namespace + " " + key.hex() + " " + lifetime.toSeconds();
+            case Purpose.Keep keep -> {
+                if (keep.renewer().isPresent()) {
+                    var _ = exchangeIfKnown("renewer " + keep.renewer().get().hex());
+                }
+                var _ = exchangeIfKnown("since " + keep.since().toEpochMilli());
+                yield "keep " + keep.namespace() + " " + keep.key().hex() + " "
+                        + keep.lifetime().toSeconds();
+            }
         };
         begun = exchange(request, Optional.empty());
+        if (purpose.isRepeat()) {
+            var _ = exchangeIfKnown("ample");
+        }
         return parse(begun);
+    }
+
+    /** Lets the unused snapshots of older pulls give way to a reservation. Ask again until it returns true. */
+    public boolean evictFor(long bytes) throws IOException {
+        return value("evict " + bytes).map(Boolean::parseBoolean).orElse(true);
+    }
+
+    /** Writes the snapshots that exist to disk. Ask again until it returns true. */
+    public boolean sync() throws IOException {
+        return value("sync").map(Boolean::parseBoolean).orElse(true);
+    }
+
+    /** Lists the leases of {@link Purpose.Keep}. Empty if the unpacker is too old for that, and for {@link #exists}. */
+    public Optional<List<KeptLease>> leases(String namespace) throws IOException {
+        Optional<Long> count = number("leases " + namespace);
+        List<KeptLease> leases = new ArrayList<>();
+        for (long i = 0; i < count.orElse(0L); i++) {
+            leases.add(KeptLease.parse(exchange("lease " + i, Optional.empty()).replaceFirst("^ok ", "")));
+        }
+        return count.map(_ -> leases);
+    }
+
+    public boolean exists(String namespace, Digest snapshot) throws IOException {
+        return value("exists " + namespace + " " + snapshot.hex())
+                .map(Boolean::parseBoolean)
+                .orElse(false);
+    }
+
+    /** The free share of containerd's file system; 0 if it is unknown. */
+    public long freePercent() throws IOException {
+        return number("free").orElse(0L);
+    }
+
+    /** The space that kubelet could free by removing images; 0 if it is little or unknown. */
+    public long unusedImageBytes() throws IOException {
+        return number("unused").orElse(0L);
+    }
+
+    private Optional<Long> number(String request) throws IOException {
+        return value(request).map(Longs::tryParse);
+    }
+
+    /** Asks for one word. Empty from an unpacker of 0.5.0 or earlier, which has not been restarted yet. */
+    private Optional<String> value(String request) throws IOException {
+        try {
+            String answer = exchange(request, Optional.empty()).replaceFirst("^ok ", "");
+            if (answer.contains(" ")) {
+                throw new IOException(parse(answer)
+                        .declined()
+                        .map(UnpackState.Decline::detail)
+                        .orElse(answer));
+            }
+            return Optional.of(answer);
+        } catch (HelperClient.Refused e) {
+            return Optional.empty();
+        }
     }
 
     /** Claims the missing snapshots. Returns empty while another pull is making the lowest of them. */
@@ -133,7 +218,7 @@ public final class UnpackerClient implements AutoCloseable {
         return parse(exchange(request, file));
     }
 
-    /** An unpacker of 0.3.0, which has not been restarted yet, refuses these requests. Its first answer then stands. */
+    /** An older unpacker, which has not been restarted yet, refuses these requests. Its first answer then stands. */
     private String exchangeIfKnown(String request) throws IOException {
         try {
             return exchange(request, Optional.empty());

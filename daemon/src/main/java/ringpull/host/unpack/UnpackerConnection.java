@@ -44,13 +44,20 @@ final class UnpackerConnection implements AutoCloseable {
     private final Staging staging;
     private final Leases leases;
     private final Claims claims;
+    private final LeaseEviction eviction;
     private final List<Digest> diffIds = new ArrayList<>();
     private @Nullable Snapshotter containerd;
     private @Nullable Lease lease;
     private @Nullable Lease kept;
     private @Nullable ImageCommit image;
+    private boolean isHeldPull;
+    private Optional<Digest> renewer = Optional.empty();
+    private Instant since = Instant.now();
+    private List<KeptLease> listed = List.of();
 
-    UnpackerConnection(UnpackerServer.Settings settings, Staging staging, Leases leases, Claims claims) {
+    UnpackerConnection(
+            UnpackerServer.Settings settings, Staging staging, Leases leases, Claims claims, LeaseEviction eviction) {
+        this.eviction = eviction;
         this.settings = settings;
         this.staging = staging;
         this.leases = leases;
@@ -68,8 +75,9 @@ final class UnpackerConnection implements AutoCloseable {
             if (form.equals("extraction 1")) {
                 return image().extraction(Integer.parseInt(words[1]));
             }
-            if (form.equals("device 0")) {
-                return new Message("ok " + image().device(), Optional.empty());
+            Optional<Object> value = value(form, words);
+            if (value.isPresent()) {
+                return new Message("ok " + value.get(), Optional.empty());
             }
             if (form.equals("claim 0")) {
                 return image().claim()
@@ -91,6 +99,33 @@ final class UnpackerConnection implements AutoCloseable {
         }
     }
 
+    /** Answers the requests whose result is a value, and not a state. Returns empty for the others. */
+    private Optional<Object> value(String form, String[] words) throws IOException {
+        return Optional.ofNullable(
+                switch (form) {
+                    case "device 0" -> image().device();
+                    case "sync 0" -> image().sync();
+                    case "evict 1" ->
+                        eviction.makeSpace(containerd(), image(), Long.parseLong(words[1]), since, kept != null);
+                    case "exists 2" -> containerd().exists(namespace(words[1]), digest(words[2]));
+                    case "unused 0" -> eviction.unusedImageBytes(containerd(), Files.getFileStore(root()));
+                    case "free 0" -> {
+                        FileStore disk = Files.getFileStore(root());
+                        yield 100 * disk.getUsableSpace() / Math.max(1, disk.getTotalSpace());
+                    }
+                    case "leases 1" -> {
+                        listed = Leases.kept(containerd(), namespace(words[1]));
+                        yield listed.size();
+                    }
+                    case "lease 1" -> {
+                        int index = Integer.parseInt(words[1]);
+                        require(index >= 0 && index < listed.size(), "no such lease was listed");
+                        yield listed.get(index).line();
+                    }
+                    default -> null;
+                });
+    }
+
     private static Message reply(UnpackState state) {
         return new Message("ok " + state.line(), Optional.empty());
     }
@@ -107,7 +142,11 @@ final class UnpackerConnection implements AutoCloseable {
                 require(lease == null && diffIds.size() < UnpackerClient.LAYERS_MAX, "too many layers, or too late");
                 diffIds.add(digest(words[1]));
             }
+            case "renewer 1" -> renewer = Optional.of(digest(words[1]));
+            case "since 1" -> since = Instant.ofEpochMilli(Long.parseLong(words[1]));
+            case "ample 0" -> image().requireAmpleSpace();
             case "pull 1" -> {
+                isHeldPull = true;
                 return pull(digest(words[1]));
             }
             case "import 2" -> {
@@ -129,7 +168,7 @@ final class UnpackerConnection implements AutoCloseable {
                 return image().reserve(Long.parseLong(words[1])) ? ACCEPTED : refuse(Outcome.NO_SPACE, "not reserved");
             }
             case "start 0" -> {
-                return image().start();
+                return image().start(!isHeldPull || settings.syncs().getAsBoolean());
             }
             case "state 0" -> {
                 return image().awaitChange();
@@ -168,25 +207,21 @@ final class UnpackerConnection implements AutoCloseable {
         if (state.declined().isPresent()) {
             return state;
         }
-        if (image().isFull()) {
+        // A new lease would be released at once. If layers are missing, their reservation decides.
+        if (state.snapshots() == diffIds.size()
+                && image().isFull()
+                && containerd().leases(namespace).stream().map(Leases::key).noneMatch(Optional.of(key)::equals)) {
             return refuse(Outcome.NO_SPACE, "containerd's file system is nearly full");
         }
-        kept = leases.forKey(containerd(), namespace, key, lifetime, image().top());
+        kept = leases.forKey(containerd(), namespace, key, lifetime, renewer, image());
         return state;
     }
 
-    /** Also releases the kept images when the disk is nearly full, because kubelet could not free their space. */
+    /** Also releases kept images when the disk is nearly full. */
     private void probe() throws IOException {
         Path root = root();
         var _ = staging.in(root);
-        FileStore disk = Files.getFileStore(root);
-        if (disk.getUsableSpace() <= settings.freeBytesMin(disk)
-                && !settings.keepNamespace().isEmpty()) {
-            int released = leases.releaseKeys(containerd(), settings.keepNamespace());
-            if (released > 0) {
-                log.warn("containerd's file system is nearly full: released the snapshots of {} images", released);
-            }
-        }
+        eviction.relieve(containerd(), Files.getFileStore(root));
     }
 
     /** A runtime with another snapshotter unpacks from the content store, which would lack the layers. */
@@ -256,6 +291,9 @@ final class UnpackerConnection implements AutoCloseable {
                     if (lease != null) {
                         leases.finish(open, lease);
                     }
+                }
+                if (kept != null && lease != null) {
+                    open.delete(lease); // at once, so that the snapshots can give way to the next image
                 }
             } catch (IOException e) {
                 log.warn("a lease stays until it expires: {}", e.getMessage());

@@ -34,6 +34,7 @@ public final class UnpackerServer implements AutoCloseable {
     private final Staging staging = new Staging();
     private final Leases leases = new Leases();
     private final Claims claims = new Claims();
+    private final LeaseEviction eviction;
     private final Periodic cleaning = Periodic.platform("leases");
     private final UnixServer server;
 
@@ -41,7 +42,7 @@ public final class UnpackerServer implements AutoCloseable {
      * @param containerd containerd's socket
      * @param freeShare the share of the file system's bytes that must stay free
      * @param keepNamespace the namespace in which snapshots may be kept without an image
-     * @param syncs whether a layer must be on disk before it is committed
+     * @param syncs whether a layer of containerd's own pull must be on disk before it is committed
      * @param otherSnapshotter returns the key with which one of containerd's runtimes uses another snapshotter
      */
     public record Settings(
@@ -53,11 +54,17 @@ public final class UnpackerServer implements AutoCloseable {
         long freeBytesMin(FileStore disk) throws IOException {
             return (long) (disk.getTotalSpace() * freeShare);
         }
+
+        /** By default 21 %. kubelet collects images until 20 % are free, so what it frees is not filled again with released images. */
+        long ampleBytes(FileStore disk) throws IOException {
+            return freeBytesMin(disk) + disk.getTotalSpace() / 20;
+        }
     }
 
     private UnpackerServer(Path socket, DaemonSocket listening, Settings settings) {
         this.socket = socket;
         this.settings = settings;
+        this.eviction = new LeaseEviction(settings);
         this.server = new UnixServer(
                 listening.listener(), "unpacker", CONNECTIONS_MAX, listening::mayConnect, this::serve, STOP_WAIT_MAX);
     }
@@ -97,7 +104,7 @@ public final class UnpackerServer implements AutoCloseable {
 
     private void serve(UnixSocket connection) throws IOException {
         connection.timeout(SILENCE_MAX);
-        try (UnpackerConnection conversation = new UnpackerConnection(settings, staging, leases, claims)) {
+        try (UnpackerConnection conversation = new UnpackerConnection(settings, staging, leases, claims, eviction)) {
             while (true) {
                 try (UnixSocket.Message answer = conversation.answer(connection.receive())) {
                     connection.send(answer.text(), answer.file());

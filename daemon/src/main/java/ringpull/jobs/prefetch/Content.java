@@ -88,8 +88,12 @@ record Content(
 
     /** A name cannot be resolved. The message includes advice. */
     static final class Unknown extends Exception {
-        Unknown(String why) {
+        /** Whether the login or the name is no longer valid. Some origins answer an expired login with 404. */
+        final boolean isRefusal;
+
+        Unknown(String why, boolean isRefusal) {
             super(why);
+            this.isRefusal = isRefusal;
         }
     }
 
@@ -116,7 +120,9 @@ record Content(
                     break; // only manifests have platforms
                 }
             } catch (ImageFailed e) {
-                throw new Unknown((reference instanceof Reference.Image ? secret.explain(e) : e).messageFor(name));
+                throw new Unknown(
+                        (reference instanceof Reference.Image ? secret.explain(e) : e).messageFor(name),
+                        e.reason() == Reason.DENIED || e.reason() == Reason.NOT_FOUND);
             }
         }
         return Objects.requireNonNull(all);
@@ -150,7 +156,7 @@ record Content(
                     ? HubToken.read(settings.tokenFile().get())
                     : "";
         } catch (IOException e) {
-            throw new Unknown("[prefetch] token_file: " + e.getMessage());
+            throw new Unknown("[prefetch] token_file: " + e.getMessage(), true);
         }
     }
 

@@ -4,9 +4,11 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.time.InstantSource;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -20,7 +22,6 @@ import ringpull.catalog.image.PartProgress;
 import ringpull.catalog.resolve.Catalog;
 import ringpull.core.blob.BlobFile;
 import ringpull.core.blob.Digest;
-import ringpull.core.blob.ImageName;
 import ringpull.core.blob.Reference;
 import ringpull.core.config.PrefetchConfig;
 import ringpull.core.files.FileProblem;
@@ -60,10 +61,12 @@ public final class Prefetch implements AutoCloseable {
     private final BlobStore store;
     private final Place place;
     private final Turn turn;
-    private final Snapshots snapshots;
     private final InstantSource clock;
     private final Map<String, Content> contents = new ConcurrentHashMap<>();
     private final Map<String, String> failures = new ConcurrentHashMap<>();
+
+    /** Why the origin has refused the last check of each name. An outage changes nothing here. */
+    private final Map<String, String> refusals = new ConcurrentHashMap<>();
 
     private final Job job = new Job("prefetch");
     private final Thread thread = Thread.ofVirtual().name("prefetch").unstarted(this::run);
@@ -76,7 +79,6 @@ public final class Prefetch implements AutoCloseable {
             BlobStore store,
             Place place,
             Turn turn,
-            Snapshots snapshots,
             InstantSource clock) {
         this.settings = settings;
         this.names = settings.lists().names();
@@ -85,7 +87,6 @@ public final class Prefetch implements AutoCloseable {
         this.store = store;
         this.place = place;
         this.turn = turn;
-        this.snapshots = snapshots;
         this.clock = clock;
     }
 
@@ -102,7 +103,6 @@ public final class Prefetch implements AutoCloseable {
             Place place,
             Background background,
             BooleanSupplier busy,
-            Snapshots snapshots,
             InstantSource clock) {
         return new Prefetch(
                         settings,
@@ -111,7 +111,6 @@ public final class Prefetch implements AutoCloseable {
                         store,
                         place,
                         new Turn(settings, place, background, busy, clock),
-                        snapshots,
                         clock)
                 .begin();
     }
@@ -119,6 +118,9 @@ public final class Prefetch implements AutoCloseable {
     private Prefetch begin() {
         if (!settings.isPartial()) {
             unpin(entry -> !names.contains(entry));
+        }
+        if (!settings.unpack()) {
+            store.pins().of(PinOwner.Kind.PREFETCH).forEach(pin -> setUnpack(pin.key(), Optional.empty()));
         }
         if (!names.isEmpty()) {
             thread.start();
@@ -133,12 +135,7 @@ public final class Prefetch implements AutoCloseable {
     /** Closes this job, and returns one with other settings. A running download continues. */
     public Prefetch restartWith(PrefetchConfig others) {
         close();
-        Prefetch next = new Prefetch(others, images, catalog, store, place, turn.with(others), snapshots, clock);
-        if (settings.unpack() && !others.unpack()) {
-            names.stream()
-                    .filter(name -> Reference.parseName(name) instanceof Reference.Image)
-                    .forEach(snapshots::release);
-        }
+        Prefetch next = new Prefetch(others, images, catalog, store, place, turn.with(others), clock);
         if (others.platforms().equals(settings.platforms()) && others.files().equals(settings.files())) {
             next.contents.putAll(contents); // otherwise the node's labels would be missing until the names are resolved
         }
@@ -194,15 +191,16 @@ public final class Prefetch implements AutoCloseable {
             try {
                 content = Content.of(name, earlier, settings, catalog);
             } catch (Content.Unknown e) {
-                if (failures.put(name, String.valueOf(e.getMessage())) == null && isHere(name)) {
+                if (failures.put(name, String.valueOf(e.getMessage())) == null && isHere(name) && !e.isRefusal) {
                     log.warn("[prefetch] {} stays at its stored version: {}", name, e.getMessage());
                 }
-                if (earlier.isPresent() && isHere(name) && !isForOthers(name)) {
-                    var _ = unpack(name, earlier.get()); // renews the lease
+                if (e.isRefusal) {
+                    refusals.put(name, String.valueOf(e.getMessage()));
                 }
                 again = true;
                 continue;
             }
+            refusals.remove(name);
             contents.put(name, content);
             if (leavesToOthers(name)) {
                 continue;
@@ -238,6 +236,7 @@ public final class Prefetch implements AutoCloseable {
                 PinOwner owner = store.pinOwner()) {
             owner.exempt();
             BucketFolder folder = new BucketFolder(S3Listing.of(name, settings.files(), session), catalog);
+            refusals.remove(name);
             Content content = contents.get(name);
             if (content == null || !content.version().equals(folder.version()) || !isHere(name)) {
                 contents.remove(name);
@@ -251,6 +250,9 @@ public final class Prefetch implements AutoCloseable {
             failures.remove(name);
             return true;
         } catch (IOException | StoreFull | IllegalArgumentException e) {
+            if (S3Listing.isRefusal(e)) {
+                refusals.put(name, String.valueOf(e.getMessage()));
+            }
             failures.put(name, String.valueOf(e.getMessage()));
             return false;
         }
@@ -290,7 +292,6 @@ public final class Prefetch implements AutoCloseable {
             try {
                 if (entries.test(pin.key())) {
                     store.pins().release(pin);
-                    snapshots.release(pin.key());
                 }
             } catch (IOException e) {
                 log.warn("[prefetch] cannot unpin {}: {}", pin.key(), e.toString());
@@ -337,17 +338,22 @@ public final class Prefetch implements AutoCloseable {
         return true;
     }
 
-    /** Returns false if a retry may help. The snapshots outlast one pass that fails. */
-    private boolean unpack(String name, Content content) throws InterruptedException {
-        if (!settings.unpack() || !(Reference.parseName(name) instanceof Reference.Image image)) {
+    /** Asks for the snapshots of a complete version, in place of the previous one's. Returns false if a retry may help. */
+    private boolean unpack(String name, Content content) {
+        if (!settings.unpack() || !(Reference.parseName(name) instanceof Reference.Image)) {
             return true;
         }
-        ImageName version = new ImageName(image.name().source(), content.version());
-        return snapshots.keep(
-                name,
-                version,
-                content.named(clock.instant()).privateDigests(),
-                settings.every().multipliedBy(2));
+        Set<Digest> granted = content.named(clock.instant()).privateDigests();
+        return setUnpack(name, Optional.of(new Pins.Unpack(content.version(), granted)));
+    }
+
+    private boolean setUnpack(String name, Optional<Pins.Unpack> wish) {
+        try {
+            return store.pins().setUnpack(PinOwner.Kind.PREFETCH, name, wish);
+        } catch (IOException e) {
+            log.warn("[prefetch] cannot save whether {} is to be unpacked: {}", name, e.toString());
+            return false;
+        }
     }
 
     /** Unlike a lookup, this notices a file that was deleted. */
@@ -402,11 +408,19 @@ public final class Prefetch implements AutoCloseable {
 
     /** Failures that need the operator's action. */
     public List<Problem> problems() {
-        return state().stream()
-                .filter(item -> item.state() == Prefetched.State.FAILED)
-                .map(item -> new Problem(
-                        "prefetch-missing", item.name(), "[prefetch] " + item.name() + " is not here: " + item.note()))
-                .toList();
+        List<Problem> problems = new ArrayList<>();
+        for (Prefetched item : state()) {
+            String name = item.name();
+            String refusal = refusals.get(name);
+            if (item.state() == Prefetched.State.FAILED) {
+                problems.add(
+                        new Problem("prefetch-missing", name, "[prefetch] " + name + " is not here: " + item.note()));
+            } else if (refusal != null) {
+                problems.add(new Problem(
+                        "prefetch-refused", name, "[prefetch] " + name + " stays at its stored version: " + refusal));
+            }
+        }
+        return problems;
     }
 
     @Override

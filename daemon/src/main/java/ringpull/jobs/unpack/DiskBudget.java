@@ -99,7 +99,7 @@ final class DiskBudget {
         return reserve(files[layer] + Arrays.stream(downloads).sum());
     }
 
-    private long neededBytes() {
+    long neededBytes() {
         return Arrays.stream(files).sum() + Arrays.stream(downloads).sum();
     }
 
@@ -127,7 +127,6 @@ final class DiskBudget {
         return new Decline(
                 Outcome.NO_SPACE,
                 "about " + Quantities.bytes(neededBytes())
-                        + " are needed on containerd's file system: free disk space, or lower the unpacker's"
-                        + " --min-free");
+                        + " are needed on containerd's file system, beyond the unpacker's --min-free");
     }
 }

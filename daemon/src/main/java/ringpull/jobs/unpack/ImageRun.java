@@ -34,7 +34,7 @@ import ringpull.jobs.unpack.LayerDownloads.Result.Stored;
  */
 final class ImageRun implements AutoCloseable {
     private static final FoldedLog log = FoldedLog.of(ImageRun.class);
-    private static final Duration CLAIM_INTERVAL = Duration.ofMillis(200);
+    private static final Duration POLL_INTERVAL = Duration.ofMillis(200);
 
     private static final Decline SMALL = new Decline(Outcome.SMALL, "less than [unpack] min_size is missing");
 
@@ -160,6 +160,13 @@ final class ImageRun implements AutoCloseable {
         if (state.declined().isEmpty()) {
             state = awaitOtherPulls(unpacker, purpose);
         }
+        if (state.snapshots() == diffIds.size()
+                && !(purpose instanceof UnpackerClient.Purpose.Pull)
+                && !purpose.isRepeat()) {
+            while (!unpacker.sync()) {
+                advance();
+            }
+        }
         present = Math.clamp(state.snapshots(), 0, diffIds.size());
         snapshots = present;
         advance();
@@ -173,7 +180,10 @@ final class ImageRun implements AutoCloseable {
         DiskBudget disk =
                 new DiskBudget(unpacker, services.store(), image.layers().subList(0, end), present);
         if (!disk.makeSpace()) {
-            return Optional.of(disk.refusal());
+            evictOlderPulls(unpacker, disk);
+            if (!disk.makeSpace()) {
+                return Optional.of(disk.refusal());
+            }
         }
         state = unpacker.start();
         if (state.declined().isPresent()) {
@@ -202,6 +212,13 @@ final class ImageRun implements AutoCloseable {
         return state.declined().or(() -> Optional.ofNullable(notPassed.get(snapshots)));
     }
 
+    private void evictOlderPulls(UnpackerClient unpacker, DiskBudget disk) throws IOException, InterruptedException {
+        while (!unpacker.evictFor(disk.neededBytes())) {
+            Thread.sleep(POLL_INTERVAL);
+            advance();
+        }
+    }
+
     /** Returns when the layers that this image shares with earlier pulls have snapshots, or those pulls have ended. */
     private UnpackState awaitOtherPulls(UnpackerClient unpacker, UnpackerClient.Purpose purpose)
             throws IOException, InterruptedException {
@@ -215,7 +232,7 @@ final class ImageRun implements AutoCloseable {
                 return UnpackState.refused(new Decline(
                         Outcome.BUSY, "another pull is unpacking its layers, and needs a download slot of containerd"));
             }
-            Thread.sleep(CLAIM_INTERVAL);
+            Thread.sleep(POLL_INTERVAL);
             advance();
             claimed = unpacker.claim();
         }
@@ -258,9 +275,12 @@ final class ImageRun implements AutoCloseable {
     }
 
     /** If the layers turn out too large together, they are passed one by one, so that each that is written is also committed. */
-    private void passWaiting(UnpackerClient unpacker, DiskBudget disk) throws IOException {
+    private void passWaiting(UnpackerClient unpacker, DiskBudget disk) throws IOException, InterruptedException {
         while (!waiting.isEmpty() && notPassed.floorKey(waiting.firstKey()) == null) {
             int layer = waiting.firstKey();
+            if (layer == snapshots && !disk.reserveAll()) {
+                evictOlderPulls(unpacker, disk);
+            }
             if (disk.reserveAll() || (layer == snapshots && disk.reserveOnly(layer))) {
                 pass(unpacker, layer, waiting.pollFirstEntry().getValue());
             } else if (layer == snapshots) {

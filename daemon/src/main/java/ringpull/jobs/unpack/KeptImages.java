@@ -1,25 +1,28 @@
 package ringpull.jobs.unpack;
 
-import java.time.Duration;
+import java.io.IOException;
+import java.time.Instant;
+import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Supplier;
 import ringpull.catalog.image.ImageFailed;
 import ringpull.core.blob.Digest;
-import ringpull.core.blob.ImageName;
-import ringpull.core.limits.Timeouts;
-import ringpull.core.limits.Wait;
+import ringpull.core.config.PrefetchConfig;
+import ringpull.core.files.FileProblem;
+import ringpull.core.limits.Background;
+import ringpull.core.text.Problem;
 import ringpull.host.unpack.Outcome;
 import ringpull.host.unpack.UnpackState.Decline;
 import ringpull.store.NamedContent;
+import ringpull.store.PinOwner;
+import ringpull.store.Pins;
+import ringpull.v1.ListEntry;
 
-/**
- * Carries out {@code --unpack} of {@code pull} and {@code pin} on this node. The only state is a lease in containerd. Each command has
- * its own, so that a pull does not shorten the lease of a pin.
- */
-public record KeptImages(Unpacking unpacking, String namespace, Timeouts timeouts) {
-    private static final Duration AFTER_PULL = Duration.ofDays(3);
-    private static final Duration AFTER_PIN = Duration.ofDays(90);
-    private static final Duration RETRY_PAUSE = Duration.ofSeconds(3);
+/** The images that are unpacked in advance, as commands see them. {@link UnpackLoop} does the work. Thread-safe. */
+public final class KeptImages implements AutoCloseable {
+    private final Unpacking unpacking;
+    private final UnpackLoop loop;
 
     /** An image is not completely unpacked. The message has the cause and the fix. */
     public static final class NotUnpacked extends Exception {
@@ -28,79 +31,99 @@ public record KeptImages(Unpacking unpacking, String namespace, Timeouts timeout
         }
     }
 
+    public KeptImages(Unpacking unpacking, String namespace, Supplier<PrefetchConfig> prefetch, Background background) {
+        this.unpacking = unpacking;
+        loop = new UnpackLoop(unpacking, namespace, prefetch, background);
+        loop.start();
+    }
+
     /** Throws if this node can unpack no image. */
     public void check() throws NotUnpacked, InterruptedException {
         Optional<Decline> trouble = unpacking.trouble();
+        loop.wake(); // a probe may release leases
         if (trouble.isPresent()) {
-            throw new NotUnpacked(explain(trouble.get()));
+            throw new NotUnpacked(unpacking.explain(trouble.get()));
         }
     }
 
     /**
-     * Unpacks an image whose download has just succeeded. Waits for an unpacker that is busy or restarting.
+     * Unpacks an image whose download has just succeeded. A pin keeps the wish even if that fails.
      *
      * @param granted the digests that the registry has granted to the login of that download
+     * @param since when the command began to unpack its first image, by the host's clock
      * @return the number of its layers; 0 for an artifact
      */
-    public int keep(String name, String version, Set<Digest> granted, boolean isPinned)
+    public int keep(String name, String version, Set<Digest> granted, boolean isPinned, Instant since)
             throws NotUnpacked, InterruptedException {
-        ImageName tagged = ImageName.parse(name);
-        ImageName image = new ImageName(tagged.source(), version);
-        String key = key(tagged.recordedName(), version, isPinned);
-        boolean wasOn = unpacking.isOn(); // its socket may be missing while it restarts
-        Optional<Long> firstDeclineNanos = Optional.empty();
-        while (true) {
-            ImageRun.Result result;
-            try {
-                result = unpacking.lease(key, image, granted, namespace, isPinned ? AFTER_PIN : AFTER_PULL);
-            } catch (ImageFailed e) {
-                throw new NotUnpacked(name + " is stored, but not unpacked: " + e.getMessage());
+        WantedImage image = new WantedImage(
+                LeaseKeys.ofCommand(name, version, isPinned),
+                name,
+                new Pins.Unpack(version, granted),
+                isPinned ? PinOwner.Kind.OPERATOR : PinOwner.Kind.COMMAND);
+        String failed = name + " is stored, but not unpacked: ";
+        try {
+            image.stored = StoredImage.read(unpacking.services, name, image.wish);
+            if (image.stored.isEmpty()) {
+                return 0;
             }
-            if (result.declined().isEmpty()) {
-                return result.snapshots();
+            Optional<Decline> failure = loop.await(new WaitingCommand(image, since, unpacking.isOn()));
+            if (failure.isPresent()) {
+                throw new NotUnpacked(failed + failure.get().detail());
             }
-            Decline why = result.declined().get();
-            long now = timeouts.clock().getAsLong();
-            firstDeclineNanos = Optional.of(firstDeclineNanos.orElse(now));
-            if (!wasOn || now - firstDeclineNanos.get() >= patienceNanos(why.outcome())) {
-                throw new NotUnpacked(name + " is stored, but not unpacked: " + explain(why));
-            }
-            Thread.sleep(RETRY_PAUSE);
+            return image.stored.get().diffIds().size();
+        } catch (ImageFailed e) {
+            throw new NotUnpacked(failed + e.getMessage());
+        } catch (IOException e) {
+            throw new NotUnpacked(failed + "its pin cannot be saved (" + FileProblem.describe(e) + "): check the disk");
         }
-    }
-
-    private long patienceNanos(Outcome outcome) {
-        return switch (outcome) {
-            case BUSY -> timeouts.nanos(Wait.UNPACK_STALL);
-            case UNAVAILABLE -> timeouts.nanos(Wait.UNPACK_RESTART);
-            default -> 0;
-        };
-    }
-
-    private String explain(Decline why) {
-        if (!unpacking.isOn()) {
-            return "the node has no unpacker running: start it there with ringpull setup containerd --unpack, or the"
-                    + " chart's value containerd.unpack";
-        }
-        String fix = switch (why.outcome()) {
-            case NO_SPACE -> "free space on containerd's disk, or lower the unpacker's --min-free";
-            case BUSY, CANCELLED, NOT_DOWNLOADED -> "run the command again";
-            case UNAVAILABLE, FAILED, STALLED -> "check the logs of the unpacker and containerd";
-            case MALFORMED, MISMATCH -> "build the image again, because containerd refuses it too";
-            default -> "leave out --unpack, and containerd unpacks the rest at the first start";
-        };
-        return why.detail() + " (" + why.outcome() + "): " + fix;
     }
 
     /** Lets containerd delete the snapshots, unless an image uses them. Does not block. */
     public void release(NamedContent content) {
         if (content.kind() == NamedContent.Kind.IMAGE) {
-            unpacking.release(key(content.name(), content.version(), true), namespace);
-            unpacking.release(key(content.name(), content.version(), false), namespace);
+            loop.release(LeaseKeys.ofCommand(content.name(), content.version(), true));
+            loop.release(LeaseKeys.ofCommand(content.name(), content.version(), false));
         }
     }
 
-    private static String key(String name, String version, boolean isPinned) {
-        return (isPinned ? "pin " : "pull ") + name + " " + version;
+    /** Adds the state of the last pass to a row of {@code ls}. */
+    public ListEntry.Builder describe(ListEntry.Builder row) {
+        if (!row.getKind().equals(NamedContent.Kind.IMAGE.toString())) {
+            return row;
+        }
+        List<WantedImage> wanted = loop.pinned().stream()
+                .filter(image ->
+                        image.name.equals(row.getName()) && image.wish.version().equals(row.getVersion()))
+                .toList();
+        if (wanted.stream().anyMatch(image -> image.isUnpacked)
+                || loop.isComplete(LeaseKeys.ofCommand(row.getName(), row.getVersion(), false))) {
+            return row.setUnpackedNodes(1);
+        }
+        return row.setNotUnpackedNodes(
+                wanted.stream().anyMatch(image -> image.whyCold().isPresent()) ? 1 : 0);
+    }
+
+    /** The pinned images that should be unpacked, and cannot be. */
+    public List<Problem> problems() {
+        return loop.pinned().stream()
+                .flatMap(image -> image.whyCold().map(why -> problem(image, why)).stream())
+                .toList();
+    }
+
+    private static Problem problem(WantedImage image, Decline why) {
+        boolean isPrefetched = image.owner == PinOwner.Kind.PREFETCH;
+        String next = why.outcome() == Outcome.NO_SPACE
+                ? "It is unpacked when 5 % of the disk would stay free beyond --min-free"
+                : "The daemon retries until " + (isPrefetched ? "it leaves the list" : "you unpin it");
+        return new Problem(
+                "pin-not-unpacked",
+                image.name,
+                (isPrefetched ? "[prefetch] " : "the pinned ") + image.name + " is not unpacked: " + why.detail() + ". "
+                        + next);
+    }
+
+    @Override
+    public void close() {
+        loop.close();
     }
 }

@@ -15,9 +15,11 @@ import ringpull.core.manifest.ImagePart;
 import ringpull.core.manifest.Platform;
 import ringpull.fetch.Blobs;
 import ringpull.fetch.Delivery;
+import ringpull.host.unpack.ChainIds;
 import ringpull.store.BlobSummary;
 import ringpull.store.FileBlobStore;
 import ringpull.store.NamedContent;
+import ringpull.store.Pins;
 
 /**
  * An image for this node's platform, read from the store. A manifest can name another tenant's blob, so a private copy is
@@ -54,6 +56,17 @@ record StoredImage(ImageLayers layers, List<Digest> diffIds) {
                 .orElseThrow(() -> new ImageFailed(
                         Reason.NO_PLATFORM, "its config does not describe an image for " + Platform.host()));
         return Optional.of(new StoredImage(layers.withGranted(granted), diffIds));
+    }
+
+    /** Reads one version of a recorded name. */
+    static Optional<StoredImage> read(Unpacking.Services services, String name, Pins.Unpack wish)
+            throws ImageFailed, InterruptedException {
+        return read(services, new ImageName(ImageName.parse(name).source(), wish.version()), wish.granted());
+    }
+
+    /** The snapshot of the last layer. */
+    Digest top() {
+        return ChainIds.of(diffIds).getLast();
     }
 
     /** Returns the internal name if the store has only a private copy of the blob, and otherwise the digest. */

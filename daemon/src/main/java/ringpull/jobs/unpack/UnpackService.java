@@ -3,6 +3,7 @@ package ringpull.jobs.unpack;
 import io.grpc.Context;
 import io.grpc.Status;
 import io.grpc.stub.StreamObserver;
+import java.time.Instant;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.Collectors;
@@ -47,7 +48,8 @@ public final class UnpackService extends UnpackGrpc.UnpackImplBase {
                         request.getName(),
                         request.getVersion(),
                         digests(request.getGrantedList()),
-                        request.getIsPinned()));
+                        request.getIsPinned(),
+                        request.getSinceMs() == 0 ? Instant.now() : Instant.ofEpochMilli(request.getSinceMs())));
             } catch (KeptImages.NotUnpacked e) {
                 result.setDeclined(e.getMessage());
             }

@@ -2,21 +2,12 @@ package ringpull.jobs.unpack;
 
 import java.io.IOException;
 import java.nio.ByteBuffer;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Executor;
-import java.util.concurrent.LinkedBlockingQueue;
-import java.util.concurrent.ThreadPoolExecutor;
-import java.util.concurrent.TimeUnit;
-import java.util.function.BooleanSupplier;
+import java.util.concurrent.FutureTask;
 import ringpull.catalog.grant.PrivateImages;
 import ringpull.catalog.image.ImageFailed;
 import ringpull.catalog.image.Images;
@@ -24,9 +15,6 @@ import ringpull.catalog.signature.ImageSignatures;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.ImageName;
 import ringpull.core.blob.Reason;
-import ringpull.core.limits.Caches;
-import ringpull.core.limits.FoldedLog;
-import ringpull.core.limits.Periodic;
 import ringpull.core.limits.Tasks;
 import ringpull.core.limits.Timeouts;
 import ringpull.core.limits.Wait;
@@ -34,6 +22,7 @@ import ringpull.core.manifest.MalformedManifest;
 import ringpull.core.manifest.ManifestJson;
 import ringpull.core.metrics.Meters;
 import ringpull.core.text.Problem;
+import ringpull.core.text.Quantities;
 import ringpull.core.trace.Journal;
 import ringpull.fetch.Blobs;
 import ringpull.fetch.points.SharedPoints;
@@ -47,29 +36,9 @@ import ringpull.v1.StatusReply;
 import ringpull.v1.UnpackReply;
 
 /** Makes containerd's snapshots through the unpacker. It is switched on while the unpacker's socket exists. Thread-safe. */
-public final class Unpacking implements AutoCloseable {
-    private static final FoldedLog log = FoldedLog.of(Unpacking.class);
-
-    private static final Duration PROBE_INTERVAL = Duration.ofSeconds(30);
-    private static final int UNRELEASED_MAX = 4_096;
-    private static final Set<Outcome> TEMPORARY = Set.of(Outcome.BUSY, Outcome.UNAVAILABLE);
-
-    private final Services services;
-    private final UnpackReport report;
-    private final BooleanSupplier isExpected;
-    private final Periodic probes = Periodic.virtual("unpacker-probe");
-
-    /** The namespace of each entry whose lease the unpacker has yet to release. */
-    private final Map<String, String> unreleased = Caches.map(UNRELEASED_MAX);
-
-    /** One thread, which ends when idle: {@code rm} may release more images than the unpacker has connections. */
-    private final Executor releases = new ThreadPoolExecutor(
-            0,
-            1,
-            1,
-            TimeUnit.SECONDS,
-            new LinkedBlockingQueue<>(),
-            Thread.ofPlatform().daemon().name("unpacker-call").factory());
+public final class Unpacking {
+    final Services services;
+    final UnpackReport report;
 
     /**
      * @param socket the unpacker's socket
@@ -87,12 +56,9 @@ public final class Unpacking implements AutoCloseable {
             SharedPoints points,
             Timeouts timeouts) {}
 
-    /** @param isExpected whether the configuration needs an unpacker, so that its absence is a problem */
-    public Unpacking(Services services, BooleanSupplier isExpected, Journal journal, Meters meters) {
+    public Unpacking(Services services, Journal journal, Meters meters) {
         this.services = services;
-        this.isExpected = isExpected;
         this.report = new UnpackReport(journal, meters);
-        probes.startNow(PROBE_INTERVAL, this::probe);
     }
 
     boolean isOn() {
@@ -103,27 +69,36 @@ public final class Unpacking implements AutoCloseable {
         return new HeldPulls(this, services, report);
     }
 
-    private void probe() throws InterruptedException {
-        releaseLeases();
-        report.probed(isOn() || isExpected.getAsBoolean() ? trouble() : Optional.empty());
-    }
-
     /** Returns why no image can be unpacked now. */
     Optional<Decline> trouble() throws InterruptedException {
-        List<Decline> found = new ArrayList<>();
-        offCarrier(() -> {
-            try (UnpackerClient unpacker = UnpackerClient.connect(services.socket)) {
-                unpacker.probe().ifPresent(found::add);
-            } catch (IOException e) {
-                found.add(new Decline(Outcome.UNAVAILABLE, String.valueOf(e.getMessage())));
-            }
-        });
-        return found.stream().findFirst();
+        try {
+            return ask(UnpackerClient::probe);
+        } catch (IOException e) {
+            return Optional.of(unavailable(e));
+        }
     }
 
-    /** Calls to the unpacker block in native code. */
-    private static void offCarrier(Runnable call) throws InterruptedException {
-        Thread.ofPlatform().daemon().name("unpacker-call").start(call).join();
+    static Decline unavailable(IOException cause) {
+        return new Decline(Outcome.UNAVAILABLE, String.valueOf(cause.getMessage()));
+    }
+
+    interface Conversation<T> {
+        T with(UnpackerClient unpacker) throws IOException, InterruptedException;
+    }
+
+    /** Uses a platform thread, because calls to the unpacker block in native code. */
+    <T> T ask(Conversation<T> conversation) throws IOException, InterruptedException {
+        FutureTask<T> call = new FutureTask<>(() -> {
+            try (UnpackerClient unpacker = UnpackerClient.connect(services.socket)) {
+                return conversation.with(unpacker);
+            }
+        });
+        Thread.ofPlatform().daemon().name("unpacker-call").start(call);
+        try {
+            return Tasks.result(call, Tasks.only(IOException.class));
+        } finally {
+            call.cancel(true);
+        }
     }
 
     /** Empty if the unpacker is switched off. */
@@ -169,65 +144,33 @@ public final class Unpacking implements AutoCloseable {
                 .build();
     }
 
-    /**
-     * Unpacks a stored image, and keeps its snapshots in place of those that were kept for this entry before.
-     *
-     * @param granted the digests whose private copies may be read
-     * @return false if another attempt may unpack more
-     */
-    public boolean keep(String entry, ImageName name, Set<Digest> granted, String namespace, Duration lifetime)
-            throws InterruptedException {
+    /** Adds the fix to the reason why an image was not unpacked in advance. */
+    String explain(Decline why) throws InterruptedException {
+        if (!isOn()) {
+            return "the node has no unpacker running: start it there with ringpull setup containerd --unpack, or the"
+                    + " chart's value containerd.unpack";
+        }
+        String fix = switch (why.outcome()) {
+            case NO_SPACE -> spaceAdvice();
+            case BUSY, CANCELLED, NOT_DOWNLOADED -> "run the command again";
+            case UNAVAILABLE, FAILED, STALLED -> "check the logs of the unpacker and containerd";
+            case MALFORMED, MISMATCH -> "build the image again, because containerd refuses it too";
+            default -> "leave out --unpack, and containerd unpacks the rest at the first start";
+        };
+        return why.detail() + " (" + why.outcome() + "): " + fix;
+    }
+
+    private String spaceAdvice() throws InterruptedException {
+        long unusedBytes;
         try {
-            return lease(entry, name, granted, namespace, lifetime)
-                    .declined()
-                    .filter(why -> TEMPORARY.contains(why.outcome()))
-                    .isEmpty();
-        } catch (ImageFailed e) {
-            log.info("cannot unpack {}: {}", entry, e.getMessage());
-            return true;
+            unusedBytes = ask(UnpackerClient::unusedImageBytes);
+        } catch (IOException e) {
+            unusedBytes = 0;
         }
-    }
-
-    /** Like {@link #keep}. The result for an artifact has no snapshots. */
-    ImageRun.Result lease(String entry, ImageName name, Set<Digest> granted, String namespace, Duration lifetime)
-            throws ImageFailed, InterruptedException {
-        Optional<StoredImage> image = StoredImage.read(services, name, granted);
-        if (image.isEmpty()) {
-            return new ImageRun.Result(0, 0, Optional.empty());
-        }
-        // An earlier release of the same entry must not delete the new lease.
-        unreleased.remove(entry);
-        var _ = Tasks.tryWithin(
-                services.timeouts().of(Wait.UNPACK_STALL), CompletableFuture.supplyAsync(() -> true, releases));
-        return isOn()
-                ? run(image.get(), new Purpose.Keep(namespace, key(entry), lifetime))
-                : new ImageRun.Result(0, 0, Optional.of(new Decline(Outcome.UNAVAILABLE, "no unpacker runs")));
-    }
-
-    /** Lets containerd delete the snapshots of an entry, unless an image uses them. Does not block. */
-    public void release(String entry, String namespace) {
-        unreleased.put(entry, namespace);
-        releaseLeases();
-    }
-
-    private void releaseLeases() {
-        if (isOn() && !unreleased.isEmpty()) {
-            releases.execute(() -> {
-                try (UnpackerClient unpacker = UnpackerClient.connect(services.socket)) {
-                    for (Map.Entry<String, String> lease :
-                            Map.copyOf(unreleased).entrySet()) {
-                        unpacker.release(lease.getValue(), key(lease.getKey()));
-                        unreleased.remove(lease.getKey());
-                    }
-                } catch (IOException e) {
-                    log.info("snapshots are released when the unpacker answers: {}", e.getMessage());
-                }
-            });
-        }
-    }
-
-    private static Digest key(String entry) {
-        return Digest.of(entry.getBytes(StandardCharsets.UTF_8));
+        return unusedBytes == 0
+                ? "free space on containerd's disk, or lower the unpacker's --min-free"
+                : "unused images take " + Quantities.bytes(unusedBytes) + ", so lower kubelet's"
+                        + " imageGCHighThresholdPercent and imageGCLowThresholdPercent, or set imageMaximumGCAge";
     }
 
     static Optional<ManifestJson.Parsed> parse(Digest digest, byte[] manifest) {
@@ -238,7 +181,7 @@ public final class Unpacking implements AutoCloseable {
         }
     }
 
-    private ImageRun.Result run(StoredImage image, Purpose purpose) throws InterruptedException {
+    ImageRun.Result run(StoredImage image, Purpose purpose) throws InterruptedException {
         try (ImageRun run = new ImageRun(
                         services,
                         report,
@@ -253,10 +196,5 @@ public final class Unpacking implements AutoCloseable {
             }
             return result.get();
         }
-    }
-
-    @Override
-    public void close() {
-        probes.close();
     }
 }
