@@ -291,4 +291,16 @@ class KeptUnpackedTest {
             after.kill();
         }
     }
+
+    @Test
+    void anImageThatIsListedUnderATagIsKeptWhicheverWayItIsNamed() throws Exception {
+        SampleImage image = push(1);
+        String tagged = name(image).replace("@", ":deployed@");
+        for (String typed : List.of(tagged, name(image))) {
+            succeed("pin", "--unpack", typed);
+            assertThat(succeed("ls", tagged)).contains(":deployed", "pinned, unpacked");
+            succeed("unpin", typed);
+            node.awaitClean();
+        }
+    }
 }

@@ -69,7 +69,10 @@ final class SnapshotsOption {
             return Optional.empty();
         }
         KeepRequest request = KeepRequest.newBuilder()
-                .setName(name)
+                .setName(
+                        pull.contents().getListedName().isEmpty()
+                                ? name
+                                : pull.contents().getListedName())
                 .setVersion(pull.root())
                 .addAllGranted(granted(pull))
                 .setIsPinned(isPinned)

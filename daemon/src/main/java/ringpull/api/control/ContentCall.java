@@ -162,6 +162,7 @@ final class ContentCall {
             }
         }
         granted.addLayers(artifact, request);
+        contents.setListedName(artifact.recordedName());
         manifests.forEach(part -> allowRead(part, artifact.tenant().isPresent()));
         contents.setUsedLogin(artifact.tenant().isPresent() && !caller.isTenant());
         contents.setRepository(image.name().source().wireName()).setIsContainerImage(image.isRunnable());

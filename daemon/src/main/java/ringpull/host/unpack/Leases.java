@@ -2,7 +2,9 @@ package ringpull.host.unpack;
 
 import java.io.IOException;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -53,14 +55,19 @@ final class Leases {
             Digest key,
             Duration lifetime,
             Optional<Digest> renewer,
+            Instant since,
             ImageCommit image)
             throws IOException {
-        long others = containerd.leases(namespace).stream()
-                .map(lease -> lease.labels().get(KEY))
-                .filter(other -> other != null && !other.equals(key.toString()))
-                .count();
-        if (others >= KEYS_MAX) {
-            throw new IOException("the unpacker keeps at most " + KEYS_MAX + " images: unpin or rm others");
+        List<Lease> others = containerd.leases(namespace).stream()
+                .filter(lease -> key(lease).filter(other -> !other.equals(key)).isPresent())
+                .toList();
+        if (others.size() >= KEYS_MAX) {
+            // The images of one command must not displace each other.
+            containerd.delete(others.stream()
+                    .filter(lease -> isOfPull(lease) && lease.created().isBefore(since))
+                    .min(Comparator.comparing(Lease::created))
+                    .orElseThrow(() ->
+                            new IOException("the unpacker keeps at most " + KEYS_MAX + " images: unpin or rm others")));
         }
         Duration bounded = lifetime.compareTo(KEEP_MAX) < 0 ? lifetime : KEEP_MAX;
         Map<String, String> labels =

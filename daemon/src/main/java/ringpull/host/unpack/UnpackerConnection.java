@@ -213,7 +213,7 @@ final class UnpackerConnection implements AutoCloseable {
                 && containerd().leases(namespace).stream().map(Leases::key).noneMatch(Optional.of(key)::equals)) {
             return refuse(Outcome.NO_SPACE, "containerd's file system is nearly full");
         }
-        kept = leases.forKey(containerd(), namespace, key, lifetime, renewer, image());
+        kept = leases.forKey(containerd(), namespace, key, lifetime, renewer, since, image());
         return state;
     }
 

@@ -2,10 +2,12 @@ package ringpull.jobs.unpack;
 
 import java.io.IOException;
 import java.time.Instant;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import ringpull.catalog.image.ImageFailed;
 import ringpull.core.blob.Digest;
 import ringpull.core.config.PrefetchConfig;
@@ -14,6 +16,7 @@ import ringpull.core.limits.Background;
 import ringpull.core.text.Problem;
 import ringpull.host.unpack.Outcome;
 import ringpull.host.unpack.UnpackState.Decline;
+import ringpull.store.FileBlobStore;
 import ringpull.store.NamedContent;
 import ringpull.store.PinOwner;
 import ringpull.store.Pins;
@@ -55,13 +58,13 @@ public final class KeptImages implements AutoCloseable {
      */
     public int keep(String name, String version, Set<Digest> granted, boolean isPinned, Instant since)
             throws NotUnpacked, InterruptedException {
-        WantedImage image = new WantedImage(
-                LeaseKeys.ofCommand(name, version, isPinned),
-                name,
-                new Pins.Unpack(version, granted),
-                isPinned ? PinOwner.Kind.OPERATOR : PinOwner.Kind.COMMAND);
         String failed = name + " is stored, but not unpacked: ";
         try {
+            WantedImage image = new WantedImage(
+                    LeaseKeys.ofCommand(listed(name, version, isPinned), version, isPinned),
+                    name,
+                    new Pins.Unpack(version, granted),
+                    isPinned ? PinOwner.Kind.OPERATOR : PinOwner.Kind.COMMAND);
             image.stored = StoredImage.read(unpacking.services, name, image.wish);
             if (image.stored.isEmpty()) {
                 return 0;
@@ -76,6 +79,23 @@ public final class KeptImages implements AutoCloseable {
         } catch (IOException e) {
             throw new NotUnpacked(failed + "its pin cannot be saved (" + FileProblem.describe(e) + "): check the disk");
         }
+    }
+
+    /** An image that is pulled by its digest is listed and pinned under its tag, if the node knows that. */
+    private String listed(String name, String version, boolean isPinned) throws IOException {
+        if (!name.contains("@")) {
+            return name;
+        }
+        FileBlobStore store = unpacking.services.store();
+        String tagged = name.substring(0, name.indexOf('@')) + ":";
+        Stream<NamedContent> known = isPinned
+                ? LeaseKeys.ofOperator(store.pins()).values().stream().map(Pins.Pin::content)
+                : store.names().headers().stream();
+        return known.filter(content -> content.version().equals(version))
+                .map(NamedContent::name)
+                .filter(other -> other.equals(name) || other.startsWith(tagged))
+                .max(Comparator.comparing(name::equals))
+                .orElse(name);
     }
 
     /** Lets containerd delete the snapshots, unless an image uses them. Does not block. */

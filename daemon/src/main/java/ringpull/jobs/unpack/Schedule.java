@@ -10,6 +10,9 @@ final class Schedule {
     /** The pause while the unpacker is busy or restarting. */
     static final Duration SOON = Duration.ofSeconds(3);
 
+    /** After so many, the unpacker is not restarting but refuses the image, as it does beyond its limit of leases. */
+    private static final int RESTART_ATTEMPTS = 200;
+
     private static final Duration BACKOFF_MIN = Duration.ofMinutes(5);
 
     /** The unpacker adds two hours to every lease. */
@@ -19,6 +22,7 @@ final class Schedule {
 
     private Optional<Outcome> last = Optional.empty();
     private long endNanos;
+    private long repeats;
     private long backoffNanos;
     private long triedFreePercent;
 
@@ -35,7 +39,8 @@ final class Schedule {
         long retryNanos = Math.min(backoffNanos, renewalNanos);
         long pauseNanos = switch (last.get()) {
             case UNPACKED -> isKept ? renewalNanos : SOON.toNanos();
-            case BUSY, UNAVAILABLE -> SOON.toNanos();
+            case BUSY -> SOON.toNanos();
+            case UNAVAILABLE -> repeats < RESTART_ATTEMPTS ? SOON.toNanos() : BACKOFF_MIN.toNanos();
             case NO_SPACE -> freePercent > triedFreePercent ? 0 : retryNanos;
             default -> retryNanos;
         };
@@ -49,6 +54,7 @@ final class Schedule {
     void ended(long now, Outcome outcome) {
         backoffNanos = Math.clamp(
                 last.equals(Optional.of(outcome)) ? 2 * backoffNanos : 0, BACKOFF_MIN.toNanos(), RENEWAL_MAX.toNanos());
+        repeats = last.equals(Optional.of(outcome)) ? repeats + 1 : 0;
         last = Optional.of(outcome);
         endNanos = now;
     }
