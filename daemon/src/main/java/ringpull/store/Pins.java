@@ -25,7 +25,6 @@ public final class Pins {
     private final Map<String, Held> held = new ConcurrentHashMap<>();
 
     private volatile BiConsumer<Digest, Long> mounted = (_, _) -> {};
-    private volatile Runnable unpackChanged = () -> {};
 
     /** @param key distinguishes the pins of one owner: the content's id, a {@code [prefetch]} entry, or a mount point */
     public record Pin(PinOwner.Kind owner, String key, NamedContent content, Optional<Unpack> unpack) {
@@ -56,7 +55,7 @@ public final class Pins {
 
     private record Held(Pin pin, PinOwner blobs) {}
 
-    /** Is told of each pin that is set, renewed or released, under the lock of all pins. */
+    /** Is told of each pin that is set, changed or released, under the lock of all pins. */
     public interface Listener {
         void changed(Pin pin, boolean isReleased);
     }
@@ -168,14 +167,9 @@ public final class Pins {
             Pin pin = now.pin.with(wish);
             save(pin);
             held.put(pin.id(), new Held(pin, now.blobs));
-            unpackChanged.run();
+            tell(pin, false);
         }
         return now != null;
-    }
-
-    /** Sets the listener that runs when an {@link Unpack} has changed or ended. It must return quickly. */
-    public void onUnpackChange(Runnable listener) {
-        unpackChanged = listener;
     }
 
     /** Sets the listener that receives each blob of a new mount, with its size. It must return quickly. */
@@ -204,7 +198,6 @@ public final class Pins {
         if (released != null) {
             tell(released.pin, true);
             released.blobs.close();
-            released.pin.unpack.ifPresent(_ -> unpackChanged.run());
         }
     }
 

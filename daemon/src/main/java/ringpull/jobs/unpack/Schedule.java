@@ -11,7 +11,7 @@ final class Schedule {
     static final Duration SOON = Duration.ofSeconds(3);
 
     /** After so many, the unpacker is not restarting but refuses the image, as it does beyond its limit of leases. */
-    private static final int RESTART_ATTEMPTS = 200;
+    private static final int RESTART_ATTEMPTS = 60;
 
     private static final Duration BACKOFF_MIN = Duration.ofMinutes(5);
 

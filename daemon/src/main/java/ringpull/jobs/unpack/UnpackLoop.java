@@ -80,7 +80,11 @@ final class UnpackLoop implements AutoCloseable {
     }
 
     void start() {
-        store.pins().onUnpackChange(this::wake);
+        store.pins().listen((pin, _) -> {
+            if (pin.unpack().isPresent() || pinned.containsKey(LeaseKeys.of(pin))) {
+                wake();
+            }
+        });
         passes.startNow(Duration.ofMillis(1), () -> {
             var _ = changes.tryAcquire((commands.isEmpty() ? PERIOD : Schedule.SOON).toNanos(), TimeUnit.NANOSECONDS);
             changes.drainPermits();
