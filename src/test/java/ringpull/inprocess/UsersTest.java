@@ -306,7 +306,7 @@ class UsersTest extends HubRingFixture {
             pull(0, server + "data.bin?signature=secret", "--to=" + temp + "/a");
             LocalNode heir = ring.join(ring.config("heir"));
             heir.ringpull("pause");
-            assertThat(node.run("drain").err()).contains("not saved: " + server + "data.bin");
+            assertThat(node.run("drain").err()).contains("of the cache stay behind");
             heir.ringpull("resume");
             node.ringpull("drain");
             node.ringpull("resume");
