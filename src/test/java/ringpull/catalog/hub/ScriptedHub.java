@@ -126,4 +126,9 @@ public final class ScriptedHub implements Hub {
     public Optional<String> hashedSince(Digest file, long startNanos) {
         return Optional.empty();
     }
+
+    @Override
+    public boolean wasJustWritten(HubPath path) {
+        return real.isPresent() && real.get().wasJustWritten(path);
+    }
 }

@@ -37,7 +37,7 @@ enum Client {
 
     /** @param node empty for a direct run */
     Programs.Outcome run(Model model, Path home, Optional<NodeProcess> node) throws IOException, InterruptedException {
-        URI endpoint = node.map(own -> own.mirror().resolve("/hf")).orElse(model.hub.url());
+        URI endpoint = node.map(NodeProcess::mirror).orElse(model.hub.url());
         Run run = new Run(model.name, home, endpoint);
         String noXet = "HF_HUB_DISABLE_XET=1";
         String xetIfOffered = node.isPresent() ? "HF_HUB_DISABLE_XET=0" : noXet;

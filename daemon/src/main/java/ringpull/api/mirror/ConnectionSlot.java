@@ -67,7 +67,7 @@ final class ConnectionSlot {
         }
         // Malformed or oversized requests pass here, so that they get their own, more specific error.
         if (admitted.loadsModels() && request.decoderResult().isSuccess() && !HubProtocol.handles(request)) {
-            throw Refusal.unsupported("this port serves only model hub clients, under /hf/");
+            throw Refusal.unsupported("this port serves only model hub clients");
         }
     }
 

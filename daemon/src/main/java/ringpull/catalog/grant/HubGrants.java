@@ -147,7 +147,8 @@ public final class HubGrants {
             return continued.get();
         }
         Optional<Given> known = given(path, authorization);
-        if (known.isPresent() && (path.isFixed() || age(known.get()).compareTo(FRESH) < 0)) {
+        if (known.isPresent()
+                && (path.isFixed() || (age(known.get()).compareTo(FRESH) < 0 && !hub.wasJustWritten(path)))) {
             return granted(path, known.get().answer, authorization, Optional.empty());
         }
         if (known.isEmpty() && !forClients.contains(path.folder())) {
@@ -208,7 +209,9 @@ public final class HubGrants {
 
     /** Replaces a failed request with this client's earlier grant, or with the last public answer. */
     private Answer recall(HubRead read, HubFailed failure) throws HubFailed, InterruptedException {
-        if (failure.isPermanent() || !read.path().isSharable()) {
+        if (failure.isPermanent()
+                || hub.wasJustWritten(read.path())
+                || !read.path().isSharable()) {
             throw failure;
         }
         Optional<Answer> earlier = read.authorization().flatMap(token -> earlier(read.path(), token));
@@ -309,7 +312,8 @@ public final class HubGrants {
     public Optional<Answer> earlier(HubPath path, String authorization) {
         return given(path, authorization)
                 .map(known -> granted(path, known.answer, authorization, Optional.of(age(known))))
-                .or(() -> listed(path, authorization));
+                .or(() -> listed(path, authorization))
+                .filter(_ -> !hub.wasJustWritten(path));
     }
 
     /** Answers from the file list of a commit that was pulled with this token. */

@@ -46,6 +46,9 @@ public interface Hub {
     /** Passes a client's write on to the hub. The caller closes the reply. */
     HubReply write(HubWrite write) throws HubFailed, InterruptedException;
 
+    /** Whether a recent {@link #write} may have outdated the earlier answers for this path. Does not block. */
+    boolean wasJustWritten(HubPath path);
+
     /** @param age of the cached answer, if the hub is unreachable */
     record Response(HubAnswer answer, Optional<Duration> age) {}
 }

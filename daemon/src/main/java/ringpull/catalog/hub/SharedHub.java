@@ -54,6 +54,7 @@ public final class SharedHub implements Hub {
     private final AnswerReader reader;
     private final OutageAnswers outage;
     private final HubRecovery recovery;
+    private final RecentWrites writes;
 
     private volatile long outageUntilNanos = System.nanoTime();
 
@@ -79,6 +80,7 @@ public final class SharedHub implements Hub {
         this.reader = new AnswerReader(homes, documents, timeouts);
         this.outage = new OutageAnswers(origin, access, records, reader);
         this.recovery = new HubRecovery(origin, timeouts.clock());
+        this.writes = new RecentWrites(timeouts.clock());
     }
 
     @Override
@@ -90,7 +92,7 @@ public final class SharedHub implements Hub {
                 return retained(new Response(known.get(), Optional.empty()));
             }
             // A home may answer for a commit from its cache, so only the hub itself can end a refusal.
-            return retained(refused && path.isFixed() ? direct(path) : together(path));
+            return retained((refused && path.isFixed()) || wasJustWritten(path) ? direct(path) : together(path));
         } catch (HubFailed e) {
             if (access.isRefused(path)) {
                 return new Response(access.refusal(path), Optional.empty());
@@ -283,7 +285,11 @@ public final class SharedHub implements Hub {
     public HubReply write(HubWrite write) throws HubFailed, InterruptedException {
         reader.retain(RELAY_BYTES);
         try {
-            return origin.write(write);
+            HubReply reply = origin.write(write);
+            if (reply.status() < 300) {
+                writes.add(write.path());
+            }
+            return reply;
         } catch (OriginException e) {
             throw new HubFailed(e);
         }
@@ -292,5 +298,10 @@ public final class SharedHub implements Hub {
     @Override
     public Optional<String> hashedSince(Digest file, long startNanos) {
         return origin.hashedSince(file, startNanos);
+    }
+
+    @Override
+    public boolean wasJustWritten(HubPath path) {
+        return writes.mayHaveChanged(path);
     }
 }

@@ -44,7 +44,7 @@ record HubExchange(
 
     /** Returns an exchange that answers the same client with another file, after a check. */
     HubExchange forSigned(HubRead read, Signed check) {
-        HubRequest other = new HubRequest(read, request.endpoint(), Optional.empty());
+        HubRequest other = new HubRequest(read, request.prefix(), request.endpoint(), Optional.empty());
         return new HubExchange(other, xet, exchange, hub, Optional.of(check));
     }
 

@@ -15,7 +15,7 @@ import ringpull.api.mirror.exchange.Exchange;
 import ringpull.api.mirror.exchange.Refusal;
 import ringpull.core.blob.Reference;
 
-/** Answers a request under {@code /hf}. */
+/** Answers a request for the model hub. */
 public final class HubProtocol implements Exchange.Protocol {
     private final Exchange exchange;
     private final InputStream body;
@@ -29,14 +29,16 @@ public final class HubProtocol implements Exchange.Protocol {
     }
 
     public static boolean handles(HttpRequest request) {
-        return request.decoderResult().isSuccess() && request.uri().startsWith(HubRequest.PREFIX);
+        return request.decoderResult().isSuccess()
+                && HubAddress.of(request.uri()).isPresent();
     }
 
     @Override
     public void answer() throws Refusal, Abort, IOException, InterruptedException {
+        HubAddress address = HubAddress.of(exchange.request().uri()).orElseThrow();
         Optional<XetExchange> xet = Optional.empty();
-        if (XetExchange.handles(exchange.request())) {
-            xet = XetExchange.parse(exchange.request(), hub.xorbKeys());
+        if (XetExchange.handles(address)) {
+            xet = XetExchange.parse(exchange.request(), address, hub.xorbKeys());
             if (xet.isEmpty()) {
                 exchange.reply()
                         .sendWhole(
@@ -47,7 +49,7 @@ public final class HubProtocol implements Exchange.Protocol {
                 return;
             }
         }
-        HubRequest request = xet.isPresent() ? xet.get().file() : HubRequest.parse(exchange.request(), body);
+        HubRequest request = xet.isPresent() ? xet.get().file() : HubRequest.parse(exchange.request(), address, body);
 
         isForFile = request.path().isFile();
         exchange.record()

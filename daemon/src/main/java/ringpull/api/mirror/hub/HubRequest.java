@@ -30,13 +30,13 @@ import ringpull.origin.hub.HubScope;
 import ringpull.origin.hub.HubWrite;
 
 /**
- * A request of a model hub client, whose endpoint is {@code http://<mirror>/hf}.
+ * A request of a model hub client.
  *
- * @param endpoint the URL of {@code /hf} as the client addresses it, with a trailing slash
+ * @param prefix the path of the endpoint
+ * @param endpoint the URL of this hub as the client addresses it, with a trailing slash
  * @param write empty for a read request
  */
-record HubRequest(HubRead read, Optional<String> endpoint, Optional<HubWrite> write) {
-    static final String PREFIX = "/hf/";
+record HubRequest(HubRead read, String prefix, Optional<String> endpoint, Optional<HubWrite> write) {
 
     private static final String RANGE = "Range";
     private static final String IF_RANGE = "If-Range";
@@ -55,7 +55,7 @@ record HubRequest(HubRead read, Optional<String> endpoint, Optional<HubWrite> wr
     /** The hub's message for a token that does not exist, which loaders report as such. */
     private static final String INVALID_TOKEN = "Invalid credentials in Authorization header";
 
-    static HubRequest parse(HttpRequest request, InputStream body) throws Refusal, IOException {
+    static HubRequest parse(HttpRequest request, HubAddress address, InputStream body) throws Refusal, IOException {
         HttpHeaders headers = request.headers();
         boolean head = request.method().equals(HttpMethod.HEAD);
         boolean writes = WRITES.contains(request.method());
@@ -63,9 +63,8 @@ record HubRequest(HubRead read, Optional<String> endpoint, Optional<HubWrite> wr
             throw Refusal.methodNotAllowed(request.method().name(), "unset HF_ENDPOINT for it");
         }
         try {
-            // Download links on the hub's web pages have this suffix. Some loaders keep a final slash of HF_ENDPOINT.
-            HubPath path =
-                    new HubPath(request.uri().substring(PREFIX.length()).replaceAll("^/+|\\?download=true$", ""));
+            // Download links on the hub's web pages have this suffix.
+            HubPath path = new HubPath(address.path().replaceFirst("\\?download=true$", ""));
             if (isShortForm(request, path)) {
                 path = new HubPath(path + "?" + new String(body.readAllBytes(), StandardCharsets.ISO_8859_1));
                 writes = false;
@@ -76,9 +75,10 @@ record HubRequest(HubRead read, Optional<String> endpoint, Optional<HubWrite> wr
                             head,
                             Optional.ofNullable(headers.get(HttpHeaderNames.AUTHORIZATION)),
                             copy(headers, request.method().equals(HttpMethod.GET) ? GET_HEADERS : READ_HEADERS)),
+                    address.prefix(),
                     Optional.ofNullable(headers.get(HttpHeaderNames.HOST))
                             .filter(host -> HOST.matcher(host).matches())
-                            .map(host -> "http://" + host + PREFIX),
+                            .map(host -> "http://" + host + address.prefix()),
                     writes ? Optional.of(write(request, path, body)) : Optional.empty());
         } catch (IllegalArgumentException e) {
             throw Refusal.malformed(HttpResponseStatus.BAD_REQUEST, String.valueOf(e.getMessage()));
@@ -142,11 +142,11 @@ record HubRequest(HubRead read, Optional<String> endpoint, Optional<HubWrite> wr
         }
         String location = fromHub.getOrDefault("location", "");
         if (location.startsWith("/") && !location.startsWith("//")) {
-            headers.set(HttpHeaderNames.LOCATION, PREFIX + location.substring(1));
+            headers.set(HttpHeaderNames.LOCATION, prefix + location.substring(1));
         }
         headers.remove(LINK_HEADER);
         Optional<String> link = Optional.ofNullable(fromHub.get(LINK_HEADER)).filter(text -> text.startsWith("<"));
-        link.ifPresent(next -> headers.set(LINK_HEADER, "<" + endpoint.orElse(PREFIX) + next.substring(1)));
+        link.ifPresent(next -> headers.set(LINK_HEADER, "<" + endpoint.orElse(prefix) + next.substring(1)));
         return headers;
     }
 }

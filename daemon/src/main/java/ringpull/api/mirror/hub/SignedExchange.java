@@ -23,7 +23,7 @@ import ringpull.origin.hub.HubReply;
 import ringpull.origin.hub.HubRepository;
 
 /**
- * Applies the signature policies to a request under {@code /hf}. A repository that a policy enforces is served only by the routes
+ * Applies the signature policies to a request for the model hub. A repository that a policy enforces is served only by the routes
  * that this class knows: its lists are built from the signature, and a file must have the signed digest.
  */
 final class SignedExchange {

@@ -38,7 +38,7 @@ import ringpull.origin.hub.HubPath;
  */
 final class XetExchange {
     private static final String ROOT = "_xet";
-    private static final String PREFIX = "/hf/" + ROOT + "/";
+    private static final String PREFIX = ROOT + "/";
     private static final Pattern TOKEN = Pattern.compile("token/" + XetTicket.VERIFIED + "/(.+)");
     private static final Pattern RECONSTRUCTION = Pattern.compile("(?:v([12])/)?reconstructions?/([0-9a-f]{64})");
     private static final Pattern XORB = Pattern.compile("xorbs/([0-9a-f]{64})\\.?([\\w-]*)/([0-9]{1,9})");
@@ -74,16 +74,16 @@ final class XetExchange {
         record Xorb(long index) implements Route {}
     }
 
-    private XetExchange(HttpRequest request, XetTicket ticket, Route route) throws Refusal, IOException {
+    private XetExchange(HttpRequest request, String prefix, XetTicket ticket, Route route) throws Refusal, IOException {
         this.request = request;
         this.ticket = ticket;
         this.route = route;
-        HttpRequest plain = new DefaultHttpRequest(request.protocolVersion(), HttpMethod.GET, "/hf/" + ticket.path());
+        HttpRequest plain = new DefaultHttpRequest(request.protocolVersion(), HttpMethod.GET, prefix + ticket.path());
         for (CharSequence name : List.of(HttpHeaderNames.HOST, HttpHeaderNames.USER_AGENT)) {
             plain.headers().set(name, request.headers().getAll(name));
         }
         ticket.authorization().ifPresent(header -> plain.headers().set(HttpHeaderNames.AUTHORIZATION, header));
-        file = HubRequest.parse(plain, InputStream.nullInputStream());
+        file = HubRequest.parse(plain, new HubAddress(prefix, ticket.path()), InputStream.nullInputStream());
         if (!file.path().isFile() || file.endpoint().isEmpty()) {
             throw Refusal.malformed(
                     HttpResponseStatus.BAD_REQUEST, "a Xet request must name a file, and have a Host header");
@@ -132,13 +132,14 @@ final class XetExchange {
         return major == 0 || (major == 1 && Integer.parseInt(version.group(2)) < 18);
     }
 
-    static boolean handles(HttpRequest request) {
-        return request.uri().startsWith(PREFIX);
+    static boolean handles(HubAddress address) {
+        return address.path().startsWith(PREFIX);
     }
 
     /** Empty for the client's telemetry, which is discarded. */
-    static Optional<XetExchange> parse(HttpRequest request, XorbKeys keys) throws Refusal, IOException {
-        String path = request.uri().substring(PREFIX.length());
+    static Optional<XetExchange> parse(HttpRequest request, HubAddress address, XorbKeys keys)
+            throws Refusal, IOException {
+        String path = address.path().substring(PREFIX.length());
         if (path.endsWith("/telemetry") && request.method().equals(HttpMethod.POST)) {
             return Optional.empty();
         }
@@ -148,8 +149,8 @@ final class XetExchange {
         Optional<String> authorization = Optional.ofNullable(request.headers().get(HttpHeaderNames.AUTHORIZATION));
         Matcher match = TOKEN.matcher(path);
         if (match.matches()) {
-            return Optional.of(
-                    new XetExchange(request, new XetTicket(match.group(1), authorization), new Route.Token()));
+            return Optional.of(new XetExchange(
+                    request, address.prefix(), new XetTicket(match.group(1), authorization), new Route.Token()));
         }
         if (match.usePattern(RECONSTRUCTION).matches()) {
             XetTicket ticket = authorization
@@ -157,14 +158,18 @@ final class XetExchange {
                     .orElseThrow(() -> HubRefusals.expired(
                             "the Xet token is not from this mirror, or from an older release: load the file again"));
             return Optional.of(new XetExchange(
-                    request, ticket, new Route.Reconstruction("2".equals(match.group(1)) ? 2 : 1, match.group(2))));
+                    request,
+                    address.prefix(),
+                    ticket,
+                    new Route.Reconstruction("2".equals(match.group(1)) ? 2 : 1, match.group(2))));
         }
         if (match.usePattern(XORB).matches()) {
             // A restart forgets the key. A public file needs none, which saves the client a retry and its long pause.
             XetTicket ticket = keys.ticket(match.group(1))
                     .or(() -> XetTicket.decode(match.group(2)).map(XetTicket::anonymous))
                     .orElseThrow(XetExchange::expiredUrl);
-            return Optional.of(new XetExchange(request, ticket, new Route.Xorb(Long.parseLong(match.group(3)))));
+            return Optional.of(
+                    new XetExchange(request, address.prefix(), ticket, new Route.Xorb(Long.parseLong(match.group(3)))));
         }
         throw Refusal.malformed(HttpResponseStatus.BAD_REQUEST, "not a route of the Xet download protocol");
     }

@@ -1,4 +1,4 @@
-/** The model hub protocol under {@code /hf}, with Xet and Git LFS. */
+/** The model hub protocol, with Xet and Git LFS. */
 @NullMarked
 package ringpull.api.mirror.hub;
 

@@ -1,0 +1,36 @@
+package ringpull.api.mirror.hub;
+
+import com.google.common.base.CharMatcher;
+import java.util.Optional;
+import java.util.regex.Pattern;
+
+/**
+ * The target of a request for the model hub, which is served at the root and under {@code /hf}.
+ *
+ * @param prefix the path of the client's endpoint, with a trailing slash
+ * @param path the rest, with the query
+ */
+record HubAddress(String prefix, String path) {
+    private static final String ROOT = "/";
+    private static final String FOLDER = "/hf/";
+
+    /** Requests are forwarded with their credentials, so a registry's paths must never count as the hub's. */
+    private static final Pattern OF_REGISTRY = Pattern.compile("v[12]/|api/v[0-9]");
+
+    private static final Pattern OF_HUB = Pattern.compile("api/|_xet/|uploads$|oauth/(?:token|device|revoke)$"
+            + "|(?:[^/?]+/){1,3}(?:resolve/|raw/|info/refs|info/lfs/|git-(?:upload|receive)-pack$)");
+
+    /** Empty if the request is not for the hub. */
+    static Optional<HubAddress> of(String uri) {
+        if (!uri.startsWith(ROOT)) {
+            return Optional.empty();
+        }
+        String prefix = uri.startsWith(FOLDER) ? FOLDER : ROOT;
+        // Some loaders keep a final slash of HF_ENDPOINT.
+        String path = CharMatcher.is('/').trimLeadingFrom(uri.substring(prefix.length()));
+        boolean isOfHub = prefix.equals(FOLDER)
+                || (!OF_REGISTRY.matcher(path).lookingAt()
+                        && OF_HUB.matcher(path).lookingAt());
+        return isOfHub ? Optional.of(new HubAddress(prefix, path)) : Optional.empty();
+    }
+}
