@@ -74,4 +74,26 @@ class HubRecoveryTest extends HubRingFixture {
                 .isEqualTo(Digest.of(WEIGHTS));
         assertThat(requests).hasValue(5);
     }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"hf_hub/0.36.2", "other"})
+    void aClientOutlastsACacheThatDownloadsTheFileBeforeItAnswers(String agent) throws Exception {
+        ring.useTimeouts(Timeouts.STRETCHED.with(Wait.TAG, Duration.ofSeconds(3)));
+        LocalNode node = grow(1).getFirst();
+        CountDownLatch twoRequests = new CountDownLatch(2);
+        hub.rule(exchange -> {
+            if (exchange.getRequestURI().getPath().endsWith(".safetensors")) {
+                twoRequests.countDown();
+                if (twoRequests.getCount() > 0) {
+                    ring.clock().advance(Wait.ORIGIN_ANSWER); // ends the ordinary retries
+                }
+                Uninterruptibles.awaitUninterruptibly(twoRequests);
+            }
+            return false;
+        });
+
+        assertThat(node.send("HEAD", AT_COMMIT + "weights/model.safetensors", "User-Agent", agent)
+                        .statusCode())
+                .isEqualTo(200);
+    }
 }

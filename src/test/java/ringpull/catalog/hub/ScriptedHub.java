@@ -131,4 +131,9 @@ public final class ScriptedHub implements Hub {
     public boolean wasJustWritten(HubPath path) {
         return real.isPresent() && real.get().wasJustWritten(path);
     }
+
+    @Override
+    public boolean awaitFile(HubRead read) throws HubFailed, InterruptedException {
+        return real.isPresent() && real.get().awaitFile(read);
+    }
 }

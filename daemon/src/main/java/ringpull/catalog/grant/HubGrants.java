@@ -113,6 +113,15 @@ public final class HubGrants {
         }
     }
 
+    /** Asks again when a slow hub has the file. Empty if waiting cannot help. Blocks until it is interrupted. */
+    public Optional<Answer> askWhenReady(HubRead read) throws InterruptedException {
+        try {
+            return hub.awaitFile(read) ? Optional.of(askWithRetries(read)) : Optional.empty();
+        } catch (HubFailed e) {
+            return Optional.of(new Answer.Failed(e));
+        }
+    }
+
     /** Blocks. The hub alone decides who may write. */
     public HubReply write(HubWrite write) throws HubFailed, InterruptedException {
         return hub.write(write);

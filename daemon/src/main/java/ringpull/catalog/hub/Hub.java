@@ -34,6 +34,9 @@ public interface Hub {
     /** See {@link ringpull.origin.hub.HubOrigin#hashedSince}. Does not block. */
     Optional<String> hashedSince(Digest file, long startNanos);
 
+    /** See {@link ringpull.origin.hub.HubOrigin#awaitFile}. */
+    boolean awaitFile(HubRead read) throws HubFailed, InterruptedException;
+
     /** The file lists of commits. */
     Commits commits();
 

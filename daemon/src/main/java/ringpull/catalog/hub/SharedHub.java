@@ -249,6 +249,16 @@ public final class SharedHub implements Hub {
     }
 
     @Override
+    public boolean awaitFile(HubRead read) throws HubFailed, InterruptedException {
+        reader.retain(RELAY_BYTES);
+        boolean hasAnswered = origin.awaitFile(read);
+        if (hasAnswered) {
+            recovery.hubHasAnswered();
+        }
+        return hasAnswered;
+    }
+
+    @Override
     public Commits commits() {
         return records;
     }

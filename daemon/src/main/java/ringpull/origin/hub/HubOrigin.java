@@ -18,9 +18,11 @@ import ringpull.core.blob.Digest;
 import ringpull.core.blob.Grant;
 import ringpull.core.blob.Source;
 import ringpull.core.limits.Caches;
+import ringpull.core.limits.Wait;
 import ringpull.origin.Origin;
 import ringpull.origin.OriginException;
 import ringpull.origin.OriginStream;
+import ringpull.origin.http.EndpointAnswer;
 import ringpull.origin.http.Failover;
 import ringpull.origin.http.HttpContent;
 import ringpull.origin.http.HttpEndpoint;
@@ -54,7 +56,13 @@ public final class HubOrigin implements Origin {
     private final GitFiles gitFiles;
     private volatile Servers servers;
 
-    private record Servers(List<URI> urls, String site, Failover<HttpEndpoint> endpoints, HubRelay relay) {}
+    /** @param patient has a pool of its own, which the timeouts of other requests do not mark as silent */
+    private record Servers(
+            List<URI> urls,
+            String site,
+            Failover<HttpEndpoint> endpoints,
+            Failover<HttpEndpoint> patient,
+            HubRelay relay) {}
 
     /** Stores the files that were downloaded to compute their digests. */
     public interface Keeper {
@@ -99,7 +107,12 @@ public final class HubOrigin implements Origin {
         Failover<HttpEndpoint> heads = endpoints(urls, pools.named(), httpEnvironment);
         Failover<HttpEndpoint> bodies = endpoints(urls, pools.relaying(), httpEnvironment);
         HttpEndpoint writable = new HttpEndpoint(last, pools.relaying(), true);
-        return new Servers(urls, last.site(), heads, new HubRelay(heads, bodies, writable, links));
+        return new Servers(
+                urls,
+                last.site(),
+                heads,
+                endpoints(urls, pools.relaying(), httpEnvironment),
+                new HubRelay(heads, bodies, writable, links));
     }
 
     private static Failover<HttpEndpoint> endpoints(List<URI> urls, HttpPool pool, HttpEnvironment httpEnvironment) {
@@ -247,6 +260,35 @@ public final class HubOrigin implements Origin {
                     ? GitFiles.download(path, head, own, Keeper.NONE).withoutContent()
                     : head.answer();
         });
+    }
+
+    /**
+     * Waits for a cache that answers for a file only when it has downloaded all of it. Only an interrupt limits the time.
+     *
+     * @return false if the hub fails, or does not answer other requests either
+     */
+    public boolean awaitFile(HubRead read) throws InterruptedException {
+        Failover<HttpEndpoint> patient = servers.patient;
+        Map<String, String> own = read.authorization()
+                .map(token -> Map.of("Authorization", token))
+                .orElse(Map.of());
+        while (patient.isReachable()) {
+            long startNanos = System.nanoTime();
+            try {
+                return patient.once(_ -> false, endpoint -> {
+                    try (EndpointAnswer reached = endpoint.send(
+                            "HEAD", read.path().text(), own, HttpEndpoint.Purpose.CONTENT, FileHead::isLarge)) {
+                        HubQueries.checkWorks(reached);
+                        return true;
+                    }
+                });
+            } catch (OriginException e) {
+                if (System.nanoTime() - startNanos < httpEnvironment.timeouts().nanos(Wait.ORIGIN_CONTENT)) {
+                    return false;
+                }
+            }
+        }
+        return false;
     }
 
     /** Forwards a client's write. The caller closes the reply. */

@@ -87,7 +87,17 @@ record HubExchange(
         }
     }
 
+    /** A file of which there is no record is waited for until the client disconnects. */
     private Answer ask() throws InterruptedException {
+        Answer answer = askInTime();
+        boolean isLate = request.path().isFile()
+                && answer instanceof Answer.Failed(HubFailed why)
+                && (why.reason() == Reason.UNREACHABLE || why.reason() == Reason.STALLED);
+        Optional<Answer> late = isLate ? hub.grants().askWhenReady(request.read()) : Optional.empty();
+        return late.isPresent() ? checked(late.get()) : answer;
+    }
+
+    private Answer askInTime() throws InterruptedException {
         Optional<Answer> earlier = request.read()
                 .authorization()
                 .flatMap(credentials -> hub.grants().earlier(request.path(), credentials));
