@@ -72,6 +72,18 @@ public interface Blobs {
         return false;
     }
 
+    /**
+     * Passes on an unverified range from an authenticated origin, unless a member has the blob or it is time to download it.
+     *
+     * @param fits whether the store could hold the blob
+     * @return false if the caller must get the range, or its rest, from {@link #deliver}
+     * @throws IOException only if the sink throws it
+     */
+    default boolean relay(BlobRequest request, long sizeBytes, ByteRange bytes, boolean fits, Sink sink)
+            throws IOException, InterruptedException {
+        return false;
+    }
+
     /** Receives a blob's bytes in order. */
     interface Sink {
         /**

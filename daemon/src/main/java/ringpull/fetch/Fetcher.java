@@ -34,6 +34,7 @@ import ringpull.core.trace.Journal;
 import ringpull.fetch.range.BlobPart;
 import ringpull.fetch.range.PartStream;
 import ringpull.fetch.range.Parts;
+import ringpull.fetch.range.RangeRelay;
 import ringpull.fetch.range.Wanted;
 import ringpull.origin.OriginException;
 import ringpull.origin.OriginStream;
@@ -227,18 +228,23 @@ public final class Fetcher implements Blobs, AutoCloseable {
                 : source.filter(PrivateSource.class::isInstance).isEmpty();
     }
 
-    /** Empty if the whole blob should be downloaded, or is being downloaded. */
+    private boolean maySendEarly(Digest digest) {
+        return early && !suspects.isNeverEarly(digest);
+    }
+
+    /** Empty if the client should use the download of the whole blob. */
     private Optional<PartStream> part(BlobRequest request) throws InterruptedException {
         Digest digest = request.digest();
         BlobPart part = request.part().orElse(null);
         if (part == null || request.kind() != ContentKind.BLOB) {
             return Optional.empty();
         }
-        boolean maySend = early && !suspects.isNeverEarly(digest);
-        if (!maySend && !(part instanceof BlobPart.Size)) {
+        if (!maySendEarly(digest) && !(part instanceof BlobPart.Size)) {
             return Optional.empty();
         }
-        if (running.containsKey(digest)) {
+        // A registry's client reads its range from a running download. A model loader would wait for the end.
+        if (running.containsKey(digest)
+                && (request.source().isEmpty() || request.repository().isPresent())) {
             return parts.kept(digest, request.source(), part);
         }
         HolderChoice choice = choice(request);
@@ -310,8 +316,7 @@ public final class Fetcher implements Blobs, AutoCloseable {
 
     private BlobFetch start(BlobRequest request, ClientShare.Slot slot) {
         Digest digest = request.digest();
-        BlobFetch fetch = new BlobFetch(
-                digest, store, early && !suspects.isNeverEarly(digest), sources.ring()::mayOfferPrivateBlobs);
+        BlobFetch fetch = new BlobFetch(digest, store, maySendEarly(digest), sources.ring()::mayOfferPrivateBlobs);
         fetch.origins().join(request);
         fetch.listedSizeBytes(manifestSizes.of(digest));
         if (ManifestSizes.isManifest(request)) {
@@ -360,6 +365,21 @@ public final class Fetcher implements Blobs, AutoCloseable {
                 (range, usesHolders, to) -> readUnstored(request, sizeBytes, range, usesHolders, to),
                 sink);
         return true;
+    }
+
+    @Override
+    public boolean relay(BlobRequest request, long sizeBytes, ByteRange bytes, boolean fits, Sink sink)
+            throws IOException, InterruptedException {
+        Digest digest = request.digest();
+        return request.source().isPresent()
+                && isAllowed(digest, request.source())
+                && maySendEarly(digest)
+                && !isHeld(digest)
+                && parts.relay(
+                        new RangeRelay(sources.origin(), request.source().get(), sizeBytes, trace(digest)),
+                        bytes,
+                        fits && !storeFull.contains(digest),
+                        (piece, endpoint) -> sink.accept(piece, endpoint, false));
     }
 
     private void readUnstored(BlobRequest request, long sizeBytes, ByteRange bytes, boolean usesHolders, Sink sink)

@@ -73,6 +73,12 @@ public final class GrantedBlob implements Blobs, AutoCloseable {
     }
 
     @Override
+    public boolean relay(BlobRequest request, long sizeBytes, ByteRange bytes, boolean fits, Sink sink)
+            throws IOException, InterruptedException {
+        return blobs.relay(internal(), sizeBytes, bytes, fits, sink);
+    }
+
+    @Override
     public boolean isStored(Digest digest) {
         return blobs.isStored(name);
     }

@@ -140,6 +140,12 @@ public final class PublicBlobs implements Blobs {
         return withdrawnFrom(request).isEmpty() && blobs.streamVerified(request, sizeBytes, bytes, sink);
     }
 
+    @Override
+    public boolean relay(BlobRequest request, long sizeBytes, ByteRange bytes, boolean fits, Sink sink)
+            throws IOException, InterruptedException {
+        return withdrawnFrom(request).isEmpty() && blobs.relay(request, sizeBytes, bytes, fits, sink);
+    }
+
     /** The withdrawn repository that rules out this request. */
     private Optional<Source> withdrawnFrom(BlobRequest request) throws InterruptedException {
         Source from = request.source().orElse(Source.RING_ONLY);

@@ -163,6 +163,20 @@ public final class Parts implements AutoCloseable {
                 : Optional.of(new HomeAnswers.Piece(bytes.array(), cache.size().orElseThrow()));
     }
 
+    /**
+     * Relays a range, unless {@link #read} or a download serves it better. Blocks on the network.
+     *
+     * @param fits whether the blob can be downloaded into the store
+     * @return whether the sink has the whole range
+     */
+    public boolean relay(RangeRelay relay, ByteRange range, boolean fits, RangeRelay.Sink sink)
+            throws IOException, InterruptedException {
+        RangeCache cache = cache(new Key(relay.trace().digest(), Optional.of(relay.source())));
+        boolean hasBetterWay =
+                fits && (range.length() <= PART_BYTES_MAX || cache.isMostlyAsked(range, relay.sizeBytes()));
+        return !hasBetterWay && !cache.isOriginUnauthenticated() && relay.run(cache, range, sink);
+    }
+
     private static long heldBytes(BlobPart part) {
         return (long) room(part.mostBytes()) * Chunk.SIZE_BYTES;
     }

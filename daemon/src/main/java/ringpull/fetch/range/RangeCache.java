@@ -81,6 +81,11 @@ final class RangeCache {
         return before != null && before.getValue().range().end() > offset ? before.getValue() : null;
     }
 
+    /** Counts bytes that went to a client without being cached. */
+    synchronized void relayed(long bytes) {
+        askedBytes += bytes;
+    }
+
     /** Whether clients have requested more than half of the blob, counting this range. */
     synchronized boolean isMostlyAsked(ByteRange range, long sizeBytes) {
         return 2 * (askedBytes + range.length()) > sizeBytes;

@@ -40,6 +40,10 @@ public record HubPath(String text) {
         return FILE.matcher(text).matches();
     }
 
+    public boolean isDatasetFile() {
+        return isFile() && text.startsWith("datasets/");
+    }
+
     /** Whether the response is a document of the API, and never the content of a file. */
     public boolean isApi() {
         return text.startsWith("api/") && !text.startsWith("api/resolve-cache/");

@@ -207,6 +207,7 @@ class LoaderAnswerTest {
         "hf_hub/2.8.0, 2999000-2999999, true",
         "hf_hub/0.36.2, 2999000-3000000, false",
         "hf-hub/0.4.3, 0-0, true",
+        "other, 2097152-2999999, false",
         "hf-hub/0.4.3, 0-999, false"
     })
     void onlyAReaderOfPartsGetsASmallRangeWithoutTheWholeFile(String agent, String range, boolean isPart)

@@ -56,6 +56,7 @@ public final class AnswerRecord {
     private int status;
     private boolean resumable;
     private boolean isUnstored;
+    private boolean isRelayedRange;
     private Optional<String> pulled = Optional.empty();
 
     AnswerRecord(HttpRequest request, Reply reply, ExchangeContext context) {
@@ -88,6 +89,11 @@ public final class AnswerRecord {
     /** Records that verified bytes bypass the store. */
     public void unstored() {
         isUnstored = true;
+    }
+
+    /** Records that unverified bytes bypass the store. */
+    void relayedRange() {
+        isRelayedRange = true;
     }
 
     public void signature(SignatureVerdict verdict) {
@@ -160,9 +166,9 @@ public final class AnswerRecord {
                         Duration.between(began, context.accessLog().now()).toMillis() / 1e3);
         ArrayNode sources = line.putArray("sources");
         Delivery delivery = reply.delivery();
-        if (isUnstored) {
+        if (isUnstored || isRelayedRange) {
             addRangeSources(sources);
-            line.put("verified", "digest");
+            line.put("verified", isRelayedRange ? "range" : "digest");
         } else {
             line.put("verified", delivery == null || reply.sentBytes() == 0 ? null : describe(delivery, sources));
         }

@@ -13,7 +13,7 @@ import java.util.List;
  * @param sizeBytes of the file, as the hub reports it
  * @param mayReadPart whether a small range may be sent without the download of the whole file, and so without its verification
  */
-public record Loader(long sizeBytes, KeepAlive keepAlive, boolean mayReadPart) {
+public record Loader(long sizeBytes, KeepAlive keepAlive, boolean mayReadPart, Early early) {
     private static final String PYTHON = "hf_hub/";
     private static final String RUST = "hf-hub/";
 
@@ -33,14 +33,38 @@ public record Loader(long sizeBytes, KeepAlive keepAlive, boolean mayReadPart) {
         PIECES
     }
 
+    /** What the loader may receive of a file that is not verified yet, apart from small ranges and keep-alive bytes. */
+    public enum Early {
+        NOTHING,
+        /** Its range from the hub, until clients have read half of the file. */
+        RANGE,
+        /** Its range from the hub, because the file does not fit into the store. */
+        EVERY_RANGE
+    }
+
     /** @param isSigned whether a signature policy enforces the file's digest */
-    public static Loader of(HttpRequest request, RequestedRange range, long sizeBytes, boolean isSigned) {
+    public static Loader of(HttpRequest request, RequestedRange range, long sizeBytes, boolean isSigned, Early early) {
         String agent = request.headers().get(HttpHeaderNames.USER_AGENT, "");
         // Rust's hf-hub reads whole files, after a request for byte 0. The last range of hf_transfer is one byte too
         // long.
-        boolean readsAll = range instanceof RequestedRange.From(long _, long last)
-                && (last == sizeBytes || (last > 0 && agent.contains(RUST)));
-        return new Loader(sizeBytes, keepAlive(request), range.isBounded() && !readsAll && !isSigned);
+        boolean readsAll = range instanceof RequestedRange.From(long first, long last)
+                && (last == sizeBytes
+                        || (last > 0 && agent.contains(RUST))
+                        || (last >= sizeBytes - 1 && isRound(first)));
+        return new Loader(sizeBytes, keepAlive(request), range.isBounded() && !readsAll && !isSigned, early);
+    }
+
+    /** The last of a downloader's equal pieces begins at such an offset, and a footer does not. */
+    private static boolean isRound(long offset) {
+        return offset > 0 && (offset % (1 << 20) == 0 || offset % 1_000_000 == 0);
+    }
+
+    /** Whether huggingface_hub itself has sent the request, and not hf_transfer or a proxy. */
+    public static boolean isPython(HttpRequest request) {
+        String agent = request.headers().get(HttpHeaderNames.USER_AGENT, "");
+        return agent.contains(PYTHON)
+                && request.headers().contains(HttpHeaderNames.ACCEPT_ENCODING)
+                && !isProxied(request, agent);
     }
 
     public static KeepAlive keepAlive(HttpRequest request) {

@@ -40,13 +40,27 @@ final class LoaderAnswer {
         }
 
         try (LoaderBody body = new LoaderBody(wanted, loader, exchange, context)) {
-            verified.send(new BodySender(body), loader.mayReadPart());
+            if (!relay(body)) {
+                verified.send(new BodySender(body), loader.mayReadPart() && !body.hasBegun());
+            }
         } catch (UnsafeResume e) {
             throw restart();
         } catch (LoaderBody.WrongBytes e) {
             context.blobs().wrongBytesLeft(wanted.digest(), String.valueOf(e.getMessage()));
             throw new Abort(Reason.ORIGIN_INCONSISTENT, String.valueOf(e.getMessage()));
         }
+    }
+
+    /** Returns whether the hub has sent all of the range. */
+    private boolean relay(LoaderBody body) throws IOException, InterruptedException {
+        boolean fits = loader.early() == Loader.Early.RANGE;
+        return (fits || loader.early() == Loader.Early.EVERY_RANGE)
+                && body.rest().length() > 0
+                && context.blobs().relay(wanted.blob(), loader.sizeBytes(), body.rest(), fits, (bytes, _, _) -> {
+                    exchange.record().relayedRange();
+                    body.begin("");
+                    body.send(bytes);
+                });
     }
 
     private final class BodySender implements VerifiedFile.Sender {

@@ -86,6 +86,10 @@ final class LoaderBody implements AutoCloseable {
         }
     }
 
+    boolean hasBegun() {
+        return hasBegun;
+    }
+
     void limitSendBuffer() throws ClientGone {
         reply.limitSendBuffer();
     }

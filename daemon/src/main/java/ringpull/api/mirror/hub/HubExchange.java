@@ -208,13 +208,24 @@ record HubExchange(
                 exchange.record().serving(file.digest());
                 xet.get().answer(blob, file.sizeBytes(), exchange, from, hub.xorbKeys());
             } else {
-                Loader loader = Loader.of(exchange.request(), range, file.sizeBytes(), signed.isPresent());
+                Loader loader =
+                        Loader.of(exchange.request(), range, file.sizeBytes(), signed.isPresent(), early(range, file));
                 exchange.sendToLoader(blob, loader, range, headers, from);
             }
             exchange.finish(Reason.OK);
         } catch (Refusal e) {
             throw e.reason() == Reason.STORE_FULL ? storeFull(file, e) : e;
         }
+    }
+
+    private Loader.Early early(RequestedRange range, HubAnswer.HubFile file) {
+        if (signed.isPresent()
+                || !Loader.isPython(exchange.request())
+                || !range.isBounded()
+                || !request.path().isDatasetFile()) {
+            return Loader.Early.NOTHING;
+        }
+        return file.sizeBytes() <= hub.storeLimitBytes().getAsLong() ? Loader.Early.RANGE : Loader.Early.EVERY_RANGE;
     }
 
     /** The error is permanent only if eviction cannot help. Commands and running downloads occupy the store temporarily. */
