@@ -34,6 +34,7 @@ public final class ScriptedBlobs implements Blobs, ExchangeContext.DiskVerifier 
     private final List<FileChannel> opened = new CopyOnWriteArrayList<>();
     private final List<String> wrong = new CopyOnWriteArrayList<>();
     private final Queue<Long> verifiedEnds = new ConcurrentLinkedQueue<>();
+    private final Queue<Runnable> atCheck = new ConcurrentLinkedQueue<>();
     private volatile Origin origin = offset -> Optional.empty();
 
     /** The source of keep-alive pieces. */
@@ -48,6 +49,11 @@ public final class ScriptedBlobs implements Blobs, ExchangeContext.DiskVerifier 
     /** Sets the results of the next calls of {@link CheckedRead#verifiedEnd}. After those, all bytes are intact. */
     public void verifiedEnds(Long... ends) {
         verifiedEnds.addAll(List.of(ends));
+    }
+
+    /** Runs an action on the thread that next checks whether its file has changed. */
+    public void atNextCheck(Runnable action) {
+        atCheck.add(action);
     }
 
     /** The reports of wrong bytes that were sent to clients. */
@@ -66,6 +72,7 @@ public final class ScriptedBlobs implements Blobs, ExchangeContext.DiskVerifier 
 
             @Override
             public Change refresh() {
+                Optional.ofNullable(atCheck.poll()).ifPresent(Runnable::run);
                 return Change.NONE;
             }
 

@@ -32,6 +32,7 @@ final class OriginFaults extends Filter {
     private volatile long pausedUntilNanos = System.nanoTime();
     private volatile long refusesUntilNanos = System.nanoTime();
     private volatile int refusal;
+    private volatile long slowOffset = Long.MAX_VALUE;
 
     enum Effect {
         SLOWED,
@@ -46,7 +47,13 @@ final class OriginFaults extends Filter {
         slowFromBytes = sentBytes.get() + bytes;
     }
 
+    /** Like {@link #slowAfter}, by the position in the file, because a daemon reads several ranges at a time. */
+    void slowFromOffset(long offset) {
+        slowOffset = offset;
+    }
+
     void fullSpeed() {
+        slowOffset = Long.MAX_VALUE;
         slowFromBytes = Long.MAX_VALUE;
     }
 
@@ -149,7 +156,8 @@ final class OriginFaults extends Filter {
         @Override
         public void write(byte[] bytes, int offset, int length) throws IOException {
             for (int done = 0; done < length; done += STEP_BYTES) {
-                if (sentBytes.get() >= slowFromBytes) {
+                // The storage writes from an array with the whole file.
+                if (sentBytes.get() >= slowFromBytes || offset + done >= slowOffset) {
                     effects.add(Effect.SLOWED);
                     slowLink.acquireUninterruptibly();
                     Uninterruptibles.sleepUninterruptibly(Duration.ofMillis(STEP_MILLIS));

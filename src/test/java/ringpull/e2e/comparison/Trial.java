@@ -10,9 +10,11 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import ringpull.core.tls.TestCertificates;
 import ringpull.demo.NodeConfig;
 import ringpull.demo.NodeProcess;
 import ringpull.e2e.Cluster;
+import ringpull.inprocess.BlobRegistry;
 import ringpull.origin.hub.ModelHub;
 import ringpull.transport.ReservedPort;
 
@@ -21,12 +23,15 @@ final class Trial implements Closeable {
     final Path folder;
     final ModelHub hub;
     final List<Load> loads = new ArrayList<>();
+    private final Path ca;
     private final Closer closer = Closer.create();
     private final List<NodeProcess> nodes = new ArrayList<>();
 
     Trial(Path folder) throws IOException {
         this.folder = folder;
-        hub = new ModelHub();
+        TestCertificates certificates = new TestCertificates(folder, "ca");
+        ca = certificates.ca();
+        hub = new ModelHub("127.0.0.1", Optional.of(BlobRegistry.context(certificates.issue("hub", "IP:127.0.0.1"))));
         atEnd(hub::close);
     }
 
@@ -56,11 +61,11 @@ final class Trial implements Closeable {
     private NodeConfig config(String name, String tables) {
         return NodeConfig.first(
                         folder.resolve(name), name, List.of(NodeConfig.Registry.open(Model.REGISTRY, hub.url())))
-                .more(tables + "\n[hub]\nendpoints = ['" + hub.url() + "']");
+                .more(tables + "\n[hub]\nendpoints = ['" + hub.tlsUrl() + "']");
     }
 
     void launch(NodeConfig config, List<String> flags) throws IOException, InterruptedException {
-        NodeProcess node = NodeProcess.start(config, List.of(), flags);
+        NodeProcess node = NodeProcess.start(config, List.of("env", "SSL_CERT_FILE=" + ca), flags);
         nodes.add(node);
         Optional<ProcessHandle> process = ProcessHandle.of(node.pid());
         atEnd(() -> {

@@ -7,6 +7,9 @@ import com.sun.net.httpserver.HttpContext;
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpHandler;
 import com.sun.net.httpserver.HttpServer;
+import com.sun.net.httpserver.HttpsConfigurator;
+import com.sun.net.httpserver.HttpsExchange;
+import com.sun.net.httpserver.HttpsServer;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
@@ -17,7 +20,9 @@ import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
@@ -27,6 +32,8 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import javax.net.ssl.SSLContext;
 import ringpull.core.blob.Digest;
 import ringpull.transport.ReservedPort;
 
@@ -58,6 +65,11 @@ public final class ModelHub implements AutoCloseable {
     private final String model;
     private final HttpServer hub;
     private final HttpServer storage;
+    private final Optional<SSLContext> tls;
+
+    /** The server with TLS for each one without. */
+    private final Map<HttpServer, HttpServer> twins;
+
     private final Map<String, byte[]> files = new ConcurrentSkipListMap<>();
     private final AtomicInteger refusals = new AtomicInteger();
     private volatile int pauseSeconds;
@@ -87,6 +99,13 @@ public final class ModelHub implements AutoCloseable {
     }
 
     ModelHub(String address) throws IOException {
+        this(address, Optional.empty());
+    }
+
+    /** @param tls if present, the hub and its storage are also served over TLS, at {@link #tlsUrl} */
+    public ModelHub(String address, Optional<SSLContext> tls) throws IOException {
+        this.tls = tls;
+        twins = new ConcurrentHashMap<>();
         model = MODEL;
         hub = serve(address, this::answer);
         storage = serve(address, this::store);
@@ -95,6 +114,8 @@ public final class ModelHub implements AutoCloseable {
     /** A further model at the address of another hub, with a storage of its own. Closing either stops that address. */
     public ModelHub(ModelHub other, String model) throws IOException {
         this.model = model;
+        tls = other.tls;
+        twins = other.twins;
         hub = other.hub;
         storage = serve(hub.getAddress().getHostString(), this::store);
         route("/" + model, closing(this::answer));
@@ -108,10 +129,26 @@ public final class ModelHub implements AutoCloseable {
     private HttpServer serve(String address, Answer answer) throws IOException {
         ports.add(new ReservedPort(address));
         HttpServer server = HttpServer.create(ports.getLast().address(), 0);
-        server.setExecutor(threads);
-        contexts.add(server.createContext("/", closing(answer)));
-        server.start();
+        if (tls.isPresent()) {
+            ports.add(new ReservedPort(address));
+            HttpsServer twin = HttpsServer.create(ports.getLast().address(), 0);
+            twin.setHttpsConfigurator(new HttpsConfigurator(tls.get()));
+            twins.put(server, twin);
+        }
+        withTwin(server).forEach(one -> {
+            one.setExecutor(threads);
+            contexts.add(one.createContext("/", closing(answer)));
+            one.start();
+        });
         return server;
+    }
+
+    private Stream<HttpServer> withTwin(HttpServer server) {
+        return Stream.concat(Stream.of(server), Stream.ofNullable(twins.get(server)));
+    }
+
+    public URI tlsUrl() {
+        return url(Objects.requireNonNull(twins.get(hub)));
     }
 
     private static HttpHandler closing(Answer answer) {
@@ -123,7 +160,8 @@ public final class ModelHub implements AutoCloseable {
     }
 
     private static URI url(HttpServer server) {
-        return URI.create("http://" + server.getAddress().getHostString() + ":"
+        return URI.create((server instanceof HttpsServer ? "https://" : "http://")
+                + server.getAddress().getHostString() + ":"
                 + server.getAddress().getPort());
     }
 
@@ -138,7 +176,7 @@ public final class ModelHub implements AutoCloseable {
 
     /** Lets a test answer the paths that begin with a prefix. */
     public void route(String prefix, HttpHandler handler) {
-        contexts.add(hub.createContext(prefix, handler));
+        withTwin(hub).forEach(server -> contexts.add(server.createContext(prefix, handler)));
     }
 
     /** Puts a filter in front of the model, its storage and its current routes. */
@@ -148,7 +186,11 @@ public final class ModelHub implements AutoCloseable {
 
     /** The signed URL of a large file. */
     public String storageUrl(String name) {
-        return url(storage) + "/" + name + "?signature=secret" + signature;
+        return storageUrl(storage, name);
+    }
+
+    private String storageUrl(HttpServer server, String name) {
+        return url(server) + "/" + name + "?signature=secret" + signature;
     }
 
     public Map<String, byte[]> files() {
@@ -334,7 +376,8 @@ public final class ModelHub implements AutoCloseable {
         exchange.getResponseHeaders().set("X-Linked-Size", String.valueOf(file.length));
         exchange.getResponseHeaders().set("X-Xet-Hash", digest);
         exchange.getResponseHeaders().set("Link", "<" + url(hub) + "/xet>; rel=\"xet-auth\"");
-        exchange.getResponseHeaders().set("Location", storageUrl(name));
+        HttpServer server = exchange instanceof HttpsExchange ? twins.getOrDefault(storage, storage) : storage;
+        exchange.getResponseHeaders().set("Location", storageUrl(server, name));
         exchange.sendResponseHeaders(302, -1);
     }
 
@@ -405,8 +448,7 @@ public final class ModelHub implements AutoCloseable {
 
     /** Closes all connections, and refuses new ones. */
     public void stop() {
-        hub.stop(0);
-        storage.stop(0);
+        Stream.of(hub, storage).flatMap(this::withTwin).forEach(server -> server.stop(0));
     }
 
     @Override

@@ -6,6 +6,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
@@ -29,6 +30,10 @@ class LoaderAnswerTest {
     private static final int SIZE = 3_000_000;
     private static final String FILE = "/hf/team/model/resolve/main/weights";
     private static final String PYTHON = "User-Agent: hf_hub/0.26.5; python/3.12";
+    private static final String SHARD = "/datasets/team/data/resolve/main/train.tar";
+    private static final String DIRECT = "Accept-Encoding: gzip\r\nConnection: keep-alive";
+    private static final String NEWEST = "User-Agent: hf_hub/2.9.0\r\n" + DIRECT;
+    private static final int MIB = 1 << 20;
     private static final String WAITING = "X-Ringpull-Wait: ...";
 
     private final Content weights = Content.random(1, SIZE);
@@ -40,7 +45,10 @@ class LoaderAnswerTest {
     private TestMirror mirror(Config.HandoffMode mode, Duration interval) throws IOException {
         TestMirror mirror = new TestMirror(directory, new Config.Handoff(mode, TestMirror.LONG, interval));
         HubAnswer answer = new HubAnswer(
-                200, new TreeMap<>(), Optional.of(new HubAnswer.HubFile(weights.digest(), SIZE)), new byte[0]);
+                200,
+                new TreeMap<>(Map.of("etag", weights.digest().hex())),
+                Optional.of(new HubAnswer.HubFile(weights.digest(), SIZE)),
+                new byte[0]);
         mirror.hub.answers(_ -> new Hub.Response(answer, Optional.empty()));
         return mirror;
     }
@@ -230,6 +238,110 @@ class LoaderAnswerTest {
             mirror.blobs.complete(directory, weights, "");
 
             assertThat(mirror.get(FILE.replace("/hf/", "/hf//")).body()).isEqualTo(weights.bytes());
+        }
+    }
+
+    @Test
+    void aHangUpDuringAReadIsNoFailureOfTheStore() throws Exception {
+        try (TestMirror mirror = mirror(Config.HandoffMode.AUTO, TestMirror.LONG);
+                RawClient loader = mirror.connect()) {
+            mirror.blobs.complete(directory, weights, "");
+            mirror.blobs.atNextCheck(() -> Thread.currentThread().interrupt()); // as a hang-up does
+
+            loader.get(FILE, PYTHON).readRest();
+            mirror.awaitIdle();
+
+            assertThat(mirror.answers(200, Reason.HUNG_UP.toString())).isOne();
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {FILE, SHARD})
+    void aLoaderThatReadsAlongIsKeptAliveAndOutlastsAFullStore(String path) throws Exception {
+        try (TestMirror mirror = mirror();
+                RawClient loader = mirror.connect()) {
+            ScriptedFetch fetch = arriving(mirror, weights).release(MIB);
+            int withKeepAlive = MIB - 4096 + 3;
+
+            assertThat(loader.get(path, NEWEST).readHead().status()).isEqualTo(200);
+            assertThat(loader.read(withKeepAlive)).isEqualTo(weights.slice(0, withKeepAlive));
+
+            mirror.blobs.complete(directory, weights, "");
+            fetch.fail(Reason.STORE_FULL, "no space");
+            assertThat(loader.read(SIZE - withKeepAlive)).isEqualTo(weights.slice(withKeepAlive, SIZE));
+        }
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        FILE + ", STORE_FULL, 200",
+        FILE + ", UNPROVEN, 200",
+        SHARD + ", STORE_FULL, 409",
+        SHARD + ", UNPROVEN, 409"
+    })
+    void aResponseWithWrongBytesNeitherEndsNorResumes(String path, Reason failure, int resumed) throws Exception {
+        try (TestMirror mirror = mirror(Config.HandoffMode.AUTO, TestMirror.LONG);
+                RawClient loader = mirror.connect();
+                RawClient again = mirror.connect()) {
+            ScriptedFetch fetch = arriving(mirror, wrong).release(MIB);
+            loader.get(path, NEWEST).readHead();
+            mirror.blobs.complete(directory, weights, "");
+            fetch.fail(failure, "a test");
+
+            assertThat(loader.readRest().bytes().length).isBetween(1000, SIZE - 1);
+            assertThat(again.get(path, NEWEST, "Range: bytes=1000-").readHead().status())
+                    .isEqualTo(resumed);
+        }
+    }
+
+    @Test
+    void aStreamResumesAfterRightBytes() throws Exception {
+        try (TestMirror mirror = mirror();
+                RawClient loader = mirror.connect();
+                RawClient again = mirror.connect()) {
+            ScriptedFetch fetch = arriving(mirror, weights).release(MIB);
+            loader.get(SHARD, NEWEST).readHead();
+            fetch.fail(Reason.UNREACHABLE, "the storage is down");
+            loader.readRest();
+            mirror.blobs.complete(directory, weights, "");
+
+            assertThat(again.get(SHARD, NEWEST, "Range: bytes=1000-").readHead().status())
+                    .isEqualTo(206);
+            assertThat(again.read(SIZE - 1000)).isEqualTo(weights.slice(1000, SIZE));
+        }
+    }
+
+    @Test
+    void aNodeThatKnowsNothingOfADownloadMakesItStartOverButNotForever() throws Exception {
+        try (TestMirror mirror = mirror(Config.HandoffMode.VERIFIED, TestMirror.LONG);
+                RawClient last = mirror.connect()) {
+            mirror.blobs.complete(directory, weights, "");
+            for (int resume = 0; resume < 8; resume++) {
+                try (RawClient loader = mirror.connect()) {
+                    assertThat(loader.get(FILE, NEWEST, "Range: bytes=1000-")
+                                    .readHead()
+                                    .status())
+                            .isEqualTo(200);
+                    assertThat(loader.readRest().bytes()).isEmpty();
+                }
+            }
+
+            assertThat(last.get(FILE, NEWEST, "Range: bytes=1000-").readHead().status())
+                    .isEqualTo(409);
+        }
+    }
+
+    @ParameterizedTest
+    @CsvSource({FILE + ", 1.19.0, AUTO", FILE + ", 2.9.0, VERIFIED", SHARD + ", 2.9.0, AUTO"})
+    void otherDownloadsWait(String path, String version, Config.HandoffMode mode) throws Exception {
+        try (TestMirror mirror = mirror(mode, INTERVAL);
+                RawClient loader = mirror.connect()) {
+            ScriptedFetch fetch = arriving(mirror, weights).release(MIB);
+            mirror.head(path);
+
+            assertThat(loader.get(path, "User-Agent: hf_hub/" + version, DIRECT).readThrough(WAITING))
+                    .endsWith(WAITING);
+            assertThat(fetch.handedOff()).isFalse();
         }
     }
 }

@@ -6,6 +6,8 @@ import io.netty.handler.codec.http.HttpHeaders;
 import io.netty.handler.codec.http.HttpRequest;
 import io.netty.handler.codec.http.HttpVersion;
 import java.util.List;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 
 /**
  * What a model loader's request allows.
@@ -15,6 +17,7 @@ import java.util.List;
  */
 public record Loader(long sizeBytes, KeepAlive keepAlive, boolean mayReadPart, Early early) {
     private static final String PYTHON = "hf_hub/";
+    private static final Pattern PYTHON_VERSION = Pattern.compile(PYTHON + "([0-9]{1,4})\\.([0-9]{1,4})");
     private static final String RUST = "hf-hub/";
 
     /** These have no timeout, or one that every received byte restarts. Other clients may limit the total time for headers. */
@@ -39,7 +42,13 @@ public record Loader(long sizeBytes, KeepAlive keepAlive, boolean mayReadPart, E
         /** Its range from the hub, until clients have read half of the file. */
         RANGE,
         /** Its range from the hub, because the file does not fit into the store. */
-        EVERY_RANGE
+        EVERY_RANGE,
+        /** The bytes that the download releases, because the loader discards its file after a failure. */
+        DOWNLOAD,
+        /** Nothing, and it must discard what it has: it resumes a response that may have been a {@link #DOWNLOAD}. */
+        START_OVER,
+        /** The same as {@link #DOWNLOAD}, for a reader that uses each byte at once, and so cannot start over. */
+        STREAM
     }
 
     /** @param isSigned whether a signature policy enforces the file's digest */
@@ -71,6 +80,16 @@ public record Loader(long sizeBytes, KeepAlive keepAlive, boolean mayReadPart, E
         String agent = request.headers().get(HttpHeaderNames.USER_AGENT, "");
         KeepAlive direct = PATIENT.stream().anyMatch(agent::contains) ? KeepAlive.HEADERS : KeepAlive.BYTES;
         return isProxied(request, agent) ? KeepAlive.PIECES : direct;
+    }
+
+    /** Whether the client is huggingface_hub, at least of this version. */
+    public static boolean isPythonSince(String agent, int major, int minor) {
+        Matcher version = PYTHON_VERSION.matcher(agent);
+        if (!version.find()) {
+            return false;
+        }
+        int own = Integer.parseInt(version.group(1));
+        return own > major || (own == major && Integer.parseInt(version.group(2)) >= minor);
     }
 
     /** A proxy forwards only complete headers. */

@@ -3,6 +3,7 @@ package ringpull.api.mirror.exchange;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.security.MessageDigest;
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import ringpull.core.blob.BlobFile;
@@ -22,7 +23,7 @@ final class LoaderAnswer {
     private final ExchangeContext context;
     private final VerifiedFile verified;
 
-    /** The loader's partial file may contain keep-alive bytes that were wrong. */
+    /** The loader's partial file may contain unverified bytes that were wrong. */
     private static final class UnsafeResume extends IOException {}
 
     LoaderAnswer(WantedBlob wanted, Loader loader, Exchange exchange, ExchangeContext context) {
@@ -39,15 +40,36 @@ final class LoaderAnswer {
             return;
         }
 
+        if (loader.early() == Loader.Early.START_OVER) {
+            var _ = wanted.select(loader.sizeBytes());
+            throw restart(Reason.UNPROVEN);
+        }
         try (LoaderBody body = new LoaderBody(wanted, loader, exchange, context)) {
             if (!relay(body)) {
-                verified.send(new BodySender(body), loader.mayReadPart() && !body.hasBegun());
+                sendFile(body);
             }
         } catch (UnsafeResume e) {
-            throw restart();
+            if (loader.early() == Loader.Early.STREAM) {
+                throw Refusal.unsafeResume(
+                        Reason.ORIGIN_INCONSISTENT,
+                        "a stream of this file has had wrong bytes: read it again from its start");
+            }
+            throw restart(Reason.ORIGIN_INCONSISTENT);
         } catch (LoaderBody.WrongBytes e) {
             context.blobs().wrongBytesLeft(wanted.digest(), String.valueOf(e.getMessage()));
             throw new Abort(Reason.ORIGIN_INCONSISTENT, String.valueOf(e.getMessage()));
+        }
+    }
+
+    private void sendFile(LoaderBody body) throws Refusal, Abort, IOException, InterruptedException {
+        try {
+            verified.send(new BodySender(body), loader.mayReadPart() && !body.hasBegun());
+            body.finish();
+        } catch (Refusal | Abort | LoaderBody.WrongBytes e) {
+            if (loader.early() == Loader.Early.STREAM) {
+                body.rememberUnverified();
+            }
+            throw e;
         }
     }
 
@@ -87,6 +109,50 @@ final class LoaderAnswer {
         }
 
         @Override
+        public boolean readAlong(Fetch fetch, Duration timeout) throws IOException, InterruptedException {
+            boolean mayBegin = (loader.early() == Loader.Early.DOWNLOAD || loader.early() == Loader.Early.STREAM)
+                    && !wanted.range().isRange()
+                    && !body.hasBegun()
+                    && !fetch.isVerified();
+            if (!mayBegin && !body.isUnverified()) {
+                return false;
+            }
+            ByteRange rest = body.rest();
+            try (FetchChanges changes = new FetchChanges(fetch)) {
+                changes.watch(rest.offset());
+                ByteRange released =
+                        rest.upTo(Math.min(fetch.releasedEnd(rest.offset()), rest.offset() + StoredBody.STEP_BYTES));
+                if (released.length() > 0) {
+                    return sendReleased(fetch, released);
+                }
+                if (fetch.state() == Fetch.State.RUNNING) {
+                    changes.await(timeout.toNanos());
+                }
+                return true;
+            }
+        }
+
+        private boolean sendReleased(Fetch fetch, ByteRange released) throws ClientGone, InterruptedException {
+            try (BlobFile file = fetch.open()) {
+                if (file.sizeBytes() != loader.sizeBytes() || !fetch.handOff()) {
+                    return false;
+                }
+                body.beginUnverified(fetch.mediaType());
+                var _ = StoredBody.sendCopies(file, released, body, () -> false);
+                return true;
+            } catch (ClientGone e) {
+                throw e;
+            } catch (IOException e) {
+                return false; // the download has discarded its file, and reports why
+            }
+        }
+
+        @Override
+        public boolean hasSentUnverified() {
+            return body.isUnverified();
+        }
+
+        @Override
         public boolean sendStored(BlobFile file, String mediaType) throws Abort, IOException, InterruptedException {
             for (UnconfirmedBytes.Sent sent : kept()) {
                 if (!file.hash(sent.bytes()).equals(sent.hash())) {
@@ -122,7 +188,8 @@ final class LoaderAnswer {
         Delivery delivery = context.blobs().deliver(wanted.blob().whole());
         BlobAnswer.release(delivery);
         if (!(delivery instanceof Delivery.Complete
-                || (delivery instanceof Delivery.Arriving(Fetch fetch) && verified.awaitStored(fetch)))) {
+                || (delivery instanceof Delivery.Arriving(Fetch fetch)
+                        && verified.awaitStored(fetch, Optional.empty())))) {
             throw Refusal.manyRanges();
         }
         new BlobAnswer(context).send(wanted, exchange.reply());
@@ -130,7 +197,7 @@ final class LoaderAnswer {
 
     /** The unverified bytes that the loader may have from earlier responses. */
     private List<UnconfirmedBytes.Sent> kept() {
-        return loader.keepAlive() == Loader.KeepAlive.HEADERS
+        return loader.keepAlive() == Loader.KeepAlive.HEADERS && loader.early() != Loader.Early.STREAM
                 ? List.of()
                 : context.unconfirmed().before(wanted.digest(), wanted.range().firstByte(loader.sizeBytes()));
     }
@@ -139,7 +206,7 @@ final class LoaderAnswer {
      * Answers with 200 and the full length, and then no body. A downloader discards its partial file on the 200, and retries from the
      * first byte. A client that ignores the status has nothing to append, and fails on the truncated body.
      */
-    private Abort restart() throws ClientGone, InterruptedException {
+    private Abort restart(Reason reason) throws ClientGone, InterruptedException {
         if (!exchange.reply().started()) {
             wanted.start(
                     exchange.reply(),
@@ -148,7 +215,7 @@ final class LoaderAnswer {
                     RequestedRange.Selection.whole(loader.sizeBytes()));
         }
         return new Abort(
-                Reason.ORIGIN_INCONSISTENT,
+                reason,
                 "the client may have kept wrong bytes of this file, so it must download it from the first byte");
     }
 }

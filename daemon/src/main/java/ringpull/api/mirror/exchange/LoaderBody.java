@@ -40,15 +40,16 @@ final class LoaderBody implements AutoCloseable {
 
     private long earlyBytes;
     private boolean hasBegun;
+    private @Nullable WithheldEnd withheld;
     private UnconfirmedBytes.@Nullable Sent unconfirmed;
 
-    /** The number of verified bytes that were sent, or compared with those that were. */
-    private long verifiedBytes;
+    /** The number of bytes that were sent, or compared with those that were. */
+    private long takenBytes;
 
-    /** The loader has received keep-alive bytes that differ from the verified file. */
+    /** The loader has received bytes that differ from the verified file. */
     static final class WrongBytes extends IOException {
         WrongBytes() {
-            super("a model loader has received wrong keep-alive bytes: delete its partial file");
+            super("a model loader has received wrong bytes: delete its partial file, if it keeps one");
         }
     }
 
@@ -70,7 +71,7 @@ final class LoaderBody implements AutoCloseable {
 
     /** The bytes that {@link #send} still needs. */
     ByteRange rest() {
-        return selection.bytes().from(selection.bytes().offset() + verifiedBytes);
+        return selection.bytes().from(selection.bytes().offset() + takenBytes);
     }
 
     /** Ends the wait, and completes the headers. Further calls do nothing. */
@@ -94,10 +95,35 @@ final class LoaderBody implements AutoCloseable {
         reply.limitSendBuffer();
     }
 
-    /** Takes and consumes the next verified bytes. */
+    /** Like {@link #begin}, for a whole file that is not verified yet. It is complete only after {@link #finish}. */
+    void beginUnverified(String mediaType) throws ClientGone, InterruptedException {
+        if (!hasBegun) {
+            begin(mediaType);
+            withheld = new WithheldEnd(reply, wanted.maxWait());
+        }
+    }
+
+    boolean isUnverified() {
+        return withheld != null;
+    }
+
+    void finish() throws IOException, InterruptedException {
+        if (withheld != null && !withheld.finish(wanted.digest())) {
+            throw new WrongBytes();
+        }
+    }
+
+    /** Keeps the hash of an aborted response's unverified bytes, for a comparison before it is resumed. */
+    void rememberUnverified() {
+        if (withheld != null) {
+            unconfirmed = new UnconfirmedBytes.Sent(wanted.digest(), new ByteRange(0, takenBytes), withheld.digest());
+        }
+    }
+
+    /** Takes and consumes the next bytes. */
     void send(ByteBuffer bytes) throws IOException, InterruptedException {
         long offset = rest().offset();
-        verifiedBytes += bytes.remaining();
+        takenBytes += bytes.remaining();
         UnconfirmedBytes.Sent early = unconfirmed;
         if (early != null) {
             int length = (int) Math.min(bytes.remaining(), early.bytes().end() - offset);
@@ -110,7 +136,11 @@ final class LoaderBody implements AutoCloseable {
                 unconfirmed = null;
             }
         }
-        reply.send(bytes);
+        if (withheld == null) {
+            reply.send(bytes);
+        } else {
+            withheld.send(bytes);
+        }
     }
 
     private void keepAlive() throws ClientGone, InterruptedException {
@@ -170,6 +200,7 @@ final class LoaderBody implements AutoCloseable {
         if (!hasBegun) {
             stop();
         }
+        Optional.ofNullable(withheld).ifPresent(WithheldEnd::close);
         Optional.ofNullable(unconfirmed).ifPresent(context.unconfirmed()::add);
     }
 

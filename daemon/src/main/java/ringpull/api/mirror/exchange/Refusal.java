@@ -118,6 +118,11 @@ public final class Refusal extends Exception {
         return new Refusal(HttpResponseStatus.NOT_FOUND, "UNAVAILABLE", Reason.BUSY, detail);
     }
 
+    /** A model loader can neither resume nor start over. No loader retries after this status. */
+    public static Refusal unsafeResume(Reason reason, String detail) {
+        return new Refusal(HttpResponseStatus.CONFLICT, "UNAVAILABLE", reason, detail);
+    }
+
     /** The client's address is not allowed. */
     public static Refusal stranger(String detail) {
         return new Refusal(HttpResponseStatus.FORBIDDEN, "DENIED", Reason.STRANGER, detail);

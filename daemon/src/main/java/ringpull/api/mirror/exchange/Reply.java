@@ -86,10 +86,15 @@ public final class Reply implements ResponseSink {
     }
 
     /** The client's IP address. */
-    String client() {
+    public String client() {
         return client instanceof InetSocketAddress address
                 ? address.getAddress().getHostAddress()
                 : "";
+    }
+
+    public boolean isClientOnLoopback() {
+        return client instanceof InetSocketAddress address
+                && address.getAddress().isLoopbackAddress();
     }
 
     /** The digest in the response headers; null if they have none. */

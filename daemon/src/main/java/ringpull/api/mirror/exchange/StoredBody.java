@@ -71,7 +71,7 @@ public final class StoredBody {
 
     /** Like {@link #send}, for a loader, which may keep the bytes of an aborted response, and never verifies them. */
     long copy(LoaderBody body, Headers headers) throws Abort, IOException, InterruptedException {
-        return sendRuns(bytes.offset(), headers, run -> sendCopies(body, run));
+        return sendRuns(bytes.offset(), headers, run -> sendCopies(file, run, body, () -> noted(read.refresh())));
     }
 
     private long sendRuns(long from, Headers headers, Transfer transfer)
@@ -127,7 +127,14 @@ public final class StoredBody {
         return offset;
     }
 
-    private long sendCopies(LoaderBody body, ByteRange run) throws IOException, InterruptedException {
+    /** Runs after each read. */
+    interface Check {
+        boolean hasChanged() throws IOException, InterruptedException;
+    }
+
+    /** Returns the end of the run, or an earlier offset if the file has changed. */
+    static long sendCopies(BlobFile file, ByteRange run, LoaderBody body, Check check)
+            throws IOException, InterruptedException {
         boolean isLarge = run.length() > Reply.WRITE_BYTES_MAX && BUFFERS.tryAcquire();
         if (!isLarge && run.length() > BUFFER_BYTES) {
             body.limitSendBuffer();
@@ -140,7 +147,7 @@ public final class StoredBody {
             while (offset < run.end()) {
                 int length = (int) Math.min(capacity, run.end() - offset);
                 ByteBuffer step = file.fill(memory.nioBuffer(0, length).slice(), offset);
-                if (noted(read.refresh())) {
+                if (check.hasChanged()) {
                     break;
                 }
                 body.send(step);

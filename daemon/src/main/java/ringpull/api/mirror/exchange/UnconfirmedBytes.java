@@ -6,7 +6,7 @@ import ringpull.core.blob.ByteRange;
 import ringpull.core.blob.Digest;
 import ringpull.core.limits.Caches;
 
-/** Keep-alive bytes that loaders may have kept, because their responses ended before the bytes were found to be right. Thread-safe. */
+/** Unverified bytes that loaders may have kept, because their responses ended before the bytes were found to be right. Thread-safe. */
 final class UnconfirmedBytes {
     private static final int RESPONSES_MAX = 4096;
 

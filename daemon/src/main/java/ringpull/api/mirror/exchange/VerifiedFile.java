@@ -1,6 +1,7 @@
 package ringpull.api.mirror.exchange;
 
 import java.io.IOException;
+import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
@@ -17,11 +18,14 @@ import ringpull.fetch.FetchFailed;
 
 /**
  * Gets a file for a model loader, and passes it on after all of it is verified. A loader checks no hash, and many keep what they have
- * received, so an aborted response would not protect them. This waits for as long as the download advances.
+ * received, so an aborted response would not protect them. Only a sender that can
+ * take bytes back reads along. This waits for as long as the download advances.
  */
 public final class VerifiedFile {
     /** A blob is requested again if it is wrong, damaged, was evicted, or does not fit into the store. */
     private static final int DELIVERIES_MAX = 4;
+
+    private static final Duration PROGRESS_INTERVAL = Duration.ofSeconds(1);
 
     private final BlobRequest blob;
     private final long sizeBytes;
@@ -38,6 +42,16 @@ public final class VerifiedFile {
 
         /** Calls {@link #readUnstored}, and returns its result. */
         boolean sendUnstored() throws FetchFailed, IOException, InterruptedException;
+
+        /** Sends some bytes of a running download, or waits up to this time for them. Returns false if it has done neither. */
+        default boolean readAlong(Fetch fetch, Duration timeout) throws IOException, InterruptedException {
+            return false;
+        }
+
+        /** Whether {@link #readAlong} has sent anything. */
+        default boolean hasSentUnverified() {
+            return false;
+        }
 
         /** Sees each delivery first. Returns true if it has sent and released it. */
         default boolean intercept(Delivery delivery) throws Refusal, IOException, InterruptedException {
@@ -82,7 +96,9 @@ public final class VerifiedFile {
         return switch (delivery) {
             case Delivery.Complete(BlobFile file, String mediaType) -> sendAndClose(file, mediaType, sender);
             case Delivery.Arriving(Fetch fetch) -> {
-                if (!awaitStored(fetch)) {
+                if (!awaitStored(fetch, Optional.of(sender))) {
+                    wasWrong |= sender.hasSentUnverified(); // a second download would not correct those bytes
+
                     yield retryOrFail(fetch.failureReason(), fetch.failureDetail());
                 }
                 BlobFile file;
@@ -111,13 +127,17 @@ public final class VerifiedFile {
         return Optional.of(failed(reason, detail));
     }
 
-    boolean awaitStored(Fetch fetch) throws Refusal, InterruptedException {
+    boolean awaitStored(Fetch fetch, Optional<Sender> sender) throws Refusal, IOException, InterruptedException {
         fetch.willRead();
         CountDownLatch ended = new CountDownLatch(1);
         try (var _ = FetchChanges.onEnd(fetch, ended::countDown)) {
             long received = -1;
             long advancedNanos = 0;
-            while (!ended.await(1, TimeUnit.SECONDS)) {
+            while (fetch.state() == Fetch.State.RUNNING) {
+                boolean hasRead = sender.isPresent() && sender.get().readAlong(fetch, PROGRESS_INTERVAL);
+                if (ended.await(hasRead ? 0 : PROGRESS_INTERVAL.toNanos(), TimeUnit.NANOSECONDS)) {
+                    break;
+                }
                 long now = context.timeouts().clock().getAsLong();
                 // A complete file is being verified, which has no time limit.
                 if (fetch.receivedBytes() != received || received == sizeBytes) {

@@ -11,7 +11,7 @@ import java.util.regex.Pattern;
  * @param path the rest, with the query
  */
 record HubAddress(String prefix, String path) {
-    private static final String ROOT = "/";
+    static final String ROOT = "/";
     private static final String FOLDER = "/hf/";
 
     /** Requests are forwarded with their credentials, so a registry's paths must never count as the hub's. */

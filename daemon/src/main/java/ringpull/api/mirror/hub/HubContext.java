@@ -18,13 +18,14 @@ public record HubContext(
         Arrivals names,
         Optional<ModelSignatures> signatures,
         LongSupplier storeLimitBytes,
-        XorbKeys xorbKeys) {
+        XorbKeys xorbKeys,
+        EarlyReads earlyReads) {
     public HubContext(
             HubGrants grants,
             PrivateImages privateImages,
             Arrivals names,
             Optional<ModelSignatures> signatures,
             LongSupplier storeLimitBytes) {
-        this(grants, privateImages, names, signatures, storeLimitBytes, new XorbKeys());
+        this(grants, privateImages, names, signatures, storeLimitBytes, new XorbKeys(), new EarlyReads());
     }
 }

@@ -22,6 +22,7 @@ import ringpull.catalog.hub.Hub;
 import ringpull.catalog.hub.HubFailed;
 import ringpull.core.blob.Grant;
 import ringpull.core.blob.Reason;
+import ringpull.core.config.Config;
 import ringpull.core.limits.Tasks;
 import ringpull.core.limits.Timeouts;
 import ringpull.core.limits.Wait;
@@ -208,8 +209,8 @@ record HubExchange(
                 exchange.record().serving(file.digest());
                 xet.get().answer(blob, file.sizeBytes(), exchange, from, hub.xorbKeys());
             } else {
-                Loader loader =
-                        Loader.of(exchange.request(), range, file.sizeBytes(), signed.isPresent(), early(range, file));
+                Loader loader = Loader.of(
+                        exchange.request(), range, file.sizeBytes(), signed.isPresent(), early(range, answer));
                 exchange.sendToLoader(blob, loader, range, headers, from);
             }
             exchange.finish(Reason.OK);
@@ -218,14 +219,16 @@ record HubExchange(
         }
     }
 
-    private Loader.Early early(RequestedRange range, HubAnswer.HubFile file) {
-        if (signed.isPresent()
-                || !Loader.isPython(exchange.request())
-                || !range.isBounded()
-                || !request.path().isDatasetFile()) {
-            return Loader.Early.NOTHING;
-        }
-        return file.sizeBytes() <= hub.storeLimitBytes().getAsLong() ? Loader.Early.RANGE : Loader.Early.EVERY_RANGE;
+    private Loader.Early early(RequestedRange range, HubAnswer answer) throws Refusal {
+        HubAnswer.HubFile file = answer.file().orElseThrow();
+        boolean fits = file.sizeBytes() <= hub.storeLimitBytes().getAsLong();
+        // If the hub states no digest, another node may relay a resume to the hub, which would continue it.
+        boolean statesDigest =
+                answer.header("etag").orElse("").contains(file.digest().hex());
+        boolean mustWait = (!statesDigest && !range.isBounded())
+                || signed.isPresent()
+                || exchange.context().handoff().mode() == Config.HandoffMode.VERIFIED;
+        return hub.earlyReads().decide(request, exchange, range, fits, mustWait);
     }
 
     /** The error is permanent only if eviction cannot help. Commands and running downloads occupy the store temporarily. */

@@ -52,6 +52,7 @@ public final class HubProtocol implements Exchange.Protocol {
         HubRequest request = xet.isPresent() ? xet.get().file() : HubRequest.parse(exchange.request(), address, body);
 
         isForFile = request.path().isFile();
+        hub.earlyReads().requested(request, exchange);
         exchange.record()
                 .requested(Reference.Model.SCHEME + request.path().text().replace("/resolve/", "@"), null);
         HubExchange unchecked = new HubExchange(request, xet, exchange, hub, Optional.empty());

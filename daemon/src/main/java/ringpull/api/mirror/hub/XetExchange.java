@@ -22,6 +22,7 @@ import java.util.regex.Pattern;
 import ringpull.api.mirror.exchange.Abort;
 import ringpull.api.mirror.exchange.Exchange;
 import ringpull.api.mirror.exchange.ExchangeContext;
+import ringpull.api.mirror.exchange.Loader;
 import ringpull.api.mirror.exchange.Refusal;
 import ringpull.api.mirror.exchange.Reply;
 import ringpull.api.mirror.exchange.RequestedRange;
@@ -58,8 +59,6 @@ final class XetExchange {
 
     /** Other libraries ignore the route in the offer, and would ask the hub's storage for a name that it does not know. */
     private static final String CLIENT = "hf_hub/";
-
-    private static final Pattern CLIENT_VERSION = Pattern.compile(CLIENT + "([0-9]{1,4})\\.([0-9]{1,4})");
 
     private final HttpRequest request;
     private final XetTicket ticket;
@@ -124,12 +123,7 @@ final class XetExchange {
      * that file. So these versions get Xet only for files that they never load over plain HTTP.
      */
     private static boolean resumesFiles(String userAgent) {
-        Matcher version = CLIENT_VERSION.matcher(userAgent);
-        if (!version.find()) {
-            return true;
-        }
-        int major = Integer.parseInt(version.group(1));
-        return major == 0 || (major == 1 && Integer.parseInt(version.group(2)) < 18);
+        return !Loader.isPythonSince(userAgent, 1, 18);
     }
 
     static boolean handles(HubAddress address) {
