@@ -77,6 +77,7 @@ class PullToTest {
                 "java",
                 List.of(),
                 List.of(),
+                List.of(),
                 Optional.empty());
     }
 

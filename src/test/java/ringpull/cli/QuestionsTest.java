@@ -39,6 +39,7 @@ class QuestionsTest extends DaemonFixture {
                 "libringpull, sha-ni",
                 List.of(problems),
                 List.of(),
+                List.of(),
                 Optional.of(StatusReply.Unpacker.newBuilder()
                         .setUnpacked(5)
                         .setDeclined(2)

@@ -47,13 +47,15 @@ import ringpull.v1.StatusReply;
                 + " [name, state (here, missing, failed), missing_bytes, note], policies [covers, mode, passed,"
                 + " failed], problems, hasher, saved {nodes, nodes_counted, node {day {served_bytes, origin_bytes,"
                 + " share}, week}, ring} (week is like day, and ring like node), unpacker {unpacked, declined} (null:"
-                + " off), labels, last_containerd_request_age_seconds, last_verifier_request_age_seconds",
+                + " off), labels, last_containerd_request_age_seconds, last_verifier_request_age_seconds, downloads"
+                + " [name, received_bytes, size_bytes, bytes_per_second] (empty for ordinary users)",
             "",
             "Keys with --everywhere: nodes, nodes_answered, nodes_with_problems, problems and notes [id, summary,"
                     + " nodes, details [text, nodes], details_omitted], missed [node, reason, detail]"
         })
 final class StatusCommand extends ControlCommand {
 
+    private static final int DOWNLOADS_MAX = 16;
     private static final String ALONE_IN_POD =
             "if the cluster has more nodes, check their Pods: kubectl get pods --all-namespaces -o"
                     + " wide -l app.kubernetes.io/name=ringpull";
@@ -176,6 +178,7 @@ final class StatusCommand extends ControlCommand {
             out.println("unpacker             on; layers: " + layers.getUnpacked() + " unpacked, "
                     + layers.getDeclined() + " left to containerd");
         }
+        printDownloads(status.getDownloadsList(), out);
         printPrefetch(status.getPrefetchList(), out);
         for (StatusReply.Policy policy : status.getPoliciesList()) {
             out.println("policy               " + String.join(", ", policy.getCoversList()) + " (" + policy.getMode()
@@ -205,6 +208,24 @@ final class StatusCommand extends ControlCommand {
         return isConfirmed
                 ? "confirmed by a request " + Text.age(Duration.ofMillis(ageMillis)) + " ago"
                 : "not confirmed: no request since the start. To check it, start a Pod with a new image on this node";
+    }
+
+    private static void printDownloads(List<StatusReply.Download> all, PrintWriter out) {
+        if (all.isEmpty()) {
+            return;
+        }
+        out.println("downloads            " + all.size() + " running"
+                + (all.size() > DOWNLOADS_MAX ? "; --json lists all" : ""));
+        all.stream()
+                .limit(DOWNLOADS_MAX)
+                .forEach(one -> out.println("  - " + SafeText.line(one.getName()) + ": " + progress(one)));
+    }
+
+    private static String progress(StatusReply.Download download) {
+        return download.hasSizeBytes()
+                ? Text.bytes(download.getReceivedBytes()) + " of " + Text.bytes(download.getSizeBytes()) + ", at "
+                        + Text.bytes(download.getBytesPerSecond()) + "/s"
+                : "waiting for a source";
     }
 
     /** Failed items are listed under problems instead. */

@@ -446,6 +446,7 @@ final class Daemon implements AutoCloseable {
                 Sha256.fastest().name(),
                 problems().all(),
                 jobs.prefetched(),
+                DownloadList.of(fetching.fetcher.downloads()),
                 unpack.unpacking.status());
     }
 

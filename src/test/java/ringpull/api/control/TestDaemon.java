@@ -83,6 +83,7 @@ public final class TestDaemon implements AutoCloseable {
             "java",
             List.of(),
             List.of(),
+            List.of(),
             Optional.empty());
 
     private final MemoryBlobStore neighbours = MemoryBlobStore.create();

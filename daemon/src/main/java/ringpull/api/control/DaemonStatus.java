@@ -19,6 +19,7 @@ import ringpull.v1.StatusReply;
  * @param hasher the SHA-256 implementation
  * @param problems descriptions of the current problems and their remedies; empty if there are none
  * @param prefetched the state of each {@code [prefetch]} entry
+ * @param downloads those that are running
  * @param unpacker empty if it is switched off
  */
 public record DaemonStatus(
@@ -31,10 +32,12 @@ public record DaemonStatus(
         String hasher,
         List<String> problems,
         List<Prefetched> prefetched,
+        List<StatusReply.Download> downloads,
         Optional<StatusReply.Unpacker> unpacker) {
     public DaemonStatus {
         prefetched = List.copyOf(prefetched);
         ports = List.copyOf(ports);
+        downloads = List.copyOf(downloads);
         problems = List.copyOf(problems);
     }
 

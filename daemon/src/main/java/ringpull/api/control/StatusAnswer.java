@@ -37,6 +37,7 @@ final class StatusAnswer {
         StatusReply.Builder reply = StatusReply.newBuilder()
                 .setVersion(daemon.version())
                 .setHasher(daemon.hasher())
+                .addAllDownloads(daemon.downloads())
                 .setReadySinceMs(daemon.readySince().toEpochMilli())
                 .setStoreUsedBytes(usage.usedBytes())
                 .setStoreReservedBytes(usage.reservedBytes())
