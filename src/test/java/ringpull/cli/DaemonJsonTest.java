@@ -91,7 +91,7 @@ class DaemonJsonTest {
              "store": {"directory": "", "used_bytes": 0, "reserved_bytes": 0, "quota_bytes": 0,
                        "available_bytes": null, "limit_key": "", "default_quota_bytes": null, "blobs_complete": 0, "blobs_partial": 0},
              "members": {"alive": 0, "suspect": 0, "dead": 0},
-             "prefetch": [], "policies": [], "unpacker": null, "problems": []}
+             "prefetch": [], "downloads": [], "policies": [], "unpacker": null, "problems": []}
             """));
     }
 

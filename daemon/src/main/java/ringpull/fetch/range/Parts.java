@@ -173,7 +173,7 @@ public final class Parts implements AutoCloseable {
             throws IOException, InterruptedException {
         RangeCache cache = cache(new Key(relay.trace().digest(), Optional.of(relay.source())));
         boolean hasBetterWay =
-                fits && (range.length() <= PART_BYTES_MAX || cache.isMostlyAsked(range, relay.sizeBytes()));
+                fits && (range.length() <= PART_BYTES_MAX || cache.isMostlyRelayed(range, relay.sizeBytes()));
         return !hasBetterWay && !cache.isOriginUnauthenticated() && relay.run(cache, range, sink);
     }
 

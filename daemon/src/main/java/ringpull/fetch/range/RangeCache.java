@@ -27,6 +27,7 @@ final class RangeCache {
 
     private OptionalLong size = OptionalLong.empty();
     private long askedBytes;
+    private long relayedBytes;
     private long heldBytes;
     private volatile boolean unverified;
     private volatile Claims claims = Claims.NONE;
@@ -83,7 +84,12 @@ final class RangeCache {
 
     /** Counts bytes that went to a client without being cached. */
     synchronized void relayed(long bytes) {
-        askedBytes += bytes;
+        relayedBytes += bytes;
+    }
+
+    /** Like {@link #isMostlyAsked}, with the relayed bytes. Those do not make a small range wait for a download. */
+    synchronized boolean isMostlyRelayed(ByteRange range, long sizeBytes) {
+        return 2 * (askedBytes + relayedBytes + range.length()) > sizeBytes;
     }
 
     /** Whether clients have requested more than half of the blob, counting this range. */

@@ -262,6 +262,7 @@ class LoaderAnswerTest {
                 RawClient loader = mirror.connect()) {
             ScriptedFetch fetch = arriving(mirror, weights).release(MIB);
             int withKeepAlive = MIB - 4096 + 3;
+            mirror.head(FILE);
 
             assertThat(loader.get(path, NEWEST).readHead().status()).isEqualTo(200);
             assertThat(loader.read(withKeepAlive)).isEqualTo(weights.slice(0, withKeepAlive));
@@ -284,12 +285,53 @@ class LoaderAnswerTest {
                 RawClient loader = mirror.connect();
                 RawClient again = mirror.connect()) {
             ScriptedFetch fetch = arriving(mirror, wrong).release(MIB);
+            mirror.head(FILE);
             loader.get(path, NEWEST).readHead();
             mirror.blobs.complete(directory, weights, "");
             fetch.fail(failure, "a test");
 
             assertThat(loader.readRest().bytes().length).isBetween(1000, SIZE - 1);
             assertThat(again.get(path, NEWEST, "Range: bytes=1000-").readHead().status())
+                    .isEqualTo(resumed);
+        }
+    }
+
+    @Test
+    void aStreamOfAModelWaitsAndResumes() throws Exception {
+        try (TestMirror mirror = mirror();
+                RawClient loader = mirror.connect();
+                RawClient again = mirror.connect()) {
+            ScriptedFetch fetch = arriving(mirror, weights).release(MIB);
+
+            assertThat(loader.get(FILE, NEWEST).readThrough(WAITING)).endsWith(WAITING);
+            assertThat(fetch.handedOff()).isFalse();
+            mirror.blobs.complete(directory, weights, "");
+            assertThat(again.get(FILE, NEWEST, "Range: bytes=1000-").readHead().status())
+                    .isEqualTo(206);
+        }
+    }
+
+    @ParameterizedTest
+    @CsvSource({"true, false, 409", "false, false, 409", "true, true, 200"})
+    void wrongBytesAreRememberedAfterTheReaderHasDisconnected(boolean isStored, boolean isDownload, int resumed)
+            throws Exception {
+        try (TestMirror mirror = mirror(Config.HandoffMode.AUTO, TestMirror.LONG);
+                RawClient again = mirror.connect()) {
+            ScriptedFetch fetch = arriving(mirror, wrong).release(MIB);
+            try (RawClient loader = mirror.connect()) {
+                loader.get(SHARD, NEWEST).readHead();
+                loader.read(1000);
+            }
+            mirror.awaitIdle();
+            fetch.fail(Reason.UNPROVEN, "a test");
+            if (isStored) {
+                mirror.blobs.complete(directory, weights, "");
+            }
+            if (isDownload) {
+                mirror.head(SHARD);
+            }
+
+            assertThat(again.get(SHARD, NEWEST, "Range: bytes=1000-").readHead().status())
                     .isEqualTo(resumed);
         }
     }

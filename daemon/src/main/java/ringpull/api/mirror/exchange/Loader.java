@@ -47,6 +47,8 @@ public record Loader(long sizeBytes, KeepAlive keepAlive, boolean mayReadPart, E
         DOWNLOAD,
         /** Nothing, and it must discard what it has: it resumes a response that may have been a {@link #DOWNLOAD}. */
         START_OVER,
+        /** Nothing. It resumes a download that may have been taken for a {@link #STREAM}, and starts over if that had wrong bytes. */
+        CHECKED_RESUME,
         /** The same as {@link #DOWNLOAD}, for a reader that uses each byte at once, and so cannot start over. */
         STREAM
     }

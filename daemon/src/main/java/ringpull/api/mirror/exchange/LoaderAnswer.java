@@ -65,9 +65,16 @@ final class LoaderAnswer {
         try {
             verified.send(new BodySender(body), loader.mayReadPart() && !body.hasBegun());
             body.finish();
-        } catch (Refusal | Abort | LoaderBody.WrongBytes e) {
+        } catch (Refusal | Abort | IOException | InterruptedException e) {
             if (loader.early() == Loader.Early.STREAM) {
                 body.rememberUnverified();
+                // After a status that invites a retry, datasets reads the failed stream again, and takes it as ended.
+                if (e instanceof Refusal && !kept().isEmpty()) {
+                    throw Refusal.unsafeResume(
+                            Reason.UNPROVEN,
+                            "the earlier bytes of this stream cannot be verified (" + e.getMessage()
+                                    + "): read it again from its start");
+                }
             }
             throw e;
         }
@@ -197,7 +204,9 @@ final class LoaderAnswer {
 
     /** The unverified bytes that the loader may have from earlier responses. */
     private List<UnconfirmedBytes.Sent> kept() {
-        return loader.keepAlive() == Loader.KeepAlive.HEADERS && loader.early() != Loader.Early.STREAM
+        return loader.keepAlive() == Loader.KeepAlive.HEADERS
+                        && loader.early() != Loader.Early.STREAM
+                        && loader.early() != Loader.Early.CHECKED_RESUME
                 ? List.of()
                 : context.unconfirmed().before(wanted.digest(), wanted.range().firstByte(loader.sizeBytes()));
     }

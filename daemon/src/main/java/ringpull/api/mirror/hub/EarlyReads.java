@@ -25,10 +25,13 @@ final class EarlyReads {
     /** A download begins with a HEAD, and a stream does not. Their other requests are the same. */
     private final Set<Digest> downloaders = Caches.set(READERS_MAX, REMEMBERED, System::nanoTime);
 
+    /** The readers of a model's file that began without a HEAD, and so have received only verified bytes. */
+    private final Set<Digest> streams = Caches.set(READERS_MAX, REMEMBERED, System::nanoTime);
+
     private final Map<Digest, Integer> restarts = Caches.map(READERS_MAX, REMEMBERED, System::nanoTime);
 
     void requested(HubRequest request, Exchange exchange) {
-        if (request.head() && request.path().isDatasetFile()) {
+        if (request.head() && request.path().isFile()) {
             downloaders.add(reader(request, exchange));
         }
     }
@@ -47,13 +50,21 @@ final class EarlyReads {
             if (mustWait || (!range.isRange() && downloaders.contains(reader))) {
                 return Loader.Early.NOTHING;
             }
+            if (range.isResume() && downloaders.contains(reader)) {
+                return Loader.Early.CHECKED_RESUME;
+            }
             return !range.isBounded() ? Loader.Early.STREAM : fits ? Loader.Early.RANGE : Loader.Early.EVERY_RANGE;
         }
         if (!canStartOver(request, exchange)) {
             return Loader.Early.NOTHING;
         }
+        if (!downloaders.contains(reader) && (!range.isRange() || streams.contains(reader))) {
+            streams.add(reader);
+            return Loader.Early.NOTHING;
+        }
         if (range.isResume()) {
             countRestart(reader);
+            downloaders.add(reader); // its HEAD may have reached another daemon
             return Loader.Early.START_OVER;
         }
         return mustWait || range.isRange() || restarts.getOrDefault(reader, 0) > RESTARTS_WITH_EARLY_BYTES

@@ -17,7 +17,7 @@ record HubAddress(String prefix, String path) {
     /** Requests are forwarded with their credentials, so a registry's paths must never count as the hub's. */
     private static final Pattern OF_REGISTRY = Pattern.compile("v[12]/|api/v[0-9]");
 
-    private static final Pattern OF_HUB = Pattern.compile("api/|_xet/|uploads$|oauth/(?:token|device|revoke)$"
+    private static final Pattern OF_HUB = Pattern.compile("api/|_xet/|papers/|uploads$|oauth/(?:token|device|revoke)$"
             + "|(?:[^/?]+/){1,3}(?:resolve/|raw/|info/refs|info/lfs/|git-(?:upload|receive)-pack$)");
 
     /** Empty if the request is not for the hub. */
