@@ -46,6 +46,11 @@ class NameIdentityTest extends LocalRingFixture {
         assertThat(pins(caller)).containsExactly(path + "[operator]", "ring://policy[publisher]");
         assertThat(pins(other)).containsExactly("ring://policy[publisher]", root + "[operator]");
 
+        assertThat(ls(caller, "--everywhere"))
+                .map(entry -> entry.path("name").asText())
+                .containsExactly(path, "ring://policy");
+        NamesTest.assertEnds(other.run("rm", "--everywhere", path), 5, "on the node that has added them");
+
         caller.ringpull("unpin", "--everywhere", path);
         assertThat(pins(other)).containsExactly("ring://policy[publisher]", root + "[]");
         caller.ringpull("rm", "--everywhere", path);

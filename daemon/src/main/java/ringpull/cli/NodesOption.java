@@ -6,6 +6,7 @@ import picocli.CommandLine.Option;
 import ringpull.api.client.CommandFailed;
 import ringpull.api.client.ControlClient;
 import ringpull.api.client.ExitCode;
+import ringpull.core.blob.Reference;
 import ringpull.core.config.NodeSelector;
 
 /** The options that send a command to other nodes. */
@@ -50,5 +51,13 @@ final class NodesOption {
         } catch (IllegalArgumentException e) {
             throw new CommandFailed(ExitCode.WRONG_USAGE, "--on: " + e.getMessage());
         }
+    }
+
+    /** Advice for a name that no selected node has. */
+    String pathHint(String name) {
+        return isWanted() && Reference.parse(name) instanceof Reference.Added
+                ? ". A path selects files only if this node lists them under it: run the command on the node that has"
+                        + " added them"
+                : "";
     }
 }

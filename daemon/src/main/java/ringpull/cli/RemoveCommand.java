@@ -102,7 +102,7 @@ final class RemoveCommand extends ControlCommand {
         String asked = nodes.anyNode() + (reply.getMissedCount() > 0 ? " that answered" : "");
         reply.getUnknownList()
                 .forEach(name -> err().println("ringpull: " + name + " is not on " + asked + ": see ringpull ls"
-                        + NameArgument.hint(daemon, name)));
+                        + NameArgument.hint(daemon, name) + nodes.pathHint(name)));
         if (reply.getMissedCount() > 0 || reply.getNodesList().stream().anyMatch(node -> node.getRefusalsCount() > 0)) {
             return ExitCode.FAILED;
         }

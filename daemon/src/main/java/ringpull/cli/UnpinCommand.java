@@ -71,7 +71,8 @@ final class UnpinCommand extends ControlCommand {
         if (reply.getMissedCount() == 0 && reply.getNodesCount() == 0) {
             throw new CommandFailed(
                     ExitCode.NOT_FOUND,
-                    name + " is not pinned on " + nodes.anyNode() + NameArgument.hint(daemon, name));
+                    name + " is not pinned on " + nodes.anyNode() + NameArgument.hint(daemon, name)
+                            + nodes.pathHint(name));
         }
         return reply.getMissedCount() == 0 ? ExitCode.DONE : ExitCode.FAILED;
     }

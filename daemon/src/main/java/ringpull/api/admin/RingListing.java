@@ -63,7 +63,8 @@ final class RingListing {
                 .setUnnamedBytes(reply.getUnnamedBytes() + listing.getUnnamedBytes());
         leftOut += Math.clamp((long) listing.getTotal() - listing.getEntriesCount(), 0, NodeAdmin.ENTRIES_MAX);
         for (ListEntry entry : listing.getEntriesList()) {
-            boolean isAdded = entry.getKind().equals(NamedContent.Kind.FILES.toString());
+            boolean isAdded = entry.getKind().equals(NamedContent.Kind.FILES.toString())
+                    && !(Reference.parse(entry.getName()) instanceof Reference.Published);
             String id = (isAdded ? "" : entry.getName()) + " " + entry.getVersion();
             int length = entry.getName().length()
                     + entry.getVersion().length()

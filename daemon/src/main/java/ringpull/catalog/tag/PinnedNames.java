@@ -108,8 +108,8 @@ public final class PinnedNames {
                         "pinned-version-used",
                         shown,
                         shown + " resolves to its pinned version " + version
-                                + ", because its origin is unavailable, and the last known version is incomplete or"
-                                + " does not fit: when the origin is back, pin the name again"));
+                                + ", because its origin is unavailable, and this node can get no later one whole:"
+                                + " if the name has moved, pin it again when the origin is back"));
     }
 
     /** Ends the reports about an origin that has answered. */

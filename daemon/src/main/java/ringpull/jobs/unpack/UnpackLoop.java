@@ -232,6 +232,10 @@ final class UnpackLoop implements AutoCloseable {
         } catch (IOException e) {
             trouble = Optional.of(Unpacking.unavailable(e));
         }
+        if (trouble.filter(why -> why.outcome() == Outcome.UNAVAILABLE).isPresent()) { // nothing is known
+            complete = Set.of();
+            pinned.values().forEach(image -> image.isUnpacked = false);
+        }
         unpacking.report.probed(trouble);
         return trouble.isEmpty();
     }
