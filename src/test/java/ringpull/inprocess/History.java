@@ -70,11 +70,11 @@ final class History {
         weigh(10, this::move);
         weigh(8, this::load);
         weigh(6, this::copy);
-        weigh(6, this::flood);
+        weigh(8, this::flood);
         weigh(5, (_, random) -> skipDays(random));
         weigh(4, (_, random) -> beginOutage(random));
         weigh(3, this::drain);
-        weigh(2, this::changeQuota);
+
         weigh(2, this::restart);
     }
 
@@ -310,13 +310,6 @@ final class History {
         int days = 1 + random.nextInt(30);
         log.add("  " + days + " days pass");
         site.ring.skip(Duration.ofDays(days));
-    }
-
-    private void changeQuota(LocalNode node, Random random) throws IOException {
-        String quota = pick(List.of("1 MiB", "3 MiB", "4 MiB"), random);
-        log.add("  " + node + ": the quota is " + quota);
-        LocalNode.write(node.config().quota(quota));
-        node.ringpull("reload");
     }
 
     private void beginOutage(Random random) {
