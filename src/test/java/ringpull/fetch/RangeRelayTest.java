@@ -70,7 +70,8 @@ class RangeRelayTest extends FetchFixture {
 
     @Test
     void aSmallRangeDoesNotWaitForARunningDownload() throws Exception {
-        assertThat(relays(4, false) && relays(4, false)).isTrue();
+        assertThat(relays(4, false)).isTrue();
+        assertThat(relays(4, false)).isTrue();
         origin.holdFrom(LENGTH);
         Delivery download = fetcher.deliver(request);
         origin.awaitReader();

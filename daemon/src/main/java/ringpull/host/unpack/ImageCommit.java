@@ -144,7 +144,8 @@ final class ImageCommit implements AutoCloseable {
             Thread.ofPlatform().daemon().name("sync").start(sync);
         }
         try {
-            return Uninterruptibles.getUninterruptibly(sync, CHANGE_WAIT_MILLIS, TimeUnit.MILLISECONDS);
+            var _ = Uninterruptibles.getUninterruptibly(sync, CHANGE_WAIT_MILLIS, TimeUnit.MILLISECONDS);
+            return true;
         } catch (TimeoutException e) {
             return false;
         } catch (ExecutionException e) {

@@ -184,7 +184,7 @@ final class UnpackLoop implements AutoCloseable {
                 }
             });
         }
-        for (WantedImage image : pinned.values()) {
+        for (WantedImage image : List.copyOf(pinned.values())) {
             if (!pins.containsKey(image.key)) {
                 image.cancel();
                 pinned.remove(image.key);

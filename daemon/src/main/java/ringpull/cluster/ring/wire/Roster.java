@@ -248,11 +248,10 @@ public final class Roster implements Membership {
                 Entry witness = !inRing.contains(own.member.id()) && own.status.counts() && !other.status.counts()
                         ? other
                         : own;
-                put(Comparators.max(
-                                own,
-                                other,
-                                Comparator.comparingInt(Entry::serial).thenComparing(Entry::departure))
-                        .at(witness.status, witness.seen));
+                int order = Comparator.comparingInt(Entry::serial)
+                        .thenComparing(Entry::departure)
+                        .compare(own, other);
+                put((order >= 0 ? own : other).at(witness.status, witness.seen));
             }
         }
     }
