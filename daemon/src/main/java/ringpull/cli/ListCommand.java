@@ -55,7 +55,7 @@ import ringpull.v1.ListRequest;
                     + " unpacked_nodes, not_unpacked_nodes,"
                     + " downloading_nodes, download_percent (of the slowest), holders (the first 8, with --everywhere),"
                     + " lacking and unpinned (host lists), mount_points (not with --everywhere), signature (this node's"
-                    + " last verdict; empty without a policy, and with --everywhere)], "
+                    + " last verdict; empty without a policy, and always empty with --everywhere)], "
                     + NodesOption.MISSED_KEYS
         })
 final class ListCommand extends ControlCommand {

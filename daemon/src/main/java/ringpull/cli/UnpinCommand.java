@@ -28,7 +28,7 @@ import ringpull.v1.ReleaseOnRequest;
             "  ringpull unpin --on gpu=h100 registry.example/team/image:tag",
             "",
             "Keys of --json: entries [name, version, size_bytes, blobs]; with --everywhere or --on also nodes (that"
-                    + " had a pin), left (after a drain), "
+                    + " had a pin), left (that have left after a drain), "
                     + NodesOption.MISSED_KEYS
         })
 final class UnpinCommand extends ControlCommand {
