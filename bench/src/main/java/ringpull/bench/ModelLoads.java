@@ -56,7 +56,8 @@ final class ModelLoads {
     }
 
     /** @param busy the CPUs' load while all nodes load through daemons */
-    private record Round(Load oneDirect, Load oneCold, Load allDirect, Load allThrough, double busy) {}
+    private record Round(
+            Load oneDirect, Load oneCold, Load oneColdHttp, Load allDirect, Load allThrough, double busy) {}
 
     String measure() throws IOException, InterruptedException {
         Deque<BenchNode> ring = new ArrayDeque<>();
@@ -73,7 +74,7 @@ final class ModelLoads {
                 BenchNode node = node(host, hub, Optional.ofNullable(ring.peekFirst()));
                 ring.addLast(node);
                 direct.add(new HubLoader(host, hub.url(), true));
-                through.add(new HubLoader(host, node.mirror() + "/hf", true));
+                through.add(new HubLoader(host, node.mirror().toString(), true));
             }
             for (BenchNode node : ring) {
                 node.awaitMembers(nodes);
@@ -100,11 +101,13 @@ final class ModelLoads {
             throws IOException, InterruptedException {
         Load oneDirect = load(direct.subList(0, 1), hub, bytes);
         Load oneCold = load(through.subList(0, 1), hub, bytes);
+        HubLoader first = through.getFirst();
+        Load oneColdHttp = load(List.of(new HubLoader(first.host(), first.endpoint(), false)), hub, bytes);
         long[] busyBefore = Measure.cpuTicks();
         Load allThrough = load(through, hub, bytes);
         double busy = Measure.busyShare(busyBefore, Measure.cpuTicks());
         Bench.print("round: last %.2f s, egress %.3f", allThrough.last(), allThrough.egress);
-        return new Round(oneDirect, oneCold, load(direct, hub, bytes), allThrough, busy);
+        return new Round(oneDirect, oneCold, oneColdHttp, load(direct, hub, bytes), allThrough, busy);
     }
 
     /** Starts a member that has a certificate, as in a ring with a secret, and trusts the hub's CA. */
@@ -177,6 +180,7 @@ final class ModelLoads {
     private String report(List<Round> rounds) {
         Medians oneDirect = Medians.of(rounds, Round::oneDirect);
         Medians oneCold = Medians.of(rounds, Round::oneCold);
+        Medians oneColdHttp = Medians.of(rounds, Round::oneColdHttp);
         Medians allDirect = Medians.of(rounds, Round::allDirect);
         Medians allThrough = Medians.of(rounds, Round::allThrough);
         double busy = Measure.median(rounds, Round::busy);
@@ -184,6 +188,7 @@ final class ModelLoads {
         Bench.print("huggingface_hub %s, %d MiB in four shards, links and hub at %s", version, bytes / MIB, rate);
         System.out.println("                       from the hub   through Ringpull");
         Bench.print("one node             %12.2f s %16.2f s", oneDirect.last(), oneCold.last());
+        Bench.print("  without Xet        %12.2f s %16.2f s", oneDirect.last(), oneColdHttp.last());
         Bench.print("  requests to the hub%14d %18d", oneDirect.requests, oneCold.requests);
         Bench.print("last of %d nodes      %12.2f s %16.2f s", nodes, allDirect.last(), allThrough.last());
         Bench.print("  requests to the hub%14d %18d", allDirect.requests, allThrough.requests);
@@ -193,7 +198,7 @@ final class ModelLoads {
                 "\"nodes\":%d,\"rate\":\"%s\",\"bytes\":%d,\"loader\":\"%s\",\"direct_s\":%.3f,\"ringpull_s\":%.3f,\"last_node_s\":%.3f,"
                     + "\"one_direct_s\":%.3f,\"one_cold_s\":%.3f,\"direct_egress\":%.3f,\"ringpull_egress\":%.3f,"
                     + "\"direct_requests_per_loader\":%d,\"one_cold_requests\":%d,\"direct_requests\":%d,\"ringpull_requests\":%d,"
-                    + "\"host_busy\":%.2f,\"rounds\":%d",
+                    + "\"host_busy\":%.2f,\"rounds\":%d,\"one_cold_http_s\":%.3f",
                 nodes,
                 rate,
                 bytes,
@@ -210,6 +215,7 @@ final class ModelLoads {
                 allDirect.requests,
                 allThrough.requests,
                 busy,
-                rounds.size());
+                rounds.size(),
+                oneColdHttp.last());
     }
 }

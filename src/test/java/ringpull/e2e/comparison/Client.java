@@ -23,6 +23,10 @@ enum Client {
     HUB_NEWEST(12),
     /** The file has two xorbs. The tests' hub has no Xet, so the direct run uses HTTP. */
     XET(20),
+    /** HfFileSystem reads a dataset's file in ranges, as for Parquet. */
+    RANGES(16),
+    /** The same without a range, as for tar. */
+    STREAM(12),
     RUST(12),
     LLAMA_CPP(12),
     CONTAINERD(12),
@@ -48,6 +52,8 @@ enum Client {
             case HUB_1 -> run.python("huggingface-cli-1.10", xetIfOffered);
             case HUB_NEWEST -> run.python(Python.PROGRAM, noXet);
             case XET -> run.python(Python.PROGRAM, xetIfOffered);
+            case RANGES -> run.dataset("None");
+            case STREAM -> run.dataset("0");
             case RUST -> run.words("hf-hub-load %s %s %s".formatted(model.name, Model.CONFIG, Model.WEIGHTS));
             case LLAMA_CPP -> run.words("llama-completion -hf " + model.name + " -p ring -n 1 -t 1 -no-cnv");
             case CONTAINERD -> containerd(model, home, node);
@@ -84,6 +90,16 @@ enum Client {
                 snapshot_download('%s')
                 print('used:', *{'hf_xet', 'hf_transfer'} & set(sys.modules))
                 """.formatted(model), variables);
+        }
+
+        Programs.Outcome dataset(String blockSize) throws IOException, InterruptedException {
+            return Python.run(home, endpoint, """
+                import huggingface_hub, os, shutil
+                for name in '%s', '%s':
+                    source = huggingface_hub.HfFileSystem().open('datasets/%s/' + name, block_size=%s)
+                    with open(os.path.expanduser('~/' + name), 'wb') as copy:
+                        shutil.copyfileobj(source, copy)
+                """.formatted(Model.CONFIG, Model.WEIGHTS, model, blockSize));
         }
 
         Programs.Outcome words(String line) throws IOException, InterruptedException {

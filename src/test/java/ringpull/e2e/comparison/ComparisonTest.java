@@ -20,6 +20,8 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 import ringpull.BesideOthers;
 import ringpull.LongRun;
 import ringpull.core.limits.Tasks;
@@ -83,6 +85,18 @@ class ComparisonTest {
                         .flatMap(disturbance -> Stream.of(Moment.values()).map(moment -> new Row(disturbance, moment))),
                 Stream.of(Client.values()),
                 2);
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void workload(Workload workload) throws Exception {
+        Workload.Result direct = workload.run(temp.resolve("direct"), true);
+        Workload.Result ring = workload.run(temp.resolve("ring"), false);
+
+        System.out.println(workload + ": directly " + direct + ", through the ring " + ring);
+        assertThat(ring.hash()).isEqualTo(direct.hash());
+        assertThat(ring.bytesAtProgress()).isLessThan((workload.mebibytes() << 20) * 3 / 4);
+        assertThat(ring.bytes()).isLessThan((long) (direct.bytes() * (workload == Workload.PARQUET ? 1.6 : 1.2)));
     }
 
     @Test

@@ -118,8 +118,8 @@ public final class ModelHub implements AutoCloseable {
         twins = other.twins;
         hub = other.hub;
         storage = serve(hub.getAddress().getHostString(), this::store);
-        route("/" + model, closing(this::answer));
-        route("/api/models/" + model, closing(this::answer));
+        Stream.of("/", "/datasets/", "/api/models/", "/api/datasets/")
+                .forEach(prefix -> route(prefix + model, closing(this::answer)));
     }
 
     private interface Answer {
