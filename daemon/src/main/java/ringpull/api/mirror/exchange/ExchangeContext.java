@@ -26,7 +26,8 @@ public record ExchangeContext(
         AccessLog accessLog,
         Timeouts timeouts,
         AbortedBlobs aborted,
-        UnconfirmedBytes unconfirmed) {
+        UnconfirmedBytes unconfirmed,
+        ShardTurns turns) {
     /** Verifies complete blobs on disk before their bytes are sent. Thread-safe. */
     public interface DiskVerifier {
         /** @param downloaded a version of the file that was just verified as a whole */
@@ -50,13 +51,14 @@ public record ExchangeContext(
                 accessLog,
                 timeouts,
                 new AbortedBlobs(System::nanoTime),
-                new UnconfirmedBytes());
+                new UnconfirmedBytes(),
+                new ShardTurns(System::nanoTime));
     }
 
     /** Returns a context that reads other blobs, such as a private one that the client was granted. */
     public ExchangeContext with(Blobs other) {
         return new ExchangeContext(
-                other, verifier, handoff, meters, journal, accessLog, timeouts, aborted, unconfirmed);
+                other, verifier, handoff, meters, journal, accessLog, timeouts, aborted, unconfirmed, turns);
     }
 
     /** Returns how much longer to wait for headers in an overloaded ring. After a 404, every client would add its own download to the load. */

@@ -154,6 +154,14 @@ final class LoaderAnswer {
             }
         }
 
+        /** Keep-alive bytes of the body need the download. */
+        @Override
+        public boolean mayQueue(Duration waited) {
+            return loader.early() == Loader.Early.NOTHING
+                    && !body.hasBegun()
+                    && (loader.keepAlive() == Loader.KeepAlive.HEADERS || waited.compareTo(wanted.maxWait()) < 0);
+        }
+
         @Override
         public boolean hasSentUnverified() {
             return body.isUnverified();

@@ -26,6 +26,7 @@ public final class VerifiedFile {
     private static final int DELIVERIES_MAX = 4;
 
     private static final Duration PROGRESS_INTERVAL = Duration.ofSeconds(1);
+    private static final Duration TURN_INTERVAL = Duration.ofMillis(100);
 
     private final BlobRequest blob;
     private final long sizeBytes;
@@ -34,6 +35,8 @@ public final class VerifiedFile {
 
     /** Whether a download has failed verification. It is repeated once. */
     private boolean wasWrong;
+
+    private Optional<ShardTurns.Turn> turn = Optional.empty();
 
     /** Sends the client's bytes of the file. After a failure it is called again, and continues. */
     public interface Sender {
@@ -53,6 +56,11 @@ public final class VerifiedFile {
             return false;
         }
 
+        /** Whether the client, which has waited this long, can be kept alive while other shards are downloaded first. */
+        default boolean mayQueue(Duration waited) {
+            return false;
+        }
+
         /** Sees each delivery first. Returns true if it has sent and released it. */
         default boolean intercept(Delivery delivery) throws Refusal, IOException, InterruptedException {
             return false;
@@ -69,13 +77,38 @@ public final class VerifiedFile {
 
     /** @param mayReadPart whether the first delivery may be a {@link PartStream} */
     public void send(Sender sender, boolean mayReadPart) throws Refusal, Abort, IOException, InterruptedException {
-        Optional<Refusal> failure = attempt(sender, mayReadPart);
-        for (int count = 1; failure.isPresent(); count++) {
-            if (count == DELIVERIES_MAX) {
-                throw failure.get();
+        try {
+            Optional<Refusal> failure = attempt(sender, mayReadPart);
+            for (int count = 1; failure.isPresent(); count++) {
+                if (count == DELIVERIES_MAX) {
+                    throw failure.get();
+                }
+                endTurn();
+                failure = attempt(sender, false);
             }
-            failure = attempt(sender, false);
+        } finally {
+            endTurn();
         }
+    }
+
+    /** A file that a member has does not use the link to the hub. */
+    private void awaitTurn(Sender sender) throws InterruptedException {
+        turn = context.turns().join(blob, sizeBytes);
+        if (turn.isPresent() && context.blobs().isHeld(blob.digest())) {
+            endTurn();
+        }
+        long startNanos = System.nanoTime();
+        boolean mayStart = turn.isEmpty();
+        while (!mayStart) {
+            mayStart = context.blobs().isStored(blob.digest())
+                    || turn.orElseThrow().await(TURN_INTERVAL)
+                    || !sender.mayQueue(Duration.ofNanos(System.nanoTime() - startNanos));
+        }
+    }
+
+    private void endTurn() {
+        turn.ifPresent(ShardTurns.Turn::close);
+        turn = Optional.empty();
     }
 
     /** Sends as much as one delivery allows. Returns the cause if that is not all, and another may help. */
@@ -88,6 +121,9 @@ public final class VerifiedFile {
         } catch (FetchFailed e) {
             return retryOrFail(e.reason(), e.detail());
         }
+        if (!mayReadPart && sender.mayQueue(Duration.ZERO)) {
+            awaitTurn(sender);
+        }
         Delivery delivery = context.blobs().deliver(mayReadPart ? blob : blob.whole());
         exchange.reply().from(delivery);
         if (sender.intercept(delivery)) {
@@ -96,6 +132,7 @@ public final class VerifiedFile {
         return switch (delivery) {
             case Delivery.Complete(BlobFile file, String mediaType) -> sendAndClose(file, mediaType, sender);
             case Delivery.Arriving(Fetch fetch) -> {
+                turn.ifPresent(own -> own.started(fetch));
                 if (!awaitStored(fetch, Optional.of(sender))) {
                     wasWrong |= sender.hasSentUnverified(); // a second download would not correct those bytes
 
@@ -157,6 +194,7 @@ public final class VerifiedFile {
 
     private Optional<Refusal> sendAndClose(BlobFile file, String mediaType, Sender sender)
             throws Refusal, Abort, IOException, InterruptedException {
+        endTurn();
         try (file) {
             checkSize(file.sizeBytes());
             return sender.sendStored(file, mediaType)

@@ -35,6 +35,11 @@ record ReconstructionAnswer(VerifiedFile verified, Reply reply) implements Verif
     }
 
     @Override
+    public boolean mayQueue(Duration waited) {
+        return true;
+    }
+
+    @Override
     public boolean sendStored(BlobFile file, String mediaType) {
         return true;
     }
