@@ -42,8 +42,10 @@ public record Ran(int exitCode, String out, String err) {
     }
 
     /** Runs {@code ringpull pin} with these environment variables. */
-    public static Ran pin(Path socket, Map<String, String> environment, String name) {
-        return command(new PinCommand(false, environment), "--socket=" + socket, name);
+    public static Ran pin(Path socket, Map<String, String> environment, String... arguments) {
+        List<String> all = new ArrayList<>(List.of(arguments));
+        all.add("--socket=" + socket);
+        return command(new PinCommand(false, environment), all.toArray(String[]::new));
     }
 
     /** Runs {@code ringpull holders} with these environment variables only. */

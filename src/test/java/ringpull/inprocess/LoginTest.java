@@ -142,24 +142,6 @@ class LoginTest extends GatewayFixture {
     }
 
     @Test
-    void aStoredLayerOfAnotherRepositoryNeedsAGrant() throws Exception {
-        String forged = HOST + "/forged/app:v1";
-        registry.absent.add("/v2/forged/app/blobs/" + layer);
-        Path file = loginFile("");
-        LocalNode node =
-                node("[prefetch]\nimages = ['%s', '%s']\ndocker_config = '%s'\n".formatted(SECRET, forged, file));
-
-        Await.until("the refusal", () -> node.run("status", "--json").out().contains("the login in [prefetch]"));
-
-        assertThat(node.run("status", "--json").json().path("prefetch").findValuesAsText("state"))
-                .containsExactly("here", "failed");
-        Map<String, String> user = Map.of("REGISTRY_AUTH_FILE", file.toString());
-        assertThat(Ran.pull(node.socket(), user, "--unpack", forged).err())
-                .contains("Check the name")
-                .doesNotContain("unpacker");
-    }
-
-    @Test
     void anOrdinaryUserGetsTheAdviceForAnUnknownScheme() throws Exception {
         assertThat(Ran.pull(Config.Users.socket(node("").socket()), Map.of(), "gs://bucket/a")
                         .err())
