@@ -70,11 +70,11 @@ final class History {
         weigh(10, this::move);
         weigh(8, this::load);
         weigh(6, this::copy);
-        weigh(8, this::flood);
+        weigh(6, this::flood);
         weigh(5, (_, random) -> skipDays(random));
         weigh(4, (_, random) -> beginOutage(random));
         weigh(3, this::drain);
-
+        weigh(2, this::changeQuota);
         weigh(2, this::restart);
     }
 
@@ -92,6 +92,7 @@ final class History {
             log.add("step " + number);
             mayChange = _ -> false;
             pick(weighted, random).run(pick(site.nodes, random), random);
+            site.nodes.forEach(LocalNode::evict); // or its timer could run during the next step
             checkPins();
             if (outageSteps > 0 && (--outageSteps == 0 || number == steps)) {
                 endOutage();
@@ -202,7 +203,8 @@ final class History {
         });
     }
 
-    private void release(LocalNode node, Random random) {
+    private void release(LocalNode node, Random random) throws IOException, InterruptedException {
+        Set<String> overfull = site.overfull();
         int choice = random.nextInt(REMOTE.size() + 2);
         Target target = choice == 0
                 ? new Target(Row.ADDED, Optional.empty(), path)
@@ -236,7 +238,7 @@ final class History {
                 .noneMatch(mayChange.and(row -> removes || !row.owners().isEmpty()));
         assertThat(before)
                 .as("other names keep their blobs")
-                .filteredOn(row -> row.isComplete() && !mayChange.test(row))
+                .filteredOn(row -> row.isComplete() && !mayChange.test(row) && !overfull.contains(row.node()))
                 .allMatch(row -> site.has(row.node(), row.version()));
     }
 
@@ -312,6 +314,13 @@ final class History {
         site.ring.skip(Duration.ofDays(days));
     }
 
+    private void changeQuota(LocalNode node, Random random) throws IOException {
+        String quota = pick(List.of("1 MiB", "3 MiB", "4 MiB"), random);
+        log.add("  " + node + ": the quota is " + quota);
+        LocalNode.write(node.config().quota(quota));
+        node.ringpull("reload");
+    }
+
     private void beginOutage(Random random) {
         if (outageSteps == 0) {
             log.add("  the origin fails");
@@ -355,6 +364,7 @@ final class History {
     }
 
     private void drain(LocalNode node, Random random) throws IOException, InterruptedException {
+        Set<String> overfull = site.overfull();
         Ran ran = command(node, "drain");
         List<Row> others = site.rows().stream()
                 .filter(row -> !row.node().equals(node.name()))
@@ -364,7 +374,7 @@ final class History {
         mayChange = row -> own.stream().anyMatch(row::isSame);
         assertThat(before)
                 .as("a drain displaces no added files")
-                .filteredOn(row -> row.isComplete() && row.name().equals(Row.ADDED))
+                .filteredOn(row -> row.isComplete() && row.name().equals(Row.ADDED) && !overfull.contains(row.node()))
                 .allMatch(row -> site.has(row.node(), row.version()));
         boolean isDrained = succeeded(ran, false);
         assertThat(ran.err().lines())

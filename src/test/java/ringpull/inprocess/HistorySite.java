@@ -11,12 +11,14 @@ import java.net.http.HttpResponse;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Random;
+import java.util.Set;
 import java.util.TreeMap;
 import ringpull.core.blob.Digest;
 import ringpull.demo.NodeConfig;
@@ -123,6 +125,18 @@ final class HistorySite implements AutoCloseable {
             }
         }
         return rows;
+    }
+
+    /** The nodes whose pins exceed a lowered quota. They may evict a blob as soon as its pin ends. */
+    Set<String> overfull() throws IOException, InterruptedException {
+        Set<String> names = new HashSet<>();
+        for (LocalNode node : nodes) {
+            if (node.metric("ringpull_store_pinned_bytes", Map.of())
+                    > node.metric("ringpull_store_limit_bytes", Map.of())) {
+                names.add(node.name());
+            }
+        }
+        return names;
     }
 
     /** Looks at the disk, and not at what the daemon says. */

@@ -102,6 +102,11 @@ public final class LocalNode {
         return daemon.ring();
     }
 
+    /** Runs the periodic eviction now. */
+    void evict() {
+        daemon.evict();
+    }
+
     public RingView view() {
         return view;
     }

@@ -59,6 +59,11 @@ public final class EmbeddedDaemon {
         return daemon.members().ring;
     }
 
+    /** Runs the periodic eviction now. */
+    public void evict() {
+        daemon.context().store().makeRoom();
+    }
+
     /** The addresses of the {@code ready:} line, by name. */
     public Map<String, String> addresses() {
         return NodeProcess.parseReady("ready: " + daemon.addresses() + "\n").orElseThrow();

@@ -390,6 +390,10 @@ final class Daemon implements AutoCloseable {
         return metrics.meters().problems();
     }
 
+    NodeContext context() {
+        return node;
+    }
+
     MemberSide members() {
         return members;
     }
