@@ -3,6 +3,7 @@ package ringpull.inprocess;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import io.grpc.Status.Code;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -28,6 +29,7 @@ import ringpull.e2e.NeedsRoot;
 import ringpull.transport.Await;
 import ringpull.v1.Contents;
 import ringpull.v1.FetchRequest;
+import ringpull.v1.KeepRequest;
 import ringpull.v1.ResolveRequest;
 
 /**
@@ -188,6 +190,20 @@ class ForgedManifestTest extends CsiFixture {
     private static void fetch(ControlClient daemon, FetchRequest request) throws CommandFailed {
         try (PullStream call = daemon.fetch(request, _ -> {})) {
             call.checkArrived();
+        }
+    }
+
+    @Test
+    void aCommandCannotClaimGrantsForUnpacking() throws IOException {
+        JsonNode pulled = Ran.pull(node.socket(), environment, "--json", OWN).json();
+        KeepRequest claim = KeepRequest.newBuilder()
+                .setName(FORGED)
+                .setVersion(pulled.path("root").asText())
+                .addAllGranted(pulled.findValuesAsText("digest"))
+                .build();
+
+        try (ControlClient daemon = ControlClient.open(node.socket())) {
+            assertThat(daemon.keepUnpacked(claim).getDeclined()).contains("was not pulled");
         }
     }
 }

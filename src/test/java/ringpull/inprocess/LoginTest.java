@@ -6,6 +6,7 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Map;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
@@ -13,6 +14,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import ringpull.BesideOthers;
 import ringpull.api.client.ControlClient;
+import ringpull.api.client.ExitCode;
 import ringpull.api.client.PullStream;
 import ringpull.api.client.RegistryLogins;
 import ringpull.api.client.TestLogin;
@@ -142,10 +144,16 @@ class LoginTest extends GatewayFixture {
     }
 
     @Test
-    void anOrdinaryUserGetsTheAdviceForAnUnknownScheme() throws Exception {
-        assertThat(Ran.pull(Config.Users.socket(node("").socket()), Map.of(), "gs://bucket/a")
-                        .err())
-                .contains("use s3:// for Google");
+    void everyCallerGetsTheAdviceForAnUnknownScheme() throws Exception {
+        Path control = node("").socket();
+        for (Path socket : List.of(control, Config.Users.socket(control))) {
+            Map.of("gs", "use s3:// for Google", "az", "a SAS URL", "ftp", "hf://org/model")
+                    .forEach((scheme, advice) -> {
+                        Ran ran = Ran.pull(socket, Map.of(), scheme + "://bucket/a");
+                        assertThat(ran.exitCode()).isEqualTo(ExitCode.WRONG_USAGE);
+                        assertThat(ran.err()).contains(scheme + ":// are not supported", advice);
+                    });
+        }
     }
 
     @Test

@@ -127,7 +127,6 @@ class MountMistakesTest extends CsiFixture {
                 TestDaemon daemon = new TestDaemon(
                         temp,
                         RocksBlobStore.open(state, TestConfig.quota(4 << 20), InstantSource.system()),
-                        Map.of(),
                         started -> List.of(new MountPinsService(started.store, started.names)))) {
             Digest digest = daemon.hold(SLOW);
             assertThat(succeeds("cp", "/dev/zero", "--copy-contents", state + "/filler"))

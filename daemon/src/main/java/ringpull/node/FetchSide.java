@@ -3,7 +3,6 @@ package ringpull.node;
 import java.io.IOException;
 import java.time.InstantSource;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.function.Predicate;
 import ringpull.catalog.grant.AccessGrants;
@@ -188,8 +187,7 @@ final class FetchSide {
         catalog = new Catalog(
                 new Catalog.Services(store, members.ring, images, hub, urls, shares, () -> tenants, signatures),
                 new Abbreviations(
-                        store, journal, names, name -> published.names().versions(name)),
-                Map.of());
+                        store, journal, names, name -> published.names().versions(name)));
         published.start(members, meters.problems());
         live.follow(LiveConfig.Part.REGISTRIES, parts, next -> registries.prepare(next.registries()));
         live.follow(LiveConfig.Part.REGISTRIES, parts, next -> gateways.prepare(next.registries()));

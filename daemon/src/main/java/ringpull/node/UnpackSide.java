@@ -2,6 +2,7 @@ package ringpull.node;
 
 import java.util.Optional;
 import java.util.function.Supplier;
+import ringpull.api.control.ConnectionPins;
 import ringpull.api.control.PointsCalls;
 import ringpull.catalog.signature.Signatures;
 import ringpull.core.blob.PrivateNames;
@@ -45,7 +46,7 @@ final class UnpackSide {
         Supplier<PrefetchConfig> prefetch =
                 () -> node.live().of(LiveConfig.Part.PREFETCH).prefetch();
         kept = node.parts().add("unpacked images", new KeptImages(unpacking, namespace, prefetch, background));
-        service = new UnpackService(unpacking, kept);
+        service = new UnpackService(unpacking, kept, ConnectionPins::permit);
         node.meters().problems().watch(ProblemList.Kind.CLIENT, unpacking::problems);
         node.meters().problems().watch(ProblemList.Kind.PREFETCH, kept::problems);
     }

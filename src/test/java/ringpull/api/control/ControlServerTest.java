@@ -21,21 +21,15 @@ import java.nio.file.attribute.PosixFilePermissions;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
-import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.Isolated;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
-import ringpull.catalog.hub.ModelFiles;
-import ringpull.catalog.resolve.Resolved;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.Reason;
-import ringpull.core.manifest.ImagePart;
-import ringpull.store.memory.MemoryBlobStore;
 import ringpull.v1.Contents;
 import ringpull.v1.FetchRequest;
 import ringpull.v1.HoldersRequest;
@@ -201,59 +195,6 @@ class ControlServerTest {
             assertThat(daemon.store.find(Digest.of(config))).isPresent();
             assertIsForbidden(other.stub()
                     .read(ReadRequest.newBuilder().setDigest(digest.toString()).build()));
-        }
-    }
-
-    /** Its name {@code list://} has the file a, with these bytes, and the file b, which the origin denies. */
-    private TestDaemon withList(byte[] bytes) throws IOException {
-        Digest digest = Digest.of(bytes);
-        Resolved list = new Resolved.FileList(
-                "list://",
-                "v1",
-                List.of(
-                        new ModelFiles.File("a", bytes.length, Optional.of(digest)),
-                        new ModelFiles.File("b", 1, Optional.empty(), "no access", Reason.DENIED)),
-                Map.of(ImagePart.file(digest, bytes.length), TestDaemon.REPOSITORY),
-                Map.of(),
-                false,
-                List::of);
-        return new TestDaemon(directory, MemoryBlobStore.create(), Map.of("list", (_, _) -> list), _ -> List.of());
-    }
-
-    @Test
-    void aFileIsReadOnlyOnTheConnectionThatResolvedItsList() throws IOException {
-        byte[] bytes = TestImages.bytes(100, 1);
-        try (TestDaemon daemon = withList(bytes);
-                TestClient first = new TestClient(daemon.socket);
-                TestClient other = new TestClient(daemon.socket)) {
-            ReadRequest read = ReadRequest.newBuilder()
-                    .setDigest(daemon.hold(bytes).toString())
-                    .build();
-
-            assertThat(resolve(first, "list://", true).getFilesList())
-                    .extracting(file -> file.getPath() + " " + file.getDigest() + file.getReason())
-                    .containsExactly("a " + read.getDigest(), "b denied");
-            assertThat(first.stub().read(read).next().getData().toByteArray()).isEqualTo(bytes);
-            assertIsForbidden(other.stub().read(read));
-        }
-    }
-
-    @Test
-    void theCallOfEarlierReleasesAnnouncesFilesAsBlobs() throws IOException {
-        byte[] bytes = TestImages.bytes(100, 1);
-        try (TestDaemon daemon = withList(bytes);
-                TestClient client = new TestClient(daemon.socket)) {
-            daemon.publish(bytes);
-
-            List<ImagePullEvent> events = Lists.newArrayList(client.stub()
-                    .pull(ImagePullRequest.newBuilder().setImage("list://").build()));
-
-            assertThat(events)
-                    .extracting(ImagePullEvent::getBlob)
-                    .extracting(blob -> blob.getRole() + " " + blob.getState() + " " + blob.getNote())
-                    .containsSubsequence(
-                            "file WAITING a", "file WAITING b", "layer FAILED b: no access", "layer DONE ");
-            assertThat(events.getLast().getResult().getFailed()).isEqualTo(1);
         }
     }
 

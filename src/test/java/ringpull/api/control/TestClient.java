@@ -13,11 +13,11 @@ import java.util.concurrent.TimeUnit;
 import ringpull.v1.ControlGrpc;
 
 /** A plain gRPC client. */
-final class TestClient implements AutoCloseable {
+public final class TestClient implements AutoCloseable {
     private final EventLoopGroup eventLoop = new MultiThreadIoEventLoopGroup(1, NioIoHandler.newFactory());
     private final ManagedChannel channel;
 
-    TestClient(Path socket) {
+    public TestClient(Path socket) {
         channel = NettyChannelBuilder.forAddress(UnixDomainSocketAddress.of(socket))
                 .channelType(NioDomainSocketChannel.class)
                 .withOption(ChannelOption.SO_KEEPALIVE, null)
@@ -31,7 +31,7 @@ final class TestClient implements AutoCloseable {
         return channel;
     }
 
-    ControlGrpc.ControlBlockingStub stub() {
+    public ControlGrpc.ControlBlockingStub stub() {
         return ControlGrpc.newBlockingStub(channel).withDeadlineAfter(30, TimeUnit.SECONDS);
     }
 

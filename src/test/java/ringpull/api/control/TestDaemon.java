@@ -11,7 +11,6 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -21,7 +20,6 @@ import ringpull.catalog.image.Images;
 import ringpull.catalog.name.NameRecorder;
 import ringpull.catalog.resolve.Abbreviations;
 import ringpull.catalog.resolve.Catalog;
-import ringpull.catalog.resolve.Resolver;
 import ringpull.catalog.tag.LocalTags;
 import ringpull.catalog.tag.OriginTags;
 import ringpull.catalog.url.FirstRead;
@@ -36,7 +34,6 @@ import ringpull.core.blob.Digest;
 import ringpull.core.blob.DigestMismatch;
 import ringpull.core.blob.Grant;
 import ringpull.core.blob.PrivateNames;
-import ringpull.core.blob.Reference;
 import ringpull.core.blob.Repository;
 import ringpull.core.blob.Verification;
 import ringpull.core.config.TestConfig;
@@ -103,34 +100,22 @@ public final class TestDaemon implements AutoCloseable {
                 directory,
                 epoll,
                 MemoryBlobStore.create(TestConfig.quota(QUOTA_BYTES), InstantSource.system()),
-                Map.of(),
                 _ -> List.of());
     }
 
     /** With a store of the test's own, which is closed with the daemon. */
     public TestDaemon(Path directory, FileBlobStore store) throws IOException {
-        this(directory, true, store, Map.of(), _ -> List.of());
+        this(directory, store, _ -> List.of());
     }
 
-    /**
-     * @param resolvers of further schemes
-     * @param services creates further services for the control socket
-     */
-    public TestDaemon(
-            Path directory,
-            FileBlobStore store,
-            Map<String, Resolver<Reference.Other>> resolvers,
-            Function<TestDaemon, List<BindableService>> services)
+    /** @param services creates further services for the control socket */
+    public TestDaemon(Path directory, FileBlobStore store, Function<TestDaemon, List<BindableService>> services)
             throws IOException {
-        this(directory, true, store, resolvers, services);
+        this(directory, true, store, services);
     }
 
     private TestDaemon(
-            Path directory,
-            boolean epoll,
-            FileBlobStore store,
-            Map<String, Resolver<Reference.Other>> resolvers,
-            Function<TestDaemon, List<BindableService>> services)
+            Path directory, boolean epoll, FileBlobStore store, Function<TestDaemon, List<BindableService>> services)
             throws IOException {
         this.store = store;
         socket = directory.resolve("run").resolve("control.sock");
@@ -156,8 +141,7 @@ public final class TestDaemon implements AutoCloseable {
                         new Shares(List.of(), noWeb(), InstantSource.system(), Timeouts.STANDARD),
                         noTenants,
                         Optional.empty()),
-                new Abbreviations(store, journal, names, _ -> List.of()),
-                resolvers);
+                new Abbreviations(store, journal, names, _ -> List.of()));
         boolean bound = false;
         try {
             server = ControlServer.bind(

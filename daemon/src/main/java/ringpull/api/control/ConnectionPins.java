@@ -10,8 +10,11 @@ import io.grpc.ServerInterceptor;
 import io.grpc.ServerTransportFilter;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import ringpull.catalog.name.CommandPins;
+import ringpull.catalog.resolve.Permit;
+import ringpull.core.blob.Digest;
 import ringpull.store.BlobStore;
 import ringpull.store.PinOwner;
 
@@ -19,7 +22,7 @@ import ringpull.store.PinOwner;
  * Gives each connection an owner of pins. A command uses one connection, and the kernel closes it however the command ends, so its
  * pins last exactly as long as it runs.
  */
-final class ConnectionPins extends ServerTransportFilter implements ServerInterceptor {
+public final class ConnectionPins extends ServerTransportFilter implements ServerInterceptor {
     private static final Attributes.Key<PinOwner> OF_CONNECTION = Attributes.Key.create("pins");
 
     private static final Attributes.Key<Granted> GRANTED_OF_CONNECTION = Attributes.Key.create("granted");
@@ -41,6 +44,11 @@ final class ConnectionPins extends ServerTransportFilter implements ServerInterc
     /** What the names that this connection has resolved consist of. */
     static Granted granted() {
         return Objects.requireNonNull(GRANTED_OF_CALL.get());
+    }
+
+    /** See {@link Granted#permit}. */
+    public static Permit permit(Set<Digest> digests) {
+        return granted().permit(digests);
     }
 
     /** Empty if the caller is an administrator. */

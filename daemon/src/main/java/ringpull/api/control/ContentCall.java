@@ -21,7 +21,9 @@ import ringpull.catalog.image.ImageFailed;
 import ringpull.catalog.image.Images;
 import ringpull.catalog.image.PartProgress;
 import ringpull.catalog.resolve.Caller;
+import ringpull.catalog.resolve.CallerIdentity;
 import ringpull.catalog.resolve.Catalog;
+import ringpull.catalog.resolve.Permit;
 import ringpull.catalog.resolve.Resolved;
 import ringpull.catalog.url.FileDoesNotFit;
 import ringpull.core.blob.BlobFile;
@@ -91,7 +93,7 @@ final class ContentCall {
                     .setVersion(resolved.version())
                     .setNote(String.join("; ", resolved.notes().get()));
             resolved.files().forEach(file -> contents.addFiles(PullCall.file(file)));
-            if (caller.isPod()) {
+            if (caller.identity() instanceof CallerIdentity.Pod) {
                 resolved.blobs()
                         .keySet()
                         .forEach(part -> contents.putBlobBytes(part.digest().toString(), part.sizeBytes()));
@@ -117,17 +119,23 @@ final class ContentCall {
 
     private Caller caller(ResolveRequest request, WebFile.Renewal renewal) throws ImageFailed {
         return new Caller(
+                identity(request),
                 Caller.platform(request.getPlatform()),
                 Catalog.parsed(() -> new PathFilter(request.getIncludeList(), request.getExcludeList())),
                 request.getHubToken(),
-                Optional.of(request.getTenantDockerConfig())
-                        .filter(_ -> request.hasTenantDockerConfig() || user.isPresent()),
                 Optional.of(request.getUrl())
                         .filter(url -> !url.isEmpty())
                         .map(url -> new Caller.Link(url, Optional.of(renewal).filter(_ -> request.getRenews()))),
-                this::whileResolving,
-                user.isPresent(),
-                request.getDockerConfig());
+                this::whileResolving);
+    }
+
+    private CallerIdentity identity(ResolveRequest request) {
+        if (user.isPresent()) {
+            return new CallerIdentity.User(request.getTenantDockerConfig());
+        }
+        return request.hasTenantDockerConfig()
+                ? new CallerIdentity.Pod(request.getTenantDockerConfig())
+                : new CallerIdentity.Node(request.getDockerConfig());
     }
 
     /** The caller does not know the files yet, so their downloads are reported when it fetches them. */
@@ -163,23 +171,18 @@ final class ContentCall {
         }
         granted.addLayers(artifact, request);
         contents.setListedName(artifact.recordedName());
-        manifests.forEach(part -> allowRead(part, artifact.tenant().isPresent()));
-        contents.setUsedLogin(artifact.tenant().isPresent() && !caller.isTenant());
+        manifests.forEach(part -> allowRead(artifact, part));
+        contents.setUsedLogin(
+                artifact.tenant().isPresent() && !caller.identity().isTenant());
         contents.setRepository(image.name().source().wireName()).setIsContainerImage(image.isRunnable());
         manifests.forEach(part ->
                 contents.putManifests(part.digest().toString(), part.digest().fileName()));
     }
 
-    /**
-     * Decides whether the connection may read a blob of a name that it has resolved. A manifest can name any digest, so an ordinary
-     * user needs the origin's consent.
-     *
-     * @param hasConsent whether the origin has granted this very blob to the caller
-     */
-    private void allowRead(ImagePart stored, boolean hasConsent) {
-        if (hasConsent || user.isEmpty()) {
-            granted.allowRead(stored);
-        }
+    /** Lets the connection read a blob of a name that it has resolved, if it gets a permit. */
+    private void allowRead(Resolved resolved, ImagePart stored) {
+        CallerIdentity connection = user.isPresent() ? new CallerIdentity.User("") : CallerIdentity.NODE;
+        granted.allowRead(stored, Permit.forOne(resolved, stored.digest(), connection));
     }
 
     /** Keeps blobs that no origin has while the fetch waits for its turn. */
@@ -211,7 +214,7 @@ final class ContentCall {
             switch (resolved) {
                 case Resolved.Web(RemoteFile file) -> finish(url(file, name.request()));
                 case Resolved.Blob(ImagePart part) -> {
-                    allowRead(part, false);
+                    allowRead(resolved, part);
                     finish(file(Source.RING_ONLY, part));
                 }
                 default -> {
@@ -245,7 +248,7 @@ final class ContentCall {
     /** Pins and downloads blobs, and returns how each ended. The blobs of a copy, and an administrator's private ones, become readable as they arrive. */
     private List<PartProgress> download(Resolved resolved, Consumer<PartProgress> progress)
             throws ImageFailed, StoreFull, InterruptedException {
-        // A tenant's blob arrives only after the registry has granted it.
+
         boolean isOfTenant = resolved instanceof Resolved.Artifact artifact
                 && artifact.tenant().isPresent();
         Set<ImagePart> pinned = resolved.blobs().keySet();
@@ -255,7 +258,7 @@ final class ContentCall {
         }
         List<PartProgress> ended = stillStored(resolved.pull(sources.images(), step -> {
             if ((isCopy || (isOfTenant && user.isEmpty())) && hasArrived(step)) {
-                allowRead(step.part(), isOfTenant);
+                allowRead(resolved, step.part());
             }
             progress.accept(step);
         }));
@@ -281,7 +284,7 @@ final class ContentCall {
             fetchGranted(blob.ofPod().get().only(List.of(blob.part())));
         } else {
             call.privateFile(blob.part());
-            allowRead(blob.part(), false);
+            allowRead(new Resolved.Blob(blob.part()), blob.part());
             finish(file(
                     blob.source(),
                     ImagePart.file(blob.part().digest(), blob.part().sizeBytes())));
@@ -317,9 +320,7 @@ final class ContentCall {
             }
             parts.put(blob.part(), blob.source());
         }
-        Resolved some = ofPod.isPresent()
-                ? ofPod.get().only(List.copyOf(parts.keySet()))
-                : new Resolved.FileList("", "", List.of(), parts, Map.of(), false, List::of);
+        Resolved some = ofPod.isPresent() ? ofPod.get().only(List.copyOf(parts.keySet())) : Resolved.FileList.of(parts);
         List<PartProgress> ended = download(some, step -> {
             if (hasArrived(step)
                     || step.state() == PartProgress.State.FAILED
@@ -453,7 +454,7 @@ final class ContentCall {
             Images.Pulled pulled = pullAndName(file, request.getName(), digest);
             ImagePart part = pulled.parts().getFirst().part();
             if (pulled.parts().getFirst().state() != PartProgress.State.FAILED) {
-                allowRead(part, part.digest().isPrivate());
+                allowRead(new Resolved.Web(file), part);
                 call.privateFile(part);
             }
             call.downloaded(part);

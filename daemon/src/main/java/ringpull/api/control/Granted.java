@@ -5,11 +5,14 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Optional;
 import java.util.SequencedMap;
+import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.stream.Stream;
 import ringpull.catalog.image.ImageFailed;
 import ringpull.catalog.image.PartProgress;
 import ringpull.catalog.resolve.Catalog;
+import ringpull.catalog.resolve.Permit;
 import ringpull.catalog.resolve.Resolved;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.Reason;
@@ -35,7 +38,7 @@ final class Granted implements AutoCloseable {
     private volatile Map<Digest, Blob> files = Map.of();
 
     /** The manifests, layers and restart points that this connection may read, under their names in the store. */
-    private final Map<Digest, ImagePart> readable = Caches.map(LAYERS_MAX);
+    private final Map<Digest, Permitted> readable = Caches.map(LAYERS_MAX);
 
     /** By id, the oldest first. This and the next two are guarded by the monitor. */
     private final SequencedMap<String, Name> names = new LinkedHashMap<>();
@@ -59,6 +62,8 @@ final class Granted implements AutoCloseable {
      * @param ofPod present if the registry must grant the blob to a Pod first
      */
     record Blob(ImagePart part, Source source, Optional<Resolved.Artifact> ofPod) {}
+
+    private record Permitted(ImagePart stored, Permit permit) {}
 
     private record Layer(Source repository, Digest digest) {}
 
@@ -95,13 +100,32 @@ final class Granted implements AutoCloseable {
         files = listed;
     }
 
-    void allowRead(ImagePart stored) {
-        readable.put(stored.digest().content(), stored);
+    /** Does nothing unless the permit has the blob. */
+    void allowRead(ImagePart stored, Permit permit) {
+        if (permit.has(stored.digest())) {
+            readable.put(stored.digest().content(), new Permitted(stored, permit));
+        }
+    }
+
+    /** Whoever may read a layer may read its restart points. */
+    void allowPoints(String layer, ImagePart points) throws ImageFailed {
+        var _ = checkReadable(layer);
+        readable.put(points.digest().content(), new Permitted(points, Permit.NONE));
+    }
+
+    /** Has those of these blobs that the connection may read. */
+    Permit permit(Set<Digest> digests) {
+        return Permit.union(digests.stream()
+                .flatMap(digest -> Stream.ofNullable(readable.get(digest)))
+                .map(Permitted::permit)
+                .toList());
     }
 
     /** A blob that the connection may read, under its name in the store. */
     Optional<ImagePart> readable(Digest digest) {
-        return file(digest).map(Blob::part).or(() -> Optional.ofNullable(readable.get(digest)));
+        return file(digest)
+                .map(Blob::part)
+                .or(() -> Optional.ofNullable(readable.get(digest)).map(Permitted::stored));
     }
 
     /** As {@link #readable}, for a digest in a request. */

@@ -45,7 +45,7 @@ public final class PointsCalls {
         }
         StoredBlob blob = found.get();
         ConnectionPins.current().pin(Map.of(blob.digest(), blob.sizeBytes()));
-        ConnectionPins.granted().allowRead(ImagePart.file(blob.digest(), blob.sizeBytes()));
+        ConnectionPins.granted().allowPoints(request.getLayer(), ImagePart.file(blob.digest(), blob.sizeBytes()));
         return FindPointsReply.newBuilder()
                 .setDigest(blob.digest().content().toString())
                 .build();

@@ -15,6 +15,7 @@ import java.util.function.Supplier;
 import ringpull.api.admin.NodeAdmin;
 import ringpull.catalog.image.ImageFailed;
 import ringpull.catalog.resolve.Catalog;
+import ringpull.catalog.resolve.Permit;
 import ringpull.catalog.resolve.Resolved;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.ImageName;
@@ -112,15 +113,17 @@ final class RolloutContent implements Rollout.Content, AutoCloseable {
 
     /** Nodes may copy a layer from each other, without a download by this node. So its grant is checked here. */
     private RolloutItem item(Resolved resolved, String name) throws ImageFailed, InterruptedException {
-        if (resolved instanceof Resolved.Artifact artifact && artifact.tenant().isPresent()) {
-            try {
-                artifact.tenant().get().checkLayers(artifact.manifests());
-            } catch (ImageFailed | InterruptedException e) {
-                resolved.close();
-                throw e;
-            }
+        try {
+            return new RolloutItem(
+                    resolved.named(
+                            name,
+                            Permit.forAll(resolved, Permit.NONE),
+                            runner.clock().instant()),
+                    Optional.of(resolved));
+        } catch (ImageFailed | InterruptedException e) {
+            resolved.close();
+            throw e;
         }
-        return new RolloutItem(resolved.named(name, runner.clock().instant()), Optional.of(resolved));
     }
 
     void resolve(RolloutRequest.Name name, String hubToken) throws ImageFailed, InterruptedException {

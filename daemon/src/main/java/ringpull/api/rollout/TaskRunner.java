@@ -17,7 +17,9 @@ import ringpull.catalog.image.ImageFailed;
 import ringpull.catalog.image.Images;
 import ringpull.catalog.image.PartProgress;
 import ringpull.catalog.resolve.Caller;
+import ringpull.catalog.resolve.CallerIdentity;
 import ringpull.catalog.resolve.Catalog;
+import ringpull.catalog.resolve.Permit;
 import ringpull.catalog.resolve.Resolved;
 import ringpull.catalog.signature.Signatures;
 import ringpull.cluster.ring.Restriction;
@@ -82,8 +84,10 @@ public record TaskRunner(
             List<TaskFailed> failures = new ArrayList<>();
             for (RolloutTask.Name name : task.getNamesList()) {
                 attempt(failures, () -> {
-                    names.add(resolve(Reference.parseName(name.getReference()), options, "", Optional.empty()));
-                    contents.add(names.getLast().named(name.getName(), clock.instant()));
+                    Resolved resolved =
+                            resolve(Reference.parseName(name.getReference()), options, "", Optional.empty());
+                    contents.add(resolved.named(name.getName(), Permit.forAll(resolved, Permit.NONE), clock.instant()));
+                    names.add(resolved);
                 });
             }
             List<RolloutTask.Copy> copies = new ArrayList<>();
@@ -178,14 +182,12 @@ public record TaskRunner(
         return catalog.resolve(
                 name,
                 new Caller(
+                        new CallerIdentity.Node(login.orElse("")),
                         Caller.platform(options.getPlatform()),
                         Catalog.parsed(() -> new PathFilter(options.getIncludeList(), options.getExcludeList())),
                         hubToken,
                         Optional.empty(),
-                        Optional.empty(),
-                        _ -> {},
-                        false,
-                        login.orElse("")));
+                        _ -> {}));
     }
 
     /** This node has no credentials for a private signature. Its clients are checked with theirs when they read the content. */
@@ -271,7 +273,7 @@ public record TaskRunner(
                     unpacked.check();
                 } else {
                     var _ = unpacked.keep(
-                            image.name(), image.version(), image.privateDigests(), options.getPin(), since);
+                            image.name(), image.version(), Permit.ofMember(image), options.getPin(), since);
                 }
             } catch (KeptImages.NotUnpacked e) {
                 failures.add(String.valueOf(e.getMessage()));

@@ -67,6 +67,9 @@ public final class TenantPull implements AutoCloseable {
     /** The layers of a public image whose download needs the login, and so a private name. */
     private final Set<Digest> privateLayers = ConcurrentHashMap.newKeySet();
 
+    /** What the registry has granted so far, by the names in the store. */
+    private final Set<Digest> grantedNames = ConcurrentHashMap.newKeySet();
+
     /** @param blobs those that clients get without a grant */
     public record Services(
             TenantAccess registries,
@@ -275,11 +278,14 @@ public final class TenantPull implements AutoCloseable {
     private Delivery deliver(BlobRequest request, List<GrantedBlob> toClose) throws InterruptedException {
         try {
             if (isPrivate) {
-                toClose.add(services.privateImages.open(
-                        grant(request.kind(), request.digest().toString())));
+                Grant grant = grant(request.kind(), request.digest().toString());
+                toClose.add(services.privateImages.open(grant));
+                grantedNames.add(
+                        withPrivateName(ImagePart.file(request.digest(), 0)).digest());
                 return read(toClose.getLast(), request);
             }
             checkPublic(request.kind(), request.digest());
+            grantedNames.add(request.digest());
             return read(services.blobs, request);
         } catch (OriginException e) {
             return new Delivery.Nowhere(e.reason(), String.valueOf(e.getMessage()));
@@ -315,6 +321,11 @@ public final class TenantPull implements AutoCloseable {
                 part.role(),
                 part.platform(),
                 false);
+    }
+
+    /** Whether the registry has granted a blob, which has this name in the store. */
+    public boolean wasGranted(Digest stored) {
+        return grantedNames.contains(stored);
     }
 
     /** Throws unless the registry grants the config and every layer. Downloads nothing. */
@@ -408,6 +419,7 @@ public final class TenantPull implements AutoCloseable {
             sources.put(
                     granted.get(i) instanceof Grant ? withPrivateName(layers.get(i)) : layers.get(i), granted.get(i));
         }
+        sources.keySet().forEach(part -> grantedNames.add(part.digest()));
         return sources;
     }
 

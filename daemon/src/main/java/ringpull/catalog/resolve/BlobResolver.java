@@ -14,7 +14,7 @@ import ringpull.store.BlobStore;
 import ringpull.store.StoredBlob;
 
 /** Resolves a digest that members have, to a single blob or to the files that a manifest lists. */
-final class BlobResolver implements Resolver<Reference.Blob> {
+final class BlobResolver {
     private final Catalog.Services services;
     private final ImageResolver images;
 
@@ -23,8 +23,7 @@ final class BlobResolver implements Resolver<Reference.Blob> {
         this.images = images;
     }
 
-    @Override
-    public Resolved resolve(Reference.Blob reference, Caller caller) throws ImageFailed, InterruptedException {
+    Resolved resolve(Reference.Blob reference, Caller caller) throws ImageFailed, InterruptedException {
         Digest digest = Catalog.wholeDigest(reference);
         Optional<StoredBlob> stored = services.store().find(digest);
         long sizeBytes = stored.map(StoredBlob::sizeBytes)

@@ -14,36 +14,16 @@ import ringpull.origin.url.WebFile;
  * @param platform selects one image of an index; empty selects all
  * @param filter selects among a list of files
  * @param hubToken may be empty
- * @param pullSecret present for a tenant, which is a Pod or an ordinary user, and then possibly empty. A tenant gets none of the node's own rights at a registry
  * @param link present if the caller downloads a URL
  * @param progress receives the progress of manifests
- * @param isUser whether the tenant is an ordinary user
- * @param login the Docker configuration of an administrator or of prefetching, for an image that the registry refuses to this node; may be empty
  */
 public record Caller(
+        CallerIdentity identity,
         Optional<Platform> platform,
         PathFilter filter,
         String hubToken,
-        Optional<String> pullSecret,
         Optional<Link> link,
-        Consumer<PartProgress> progress,
-        boolean isUser,
-        String login) {
-    /** An administrator, a Pod or the daemon itself. */
-    public Caller(
-            Optional<Platform> platform,
-            PathFilter filter,
-            String hubToken,
-            Optional<String> pullSecret,
-            Optional<Link> link,
-            Consumer<PartProgress> progress) {
-        this(platform, filter, hubToken, pullSecret, link, progress, false, "");
-    }
-
-    public Caller withLogin(String dockerConfig) {
-        return new Caller(platform, filter, hubToken, pullSecret, link, progress, isUser, dockerConfig);
-    }
-
+        Consumer<PartProgress> progress) {
     /**
      * The URL to request. For S3, the command has signed it, and keeps its credentials.
      *
@@ -60,16 +40,8 @@ public record Caller(
         };
     }
 
-    public boolean isTenant() {
-        return pullSecret.isPresent();
-    }
-
-    public boolean isPod() {
-        return isTenant() && !isUser;
-    }
-
     @Override
     public String toString() {
-        return isUser ? "a user" : isPod() ? "a Pod" : "this node"; // without the credentials
+        return identity.toString(); // without the credentials
     }
 }

@@ -1,6 +1,5 @@
 package ringpull.catalog.resolve;
 
-import java.util.Map;
 import java.util.Optional;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
@@ -37,7 +36,6 @@ public final class Catalog {
     private final ShareResolver shares;
     private final BlobResolver blobs;
     private final UrlFiles urlFiles;
-    private final Map<String, Resolver<Reference.Other>> others;
 
     /** @param signatures empty if the configuration has no policy */
     public record Services(
@@ -50,8 +48,7 @@ public final class Catalog {
             Supplier<TenantPull.Services> tenants,
             Optional<Signatures> signatures) {}
 
-    /** @param others the resolvers of further schemes, by their names */
-    public Catalog(Services services, Abbreviations abbreviations, Map<String, Resolver<Reference.Other>> others) {
+    public Catalog(Services services, Abbreviations abbreviations) {
         this.abbreviations = abbreviations;
         this.images = new ImageResolver(services);
         this.models = new ModelResolver(services);
@@ -59,13 +56,16 @@ public final class Catalog {
         this.shares = new ShareResolver(services.shares());
         this.blobs = new BlobResolver(services, images);
         this.urlFiles = services.urls();
-        this.others = Map.copyOf(others);
     }
 
     /** Downloads manifests, file lists and signatures, but no layer or file. The caller closes the result. */
     public Resolved resolve(Reference reference, Caller caller) throws ImageFailed, InterruptedException {
         // Abbreviations would tell a tenant what else is on this node.
-        Reference whole = caller.isUser() ? ofUser(reference) : caller.isTenant() ? reference : complete(reference);
+        Reference whole = switch (caller.identity()) {
+            case CallerIdentity.User _ -> ofUser(reference);
+            case CallerIdentity.Pod _ -> reference;
+            case CallerIdentity.Node _ -> complete(reference);
+        };
         return parsed(() -> switch (whole) {
             case Reference.Image image -> images.resolve(image, caller);
             case Reference.Published published -> images.resolve(published.name(), caller);
@@ -75,7 +75,7 @@ public final class Catalog {
             case Reference.Blob blob -> blobs.resolve(blob, caller);
             case Reference.Added _ ->
                 throw new ImageFailed(Reason.NAME_INVALID, "a Pod cannot name a path on the node");
-            case Reference.Other other -> resolver(other.scheme()).resolve(other, caller);
+            case Reference.Other other -> throw unsupported(other.scheme());
         });
     }
 
@@ -120,14 +120,6 @@ public final class Catalog {
             log.debug("a name is refused as malformed", e);
             throw new ImageFailed(Reason.NAME_INVALID, prefix + e.getMessage());
         }
-    }
-
-    private Resolver<Reference.Other> resolver(String scheme) throws ImageFailed {
-        Resolver<Reference.Other> resolver = others.get(scheme);
-        if (resolver == null) {
-            throw unsupported(scheme);
-        }
-        return resolver;
     }
 
     private static ImageFailed unsupported(String scheme) {

@@ -25,19 +25,23 @@ final class ImageResolver {
     /** Nothing verifies the tag in {@code NAME:TAG@DIGEST}, so a tenant cannot record a version under it. */
     Resolved resolve(Reference.Image reference, Caller caller) throws ImageFailed, InterruptedException {
         Resolved.Artifact image = resolve(Catalog.imageName(reference.text()), caller);
-        return caller.isTenant() ? image : image.listedAs(reference.listedName());
+        return caller.identity().isTenant() ? image : image.listedAs(reference.listedName());
     }
 
     Resolved.Artifact resolve(ImageName name, Caller caller) throws ImageFailed, InterruptedException {
-        if (caller.pullSecret().isPresent() && name.source() instanceof Repository) {
+        CallerIdentity identity = caller.identity();
+        if (identity.isTenant() && name.source() instanceof Repository) {
             return resolve(
                     new TenantPull(
-                            services.tenants().get(), name, caller.pullSecret().get(), caller.isUser()),
+                            services.tenants().get(),
+                            name,
+                            identity.dockerConfig(),
+                            identity instanceof CallerIdentity.User),
                     caller);
         }
         return withFallback(
                 name,
-                caller.login(),
+                identity.dockerConfig(),
                 () -> admit(
                         services.images().pullManifests(name, caller.platform(), caller.progress()),
                         Optional.empty(),

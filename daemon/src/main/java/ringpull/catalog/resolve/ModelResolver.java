@@ -16,15 +16,14 @@ import ringpull.core.blob.Source;
 import ringpull.core.manifest.ImagePart;
 
 /** Resolves a model to the files of one commit. */
-final class ModelResolver implements Resolver<Reference.Model> {
+final class ModelResolver {
     private final Catalog.Services services;
 
     ModelResolver(Catalog.Services services) {
         this.services = services;
     }
 
-    @Override
-    public Resolved resolve(Reference.Model reference, Caller caller) throws ImageFailed, InterruptedException {
+    Resolved resolve(Reference.Model reference, Caller caller) throws ImageFailed, InterruptedException {
         long startNanos = System.nanoTime();
         ModelFiles model = admit(ModelName.of(reference).only(caller.filter()), caller.hubToken());
         Map<ImagePart, Source> parts = services.images().withStoredNames(model.parts());

@@ -71,7 +71,10 @@ public sealed interface Resolved extends AutoCloseable {
     }
 
     /** The record to store or pin under this name. */
-    default NamedContent named(String name, Instant now) {
+    default NamedContent named(String name, Permit permit, Instant now) {
+        if (!blobs().keySet().stream().allMatch(part -> permit.has(part.digest()))) {
+            throw new IllegalStateException("the permit is not that of " + name);
+        }
         Stream<NamedContent.Part> parts = blobs().entrySet().stream()
                 .map(blob -> NameRecorder.filePart(
                         blob.getValue(), blob.getKey().digest(), blob.getKey().sizeBytes()));
@@ -202,6 +205,11 @@ public sealed interface Resolved extends AutoCloseable {
             boolean isWhole,
             Supplier<List<String>> notes)
             implements Resolved {
+        /** Some blobs of a name, to be downloaded. */
+        public static FileList of(Map<ImagePart, Source> sources) {
+            return new FileList("", "", List.of(), sources, Map.of(), false, List::of);
+        }
+
         @Override
         public Map<ImagePart, Source> blobs() {
             Map<ImagePart, Source> all = new LinkedHashMap<>(sources);

@@ -6,17 +6,16 @@ import ringpull.core.blob.Reference;
 import ringpull.origin.share.Shares;
 
 /** Resolves a file on a shared file system. The caller has opened it, and has a ticket for the descriptor. The name is not used. */
-final class ShareResolver implements Resolver<Reference.Shared> {
+final class ShareResolver {
     private final Shares shares;
 
     ShareResolver(Shares shares) {
         this.shares = shares;
     }
 
-    @Override
-    public Resolved resolve(Reference.Shared reference, Caller caller) throws ImageFailed {
+    Resolved resolve(Reference.Shared reference, Caller caller) throws ImageFailed {
         Caller.Link ticket = caller.link()
-                .filter(_ -> !caller.isPod())
+                .filter(_ -> !(caller.identity() instanceof CallerIdentity.Pod))
                 .orElseThrow(() -> new ImageFailed(
                         Reason.NAME_INVALID,
                         "only ringpull pull and mount read a shared file system, and only for their own node"));

@@ -6,7 +6,7 @@ import ringpull.core.blob.Reference;
 import ringpull.origin.OriginException;
 
 /** Resolves a URL or an object in S3. The server decides who gets the file when it is downloaded. */
-final class UrlResolver implements Resolver<Reference> {
+final class UrlResolver {
     private static final int URL_CHARS_MAX = 8_000;
 
     private final Catalog.Services services;
@@ -16,8 +16,7 @@ final class UrlResolver implements Resolver<Reference> {
     }
 
     /** The checks apply to the URL that is requested. The reference only names the file. */
-    @Override
-    public Resolved resolve(Reference reference, Caller caller) throws ImageFailed, InterruptedException {
+    Resolved resolve(Reference reference, Caller caller) throws ImageFailed, InterruptedException {
         Caller.Link link = caller.link()
                 .orElseThrow(() -> new ImageFailed(
                         Reason.NAME_INVALID, "only ringpull pull and mount download from a URL or from S3"));
@@ -28,7 +27,7 @@ final class UrlResolver implements Resolver<Reference> {
             services.signatures().get().admitUrl(link.url());
         }
         try {
-            if (caller.isTenant()) {
+            if (caller.identity().isTenant()) {
                 services.tenants().get().registries().checkUrl(link.url());
             }
             return new Resolved.Web(services.urls().file(link.url(), link.renewal()));

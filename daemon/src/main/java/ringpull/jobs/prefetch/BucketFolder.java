@@ -10,6 +10,7 @@ import java.util.Optional;
 import ringpull.catalog.image.ImageFailed;
 import ringpull.catalog.image.PartProgress;
 import ringpull.catalog.resolve.Caller;
+import ringpull.catalog.resolve.CallerIdentity;
 import ringpull.catalog.resolve.Catalog;
 import ringpull.catalog.resolve.Resolved;
 import ringpull.catalog.url.FileDoesNotFit;
@@ -102,7 +103,7 @@ final class BucketFolder {
             throws ImageFailed, OriginException, FileDoesNotFit, IOException, InterruptedException {
         Caller.Link link = new Caller.Link(file.url(), Optional.of(file::renewedUrl));
         Caller caller =
-                new Caller(Optional.empty(), listing.filter(), "", Optional.empty(), Optional.of(link), _ -> {});
+                new Caller(CallerIdentity.NODE, Optional.empty(), listing.filter(), "", Optional.of(link), _ -> {});
         try (Resolved resolved = catalog.resolve(new Reference.S3(file.name()), caller)) {
             RemoteFile remote = ((Resolved.Web) resolved).file();
             Optional<Digest> digest = file.digest();

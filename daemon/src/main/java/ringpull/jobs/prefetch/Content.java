@@ -9,13 +9,13 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Stream;
 import ringpull.catalog.hub.HubToken;
-import ringpull.catalog.hub.WholeModels;
 import ringpull.catalog.image.ImageFailed;
 import ringpull.catalog.image.Images;
 import ringpull.catalog.image.PartProgress;
-import ringpull.catalog.name.NameRecorder;
 import ringpull.catalog.resolve.Caller;
+import ringpull.catalog.resolve.CallerIdentity;
 import ringpull.catalog.resolve.Catalog;
+import ringpull.catalog.resolve.Permit;
 import ringpull.catalog.resolve.Resolved;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.Reason;
@@ -29,12 +29,10 @@ import ringpull.store.NamedContent;
 /**
  * The distinct blobs of an image, a model or an S3 folder.
  *
- * @param name as {@code ringpull ls} shows it
- * @param version the root digest, or the commit
+ * @param named the record that is pinned
  * @param lack describes a file that cannot be downloaded; empty if there is none
  */
-record Content(
-        String name, NamedContent.Kind kind, String version, List<Piece> pieces, String lack, boolean isWholeModel) {
+record Content(NamedContent named, Permit permit, List<Piece> pieces, String lack) {
     Content {
         Set<Digest> seen = new HashSet<>();
         pieces = pieces.stream().filter(piece -> seen.add(piece.digest())).toList();
@@ -70,20 +68,8 @@ record Content(
         }
     }
 
-    /** The record that is pinned. */
-    NamedContent named(Instant now) {
-
-        return new NamedContent(
-                name,
-                kind,
-                version,
-                Stream.concat(
-                                pieces.stream()
-                                        .map(piece ->
-                                                NameRecorder.filePart(piece.source, piece.digest(), piece.sizeBytes())),
-                                Stream.of(WholeModels.MARK).filter(_ -> isWholeModel))
-                        .toList(),
-                now);
+    String version() {
+        return named.version();
     }
 
     /** A name cannot be resolved. The message includes advice. */
@@ -102,7 +88,7 @@ record Content(
      *
      * @param earlier the previous result for this name, whose blobs need no new grants
      */
-    static Content of(String name, Optional<Content> earlier, PrefetchConfig settings, Catalog catalog)
+    static Content of(String name, Optional<Content> earlier, PrefetchConfig settings, Catalog catalog, Instant now)
             throws Unknown, InterruptedException {
         Reference reference = Reference.parseName(name);
         List<Platform> platforms =
@@ -112,10 +98,18 @@ record Content(
         Content all = null;
         for (Platform platform : platforms.isEmpty() ? List.of(Platform.host()) : platforms) {
             Caller caller = new Caller(
-                    Optional.of(platform), settings.files(), token, Optional.empty(), Optional.empty(), _ -> {});
-            try (Resolved resolved = catalog.resolve(reference, caller.withLogin(secret.text()))) {
-                checkGranted(resolved, earlier);
-                all = all == null ? of(resolved) : all.and(of(resolved));
+                    new CallerIdentity.Node(secret.text()),
+                    Optional.of(platform),
+                    settings.files(),
+                    token,
+                    Optional.empty(),
+                    _ -> {});
+            try (Resolved resolved = catalog.resolve(reference, caller)) {
+                Content one = of(
+                        resolved,
+                        Permit.forAll(resolved, earlier.map(Content::permit).orElse(Permit.NONE)),
+                        now);
+                all = all == null ? one : all.and(one);
                 if (!resolved.files().isEmpty()) {
                     break; // only manifests have platforms
                 }
@@ -128,18 +122,6 @@ record Content(
         return Objects.requireNonNull(all);
     }
 
-    /** A manifest can name another tenant's private layer. If that is stored, no download would ask the registry for it. */
-    private static void checkGranted(Resolved resolved, Optional<Content> earlier)
-            throws ImageFailed, InterruptedException {
-        if (resolved instanceof Resolved.Artifact image && image.tenant().isPresent()) {
-            Set<Digest> known = new HashSet<>();
-            earlier.ifPresent(content -> content.pieces.forEach(piece -> known.add(piece.digest())));
-            if (!image.blobs().keySet().stream().map(ImagePart::digest).allMatch(known::contains)) {
-                image.tenant().get().checkLayers(image.manifests());
-            }
-        }
-    }
-
     /** A folder that has been downloaded. */
     static Content of(NamedContent folder) {
         List<Piece> pieces = folder.parts().stream()
@@ -147,7 +129,7 @@ record Content(
                 .map(part ->
                         new Piece(ImagePart.file(part.digest(), part.sizeBytes()), Source.RING_ONLY, Optional.empty()))
                 .toList();
-        return new Content(folder.name(), folder.kind(), folder.version(), pieces, "", false);
+        return new Content(folder, Permit.NONE, pieces, "");
     }
 
     private static String token(PrefetchConfig settings) throws Unknown {
@@ -160,29 +142,25 @@ record Content(
         }
     }
 
-    private static Content of(Resolved resolved) {
+    private static Content of(Resolved resolved, Permit permit, Instant now) {
         Optional<Resolved.Artifact> granted = resolved instanceof Resolved.Artifact artifact
                 ? artifact.tenant().map(_ -> artifact)
                 : Optional.empty();
         return new Content(
-                resolved.recordedName(),
-                resolved.kind(),
-                resolved.version(),
+                resolved.named(resolved.recordedName(), permit, now),
+                permit,
                 resolved.blobs().entrySet().stream()
                         .map(blob -> new Piece(blob.getKey(), blob.getValue(), granted))
                         .toList(),
-                resolved.lack().orElse(""),
-                resolved.isWhole());
+                resolved.lack().orElse(""));
     }
 
     /** Adds another platform of the image. */
     private Content and(Content other) {
         return new Content(
-                name,
-                kind,
-                other.version,
+                other.named.with(named.and(other.named).parts()),
+                Permit.union(List.of(permit, other.permit)),
                 Stream.concat(pieces.stream(), other.pieces.stream()).toList(),
-                lack,
-                isWholeModel);
+                lack);
     }
 }

@@ -189,7 +189,7 @@ public final class Prefetch implements AutoCloseable {
             Optional<Content> earlier = Optional.ofNullable(contents.get(name));
             Content content;
             try {
-                content = Content.of(name, earlier, settings, catalog);
+                content = Content.of(name, earlier, settings, catalog, clock.instant());
             } catch (Content.Unknown e) {
                 if (failures.put(name, String.valueOf(e.getMessage())) == null && isHere(name) && !e.isRefusal) {
                     log.warn("[prefetch] {} stays at its stored version: {}", name, e.getMessage());
@@ -277,7 +277,7 @@ public final class Prefetch implements AutoCloseable {
     /** Pins the current version in place of the previous one. False if it does not fit. */
     private boolean pin(String name, Content content) {
         try {
-            store.pins().pin(PinOwner.Kind.PREFETCH, name, content.named(clock.instant()));
+            store.pins().pin(PinOwner.Kind.PREFETCH, name, content.named());
             return true;
         } catch (StoreFull e) {
             failures.put(name, String.valueOf(e.getMessage()));
@@ -343,7 +343,7 @@ public final class Prefetch implements AutoCloseable {
         if (!settings.unpack() || !(Reference.parseName(name) instanceof Reference.Image)) {
             return true;
         }
-        Set<Digest> granted = content.named(clock.instant()).privateDigests();
+        Set<Digest> granted = content.permit().privateDigests();
         return setUnpack(name, Optional.of(new Pins.Unpack(content.version(), granted)));
     }
 

@@ -5,11 +5,10 @@ import java.time.Instant;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
-import java.util.Set;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import ringpull.catalog.image.ImageFailed;
-import ringpull.core.blob.Digest;
+import ringpull.catalog.resolve.Permit;
 import ringpull.core.config.PrefetchConfig;
 import ringpull.core.files.FileProblem;
 import ringpull.core.limits.Background;
@@ -52,18 +51,17 @@ public final class KeptImages implements AutoCloseable {
     /**
      * Unpacks an image whose download has just succeeded. A pin keeps the wish even if that fails.
      *
-     * @param granted the digests that the registry has granted to the login of that download
      * @param since when the command began to unpack its first image, by the host's clock
      * @return the number of its layers; 0 for an artifact
      */
-    public int keep(String name, String version, Set<Digest> granted, boolean isPinned, Instant since)
+    public int keep(String name, String version, Permit permit, boolean isPinned, Instant since)
             throws NotUnpacked, InterruptedException {
         String failed = name + " is stored, but not unpacked: ";
         try {
             WantedImage image = new WantedImage(
                     LeaseKeys.ofCommand(listed(name, version, isPinned), version, isPinned),
                     name,
-                    new Pins.Unpack(version, granted),
+                    new Pins.Unpack(version, permit.privateDigests()),
                     isPinned ? PinOwner.Kind.OPERATOR : PinOwner.Kind.COMMAND);
             image.stored = StoredImage.read(unpacking.services, name, image.wish);
             if (image.stored.isEmpty()) {

@@ -6,8 +6,10 @@ import io.grpc.stub.StreamObserver;
 import java.time.Instant;
 import java.util.List;
 import java.util.Set;
+import java.util.function.Function;
 import java.util.stream.Collectors;
 import ringpull.catalog.image.ImageFailed;
+import ringpull.catalog.resolve.Permit;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.ImageName;
 import ringpull.v1.KeepRequest;
@@ -19,12 +21,15 @@ import ringpull.v1.UnpackRequest;
 public final class UnpackService extends UnpackGrpc.UnpackImplBase {
     private final Unpacking unpacking;
     private final KeptImages kept;
+    private final Function<Set<Digest>, Permit> permits;
 
     private interface Call {
         UnpackReply run() throws ImageFailed, InterruptedException;
     }
 
-    public UnpackService(Unpacking unpacking, KeptImages kept) {
+    /** @param permits gives those of some blobs that the current call's connection may read */
+    public UnpackService(Unpacking unpacking, KeptImages kept, Function<Set<Digest>, Permit> permits) {
+        this.permits = permits;
         this.kept = kept;
         this.unpacking = unpacking;
     }
@@ -34,9 +39,7 @@ public final class UnpackService extends UnpackGrpc.UnpackImplBase {
         answer(
                 reply,
                 () -> unpacking.imported(
-                        ImageName.parse(request.getImage()),
-                        digests(request.getGrantedList()),
-                        request.getNamespace()));
+                        ImageName.parse(request.getImage()), permit(request.getGrantedList()), request.getNamespace()));
     }
 
     @Override
@@ -47,7 +50,7 @@ public final class UnpackService extends UnpackGrpc.UnpackImplBase {
                 result.setLayers(kept.keep(
                         request.getName(),
                         request.getVersion(),
-                        digests(request.getGrantedList()),
+                        permit(request.getGrantedList()),
                         request.getIsPinned(),
                         request.getSinceMs() == 0 ? Instant.now() : Instant.ofEpochMilli(request.getSinceMs())));
             } catch (KeptImages.NotUnpacked e) {
@@ -57,8 +60,8 @@ public final class UnpackService extends UnpackGrpc.UnpackImplBase {
         });
     }
 
-    private static Set<Digest> digests(List<String> texts) {
-        return texts.stream().map(Digest::parse).collect(Collectors.toSet());
+    private Permit permit(List<String> digests) {
+        return permits.apply(digests.stream().map(Digest::parse).collect(Collectors.toSet()));
     }
 
     private static void answer(StreamObserver<UnpackReply> reply, Call call) {

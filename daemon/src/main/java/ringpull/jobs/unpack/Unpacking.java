@@ -6,11 +6,11 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
-import java.util.Set;
 import java.util.concurrent.FutureTask;
 import ringpull.catalog.grant.PrivateImages;
 import ringpull.catalog.image.ImageFailed;
 import ringpull.catalog.image.Images;
+import ringpull.catalog.resolve.Permit;
 import ringpull.catalog.signature.ImageSignatures;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.ImageName;
@@ -111,11 +111,11 @@ public final class Unpacking {
     }
 
     /** Unpacks a stored image that containerd has imported. */
-    public UnpackReply imported(ImageName name, Set<Digest> granted, String namespace)
+    public UnpackReply imported(ImageName name, Permit permit, String namespace)
             throws ImageFailed, InterruptedException {
         Optional<StoredImage> found;
         try {
-            found = isOn() ? StoredImage.read(services, name, granted) : Optional.empty();
+            found = isOn() ? StoredImage.read(services, name, permit.privateDigests()) : Optional.empty();
         } catch (ImageFailed e) {
             if (e.reason() != Reason.NO_PLATFORM) {
                 throw e;

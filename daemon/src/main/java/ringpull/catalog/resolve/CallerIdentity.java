@@ -1,0 +1,39 @@
+package ringpull.catalog.resolve;
+
+/** Whose rights apply when a name is resolved. No {@code toString} shows credentials. */
+public sealed interface CallerIdentity {
+    /** This node without a login. */
+    CallerIdentity NODE = new Node("");
+
+    /** The Docker configuration with the caller's logins; may be empty. */
+    String dockerConfig();
+
+    /** A tenant gets none of the node's own rights at a registry. */
+    default boolean isTenant() {
+        return !(this instanceof Node);
+    }
+
+    /** An administrator, or the daemon itself. The login is used for an image that the registry refuses to this node. */
+    record Node(String dockerConfig) implements CallerIdentity {
+        @Override
+        public String toString() {
+            return "this node";
+        }
+    }
+
+    /** A Pod, for which the CSI driver asks. */
+    record Pod(String dockerConfig) implements CallerIdentity {
+        @Override
+        public String toString() {
+            return "a Pod";
+        }
+    }
+
+    /** An ordinary user, whose command is not trusted either. */
+    record User(String dockerConfig) implements CallerIdentity {
+        @Override
+        public String toString() {
+            return "a user";
+        }
+    }
+}
