@@ -9,7 +9,8 @@ import java.util.Map;
 import org.junit.jupiter.api.Test;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.ImageName;
-import ringpull.host.containerd.LocalRepository;
+import ringpull.core.blob.Source;
+import ringpull.host.containerd.MirrorClient;
 
 /** Each delivery counts once, whichever way its bytes take. */
 class DeliveredBytesTest extends HubRingFixture {
@@ -61,11 +62,11 @@ class DeliveredBytesTest extends HubRingFixture {
         ring.registry().tag("v1", MountFixture.manifest(MountFixture.layer(WEIGHTS, "w", false)));
         node.ringpull("pull", LocalRing.REGISTRY + "/models/small:v1");
 
-        try (LocalRepository mirror = new LocalRepository(
-                node.mirror(),
-                ImageName.parse(LocalRing.REGISTRY + "/models/small:v1").source())) {
+        Source repository =
+                ImageName.parse(LocalRing.REGISTRY + "/models/small:v1").source();
+        try (MirrorClient mirror = new MirrorClient(node.mirror(), true)) {
             for (int i = 0; i < 3; i++) {
-                assertThat(mirror.blob(Digest.of(WEIGHTS))).hasBinaryContent(WEIGHTS);
+                assertThat(mirror.blob(repository, Digest.of(WEIGHTS))).hasBinaryContent(WEIGHTS);
             }
         }
 

@@ -30,9 +30,10 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import ringpull.cli.Ran;
 import ringpull.core.blob.Digest;
+import ringpull.core.blob.Reference;
 import ringpull.core.config.Config;
 import ringpull.origin.OriginContract;
-import ringpull.origin.s3.S3Objects;
+import ringpull.origin.bucket.BucketObject;
 import ringpull.origin.s3.S3Session;
 import ringpull.transport.Await;
 
@@ -105,10 +106,10 @@ class ObjectStoresTest extends LocalRingFixture {
         return ran;
     }
 
-    private static List<S3Objects.File> list(String name, Map<String, String> environment)
+    private static List<BucketObject> list(String name, Map<String, String> environment)
             throws IOException, InterruptedException {
         try (S3Session session = new S3Session(environment, false)) {
-            return S3Objects.list(name, session);
+            return session.list(new Reference.Bucket(name));
         }
     }
 
@@ -590,7 +591,8 @@ class ObjectStoresTest extends LocalRingFixture {
         assertThat(pull(node, 1, FOLDER + "a").err())
                 .contains(Digest.of(utf8("a")).toString());
         try (S3Session session = new S3Session(Map.of(), false)) {
-            assertThat(S3Objects.list(FOLDER, session).getLast().digest()).contains(Digest.of(utf8("b")));
+            assertThat(session.list(new Reference.Bucket(FOLDER)).getLast().digest())
+                    .contains(Digest.of(utf8("b")));
         }
     }
 
@@ -713,7 +715,7 @@ class ObjectStoresTest extends LocalRingFixture {
                 Map.of("m/u", new byte[0], "m/u.txt", new byte[0], "m/u/v/w", utf8("w"), "m/a/b", utf8("b")));
 
         assertThat(list(FOLDER, Map.of()))
-                .extracting(S3Objects.File::fileName)
+                .extracting(BucketObject::fileName)
                 .containsExactlyInAnyOrder("a", "a/b", "u.txt", "u/v/w");
     }
 }

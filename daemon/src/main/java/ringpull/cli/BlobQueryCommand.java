@@ -10,8 +10,8 @@ import ringpull.api.client.ExitCode;
 import ringpull.core.blob.Reference;
 import ringpull.core.files.PathFilter;
 import ringpull.v1.HoldersRequest;
-import ringpull.volume.pull.S3Folder;
-import ringpull.volume.pull.S3Lister;
+import ringpull.volume.pull.BucketLister;
+import ringpull.volume.pull.PassedFolder;
 
 /** A command that asks the daemon about a blob, or about the blobs of a name. */
 abstract class BlobQueryCommand extends ControlCommand {
@@ -39,7 +39,7 @@ abstract class BlobQueryCommand extends ControlCommand {
     private String platform = "";
 
     @Mixin
-    private S3Option s3 = new S3Option();
+    private BucketOption buckets = new BucketOption();
 
     private final Map<String, String> environment;
 
@@ -67,7 +67,7 @@ abstract class BlobQueryCommand extends ControlCommand {
         try {
             switch (Reference.parseName(name)) {
                 case Reference.Model _ -> request.setHubToken(hubToken(environment));
-                case Reference.S3 objects -> describe(daemon, objects);
+                case Reference.Bucket objects -> describe(daemon, objects);
                 default -> {}
             }
         } catch (IllegalArgumentException e) {
@@ -77,8 +77,8 @@ abstract class BlobQueryCommand extends ControlCommand {
     }
 
     /** The ring knows the last version of a single public file, so the bucket is optional for that. */
-    private void describe(ControlClient daemon, Reference.S3 objects) throws CommandFailed {
-        if (!objects.key().isEmpty() && !objects.key().endsWith("/")) {
+    private void describe(ControlClient daemon, Reference.Bucket objects) throws CommandFailed {
+        if (!objects.isFolder()) {
             try {
                 var _ = daemon.holders(objects.text(), "");
                 return;
@@ -88,8 +88,8 @@ abstract class BlobQueryCommand extends ControlCommand {
                 }
             }
         }
-        try (S3Lister lister = s3.lister(environment)) {
-            new S3Folder(lister.list(objects.text(), PathFilter.ALL)).describeTo(daemon);
+        try (BucketLister lister = buckets.lister(environment)) {
+            new PassedFolder(lister.list(objects, PathFilter.ALL)).describeTo(daemon);
         }
     }
 

@@ -7,7 +7,7 @@ import ringpull.volume.pull.PullTarget;
 import ringpull.volume.pull.ShareLister;
 
 /** Where a pull puts its targets. One instance serves a command, also across restarts of the daemon. */
-interface Destination {
+interface Destination extends AutoCloseable {
     /** Downloads one target, puts it in its place, and reports that. */
     void receive(TargetPull pull) throws CommandFailed;
 
@@ -35,4 +35,7 @@ interface Destination {
     default boolean isQuiet() {
         return false;
     }
+
+    @Override
+    default void close() {}
 }

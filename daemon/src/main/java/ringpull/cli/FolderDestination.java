@@ -12,6 +12,9 @@ import ringpull.api.client.ExitCode;
 import ringpull.api.client.PullStream;
 import ringpull.cli.PullCommand.Placed;
 import ringpull.v1.ImagePullEvent;
+import ringpull.volume.folder.PlacedLayer;
+import ringpull.volume.pull.AtomicWriter;
+import ringpull.volume.pull.FolderWriter;
 import ringpull.volume.pull.ListingCheck;
 import ringpull.volume.pull.PullTarget;
 import ringpull.volume.pull.ShareLister;
@@ -23,7 +26,8 @@ final class FolderDestination implements Destination {
 
     private final ControlCommand command;
     private final boolean terminal;
-    private final ToOption to;
+    private final FolderWriter to;
+    private final PlacedView results;
     private final ListingCheck listings;
 
     /** In the order of their turns. Existing files are compared first, so that nothing is added to the files of another version. */
@@ -35,10 +39,12 @@ final class FolderDestination implements Destination {
     /** Whether one line at the end counts the files of a listed folder. */
     private boolean hasTotal;
 
-    FolderDestination(ControlCommand command, boolean terminal, ToOption to, ListingCheck listings) {
+    FolderDestination(
+            ControlCommand command, boolean terminal, FolderWriter to, PlacedView results, ListingCheck listings) {
         this.command = command;
         this.terminal = terminal;
         this.to = to;
+        this.results = results;
         this.listings = listings;
     }
 
@@ -64,35 +70,57 @@ final class FolderDestination implements Destination {
                 direct = List.of();
             }
             loop.run(daemon, missing, true);
-            to.sync();
+            to.end();
         } finally {
             to.disconnect();
         }
         loop.printTotal();
         if (hasTotal) {
             listings.run();
-            line(to.total(all.size() - loop.failed(), all.size()));
+            line(results.folder()
+                    + (to instanceof AtomicWriter && loop.failed() > 0
+                            ? " is unchanged"
+                            : " has " + (all.size() - loop.failed()) + " of " + all.size() + " files"));
         }
     }
 
     @Override
     public void receive(TargetPull pull) throws CommandFailed {
         to.begin(pull.target);
-        Optional<PullStream> sent = to.reuse(pull) ? Optional.empty() : pull.download();
-        Optional<Placed> placed = pull.report.failed() > 0
-                ? Optional.empty()
-                : to.copy(pull.daemon, sent, pull.report, pull.events, pull::show);
-        if (to.isOutdated()) {
+        boolean isReused = pull.target.listed().isPresent()
+                && to.reuse(pull.daemon, pull.target, pull.request(), pull.ahead, pull.events);
+        Optional<PullStream> sent = isReused ? Optional.empty() : pull.download();
+        if (pull.report.failed() > 0) {
+            pull.finish(Optional::empty);
+            return;
+        }
+        results.showIn(pull::show);
+        Optional<List<PlacedLayer>> layers = to.write(pull.daemon, pull.target, pull.report, sent, pull.events);
+        if (layers.isEmpty()) {
             pull.repeat();
         } else {
-            pull.finish(() -> placed.map(one -> hasTotal ? new Placed(one.key(), one.json(), "", one.failure()) : one));
+            pull.finish(() -> Optional.of(withOutcome(results.placed(pull.report, layers.get()))));
         }
+    }
+
+    /** Adds what a failure means for the folder. */
+    private Placed withOutcome(Placed placed) {
+        String line = placed.line();
+        String failure = placed.failure().isEmpty() ? "" : placed.failure() + to.warning();
+        if (!failure.isEmpty() && to instanceof AtomicWriter) {
+            line = results.folder() + " was not changed";
+            failure += ". " + line;
+        }
+        return new Placed(placed.key(), placed.json(), hasTotal ? "" : line, failure);
     }
 
     @Override
     public void checkMayContinue(PullTarget failed, String message) throws CommandFailed {
         if (to.has(failed)) {
-            throw new CommandFailed(ExitCode.FAILED, message + to.stopped());
+            throw new CommandFailed(
+                    ExitCode.FAILED,
+                    message + ". No further files were written, because " + results.folder()
+                            + " may hold another version: empty it, or use --atomic with a new path");
         }
     }
 
@@ -129,13 +157,14 @@ final class FolderDestination implements Destination {
         PullView view = new PullView(command.out(), terminal, System::nanoTime);
         Placed placed;
         try {
-            placed = to.copyDirectly(shared, store, file -> {
+            results.showIn(file -> {
                 boolean isReported =
                         shared.size() <= REPORTED_FILES_MAX || file.getState() == ImagePullEvent.State.FAILED;
                 if (isReported && !command.json()) {
                     view.show(file);
                 }
             });
+            placed = results.placed("", true, to.copyDirectly(shared, store));
         } finally {
             view.end();
         }
@@ -151,5 +180,10 @@ final class FolderDestination implements Destination {
 
     private void line(String text) {
         command.out().println(terminal ? Text.wrapped(text) : text);
+    }
+
+    @Override
+    public void close() {
+        to.close();
     }
 }

@@ -21,13 +21,12 @@ import ringpull.api.client.ControlClient;
 import ringpull.api.client.ExitCode;
 import ringpull.core.blob.Reference;
 import ringpull.v1.ImagePullEvent;
-import ringpull.v1.ResolveRequest;
 import ringpull.volume.mount.MountLayout;
 import ringpull.volume.mount.MountSource;
 import ringpull.volume.mount.MountTable;
 import ringpull.volume.mount.Mounter;
-import ringpull.volume.pull.PullTarget;
-import ringpull.volume.pull.S3Lister;
+import ringpull.volume.pull.BucketLister;
+import ringpull.volume.pull.PullRequests;
 
 /** {@code ringpull mount}. */
 @Command(
@@ -81,12 +80,8 @@ final class MountCommand extends ControlCommand {
     @Option(names = "--warm", description = "Read the files into the page cache after mounting them.")
     private boolean warm;
 
-    @Option(
-            names = "--platform",
-            paramLabel = "OS/ARCH[/VARIANT]",
-            defaultValue = "",
-            description = "Which image or artifact of a multi-platform index. Default: the daemon's platform.")
-    private String platform = "";
+    @Mixin
+    private SourceOptions sources = new SourceOptions();
 
     @Option(
             names = "--sha256",
@@ -96,10 +91,7 @@ final class MountCommand extends ControlCommand {
     private String sha256 = "";
 
     @Mixin
-    private FilterOption files = new FilterOption();
-
-    @Mixin
-    private S3Option s3 = new S3Option();
+    private PathOption files = new PathOption();
 
     MountCommand(boolean terminal, Map<String, String> environment) {
         this.terminal = terminal;
@@ -128,7 +120,7 @@ final class MountCommand extends ControlCommand {
         daemon.logInWith(logins(environment));
         Mounter.checkRoot("mount");
         try (Mounter mounter = Mounter.ofCommand(daemon, socket());
-                S3Lister lister = s3.lister(environment)) {
+                BucketLister lister = sources.lister(environment)) {
             Path point = Mounter.point(directory);
             checkEmpty(point);
             var _ = mounter.sweep(); // the pins from before a reboot may take the space that is needed
@@ -163,16 +155,11 @@ final class MountCommand extends ControlCommand {
         }
     }
 
-    private Mounter.Mounted mount(ControlClient daemon, Mounter mounter, S3Lister lister, Path point)
+    private Mounter.Mounted mount(ControlClient daemon, Mounter mounter, BucketLister lister, Path point)
             throws IOException, InterruptedException {
         Mounter.Readers readers = new Mounter.Readers(Optional.of(reader()), user.isEmpty(), false);
-        String token = PullTarget.of(name, true).isModel() ? hubToken(environment) : "";
-        ResolveRequest options = ResolveRequest.newBuilder()
-                .setPlatform(platform)
-                .setHubToken(token)
-                .build();
-        MountSource source = MountSource.of(name, files.filter(), sha256, options, lister, shares())
-                .withPath(files.path());
+        MountSource source =
+                MountSource.of(name, sha256, requests(), lister, shares()).withPath(files.path());
         PullView view = new PullView(out(), terminal, System::nanoTime);
         try {
             return mounter.mount(
@@ -184,7 +171,10 @@ final class MountCommand extends ControlCommand {
         } catch (IOException e) {
             mounter.trySweep();
             if (e instanceof CommandFailed failed) {
-                throw failed.with(source.targets().getFirst().localAdvice(failed, !token.isEmpty())
+                throw failed.with(source.targets()
+                                .getFirst()
+                                .localAdvice(
+                                        failed, !source.options().getHubToken().isEmpty())
                         + NameArgument.hint(daemon, name));
             }
             throw e;
@@ -256,5 +246,9 @@ final class MountCommand extends ControlCommand {
         if (!mounted.note().isEmpty()) {
             err().println("ringpull: " + mounted.note());
         }
+    }
+
+    private PullRequests requests() throws CommandFailed {
+        return sources.requests(this, environment);
     }
 }

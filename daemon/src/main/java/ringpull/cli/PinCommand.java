@@ -5,10 +5,8 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.regex.Pattern;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import ringpull.api.client.CommandFailed;
 import ringpull.api.client.ControlClient;
@@ -20,11 +18,11 @@ import ringpull.v1.PinReply;
 import ringpull.v1.PinRequest;
 import ringpull.v1.ResolveRequest;
 import ringpull.v1.RolloutRequest;
-import ringpull.v1.TaskOptions;
+import ringpull.volume.pull.BucketLister;
 import ringpull.volume.pull.Listing;
 import ringpull.volume.pull.PullReport;
+import ringpull.volume.pull.PullRequests;
 import ringpull.volume.pull.PullTarget;
-import ringpull.volume.pull.S3Lister;
 
 /** {@code ringpull pin}. */
 @Command(
@@ -58,8 +56,6 @@ import ringpull.volume.pull.S3Lister;
             "Keys of --json: entries [name, version, size_bytes, blobs]. " + RolloutOptions.KEYS
         })
 final class PinCommand extends ControlCommand {
-    /** These daemons would ignore the patterns of a request, and pin all files that they have. */
-    private static final Pattern WITHOUT_PATTERNS = Pattern.compile("0\\.[0-4]\\.");
 
     private final boolean terminal;
     private final Map<String, String> environment;
@@ -73,20 +69,8 @@ final class PinCommand extends ControlCommand {
     /** The exit code of each name that has been pinned. It outlasts a restart of the daemon. */
     private final Map<String, Integer> pinned = new HashMap<>();
 
-    @Option(
-            names = "--platform",
-            paramLabel = "OS/ARCH[/VARIANT]",
-            defaultValue = "",
-            description =
-                    "Which image of a multi-platform index: for example linux/arm64, or all. Default: the daemon's"
-                            + " platform.")
-    private String platform = "";
-
     @Mixin
-    private PatternOptions patterns = new PatternOptions();
-
-    @Mixin
-    private S3Option s3 = new S3Option();
+    private SourceOptions sources = new SourceOptions();
 
     @Mixin
     private RolloutOptions rollout = new RolloutOptions();
@@ -109,7 +93,7 @@ final class PinCommand extends ControlCommand {
         daemon.logInWith(logins(environment));
         unpack.check(daemon, false);
         List<String> all = more.with(names).stream().distinct().toList();
-        patterns.checkAppliesTo(all, false);
+        sources.checkAppliesTo(all, false);
         StorePull store = new StorePull(this, daemon, terminal);
         if (rollout.isWanted()) {
             return rollOut(daemon, all, store);
@@ -131,10 +115,11 @@ final class PinCommand extends ControlCommand {
     /** Pins one name on this node, and returns its exit code. */
     private int pin(ControlClient daemon, String name, StorePull store) throws CommandFailed {
         Reference reference = checked(name);
-        PathFilter filter = patterns.filter();
+        PathFilter filter = sources.filter();
         PinRequest.Builder request = PinRequest.newBuilder().setName(NameArgument.of(name));
         if (reference instanceof Reference.Model && !filter.selectsAll()) {
-            if (WITHOUT_PATTERNS.matcher(daemon.status().getVersion()).lookingAt()) {
+            if (daemon.isBefore050()) { // it would pin all files that it has
+
                 throw new CommandFailed(
                         ExitCode.FAILED,
                         "the daemon runs an earlier release, which cannot pin selected files: update and restart it");
@@ -175,13 +160,11 @@ final class PinCommand extends ControlCommand {
             throw new CommandFailed(ExitCode.FAILED, "it is pinned, but --unpack needs a pull that succeeds");
         }
         if (notPulled.isPresent()
-                && reference instanceof Reference.S3 objects
-                && (objects.key().isEmpty() || objects.key().endsWith("/"))
+                && reference instanceof Reference.Bucket objects
+                && objects.isFolder()
                 && reply.getEntriesList().stream()
                         .noneMatch(entry -> entry.getName()
-                                .equals(Reference.S3
-                                        .of(objects.bucket(), objects.key())
-                                        .text()))) {
+                                .equals(objects.withKey(objects.key()).text()))) {
             err().println("ringpull: these single files may be incomplete, or of several versions:"
                     + " pin the folder again when it can be listed");
             return ExitCode.ACTION_NEEDED;
@@ -205,10 +188,10 @@ final class PinCommand extends ControlCommand {
     /** Sets the name and the version. Returns why the bucket cannot be listed, if the stored version may be pinned instead. */
     private Optional<CommandFailed> pullFromBucket(
             String name, StorePull store, PinRequest.Builder request, boolean mayUseStored) throws CommandFailed {
-        try (S3Lister lister = s3.lister(environment)) {
+        try (BucketLister lister = sources.lister(environment)) {
             Listing folder;
             try {
-                folder = lister.list(name, patterns.filter());
+                folder = lister.list((Reference.Bucket) Reference.parse(name), sources.filter());
             } catch (CommandFailed e) {
                 if (!mayUseStored) {
                     throw e;
@@ -221,15 +204,8 @@ final class PinCommand extends ControlCommand {
     }
 
     private int rollOut(ControlClient daemon, List<String> all, StorePull store) throws CommandFailed {
-        PathFilter filter = patterns.filter();
-        RolloutRequest.Builder request = rollout.request(
-                daemon,
-                TaskOptions.newBuilder()
-                        .setPlatform(platform)
-                        .addAllInclude(filter.include())
-                        .addAllExclude(filter.exclude())
-                        .setPin(true)
-                        .setUnpack(unpack.isWanted()));
+        RolloutRequest.Builder request =
+                rollout.request(daemon, requests().task().setPin(true).setUnpack(unpack.isWanted()));
         List<PullTarget> targets = new ArrayList<>();
         for (String name : all.stream().filter(one -> !more.isSkipped(one)).toList()) {
             try {
@@ -247,7 +223,7 @@ final class PinCommand extends ControlCommand {
                 more.skip(name, e, err());
             }
         }
-        request.setHubToken(targets.stream().anyMatch(PullTarget::isModel) ? hubToken(environment) : "");
+        request.setHubToken(requests().tokenFor(targets));
         int exitCode =
                 targets.isEmpty() ? ExitCode.FAILED : rollout.run(this, daemon, request.build(), targets, terminal);
         more.checkNoneSkipped();
@@ -258,11 +234,11 @@ final class PinCommand extends ControlCommand {
     private Reference checked(String name) throws CommandFailed {
         NameArgument.refuseShared(name);
         Reference reference = Reference.parse(name);
-        boolean hasPaths = reference instanceof Reference.Model || reference instanceof Reference.S3;
+        boolean hasPaths = reference instanceof Reference.Model || reference instanceof Reference.Bucket;
         if (hasPaths
                 && !isPulled(reference)
                 && !isListed(reference)
-                && !patterns.filter().selectsAll()) {
+                && !sources.filter().selectsAll()) {
             throw new CommandFailed(
                     ExitCode.WRONG_USAGE,
                     "--include and --exclude cannot select from a stored version: leave out "
@@ -273,13 +249,13 @@ final class PinCommand extends ControlCommand {
 
     /** Whether this command lists and downloads the name's objects. */
     private boolean isListed(Reference reference) {
-        return reference instanceof Reference.S3 && reference.versioned().isEmpty() && !rollout.isDryRun();
+        return reference instanceof Reference.Bucket && reference.versioned().isEmpty() && !rollout.isDryRun();
     }
 
     /** A URL needs its signature or credentials, and a path or an abbreviated version of files stands for content on this node. */
     private static boolean isPulled(Reference reference) {
         return switch (reference) {
-            case Reference.Added _, Reference.Url _, Reference.S3 _, Reference.Shared _ -> false;
+            case Reference.Added _, Reference.Url _, Reference.Bucket _, Reference.Shared _ -> false;
             case Reference.Image _ -> true;
             default ->
                 reference
@@ -291,15 +267,7 @@ final class PinCommand extends ControlCommand {
 
     private PullReport pull(String name, StorePull store) throws CommandFailed {
         PullTarget target = PullTarget.of(name, false);
-        PathFilter filter = target.isModel() ? patterns.filter() : PathFilter.ALL;
-        return store.pull(
-                target,
-                ResolveRequest.newBuilder()
-                        .setPlatform(platform)
-                        .addAllInclude(filter.include())
-                        .addAllExclude(filter.exclude())
-                        .setHubToken(target.isModel() ? hubToken(environment) : "")
-                        .build());
+        return store.pull(target, requests().of(target).build());
     }
 
     static void print(ControlCommand command, String verb, PinReply reply) {
@@ -313,5 +281,9 @@ final class PinCommand extends ControlCommand {
     static String line(String verb, PinReply.Pinned entry) {
         return verb + " " + entry.getName() + " (" + NameArgument.brief(entry.getVersion()) + "): " + entry.getBlobs()
                 + (entry.getBlobs() == 1 ? " blob, " : " blobs, ") + Text.bytes(entry.getSizeBytes());
+    }
+
+    private PullRequests requests() throws CommandFailed {
+        return sources.requests(this, environment);
     }
 }

@@ -32,7 +32,8 @@ final class PlacedView implements ArtifactCopy.Progress {
         view = next;
     }
 
-    void note(String text) {
+    @Override
+    public void note(String text) {
         err.println("ringpull: " + text);
         err.flush();
     }
@@ -75,6 +76,10 @@ final class PlacedView implements ArtifactCopy.Progress {
         return (layer.path().isEmpty() ? "the layer " + layer.digest() + " " : layer.path() + " ")
                 + layer.state()
                 + note;
+    }
+
+    Path folder() {
+        return folder;
     }
 
     PullCommand.Placed placed(PullReport report, List<PlacedLayer> layers) {

@@ -5,7 +5,6 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -23,11 +22,11 @@ import ringpull.core.files.PathFilter;
 import ringpull.v1.PinRequest;
 import ringpull.v1.ResolveRequest;
 import ringpull.v1.RolloutRequest;
-import ringpull.v1.TaskOptions;
+import ringpull.volume.pull.BucketLister;
 import ringpull.volume.pull.Listing;
 import ringpull.volume.pull.ListingCheck;
+import ringpull.volume.pull.PullRequests;
 import ringpull.volume.pull.PullTarget;
-import ringpull.volume.pull.S3Lister;
 import ringpull.volume.pull.ShareLister;
 
 /** {@code ringpull pull}. */
@@ -137,20 +136,14 @@ final class PullCommand extends ControlCommand {
     private NamesOption more = new NamesOption();
 
     /** These fields outlast a restart of the daemon. */
-    private @Nullable S3Lister bucketLister;
+    private @Nullable BucketLister bucketLister;
 
     private @Nullable Plan plan;
 
     private record Plan(List<PullTarget> targets, ListingCheck listings, PullLoop loop) {}
 
-    @Option(
-            names = "--platform",
-            paramLabel = "OS/ARCH[/VARIANT]",
-            defaultValue = "",
-            description =
-                    "Which image of a multi-platform index: for example linux/arm64, or all. Default: the daemon's"
-                            + " platform.")
-    private String platform = "";
+    @Mixin
+    private SourceOptions sources = new SourceOptions();
 
     @Mixin
     private Sha256Option sha256 = new Sha256Option();
@@ -165,10 +158,7 @@ final class PullCommand extends ControlCommand {
     private SquashfsOption squashfs = new SquashfsOption();
 
     @Mixin
-    private FilterOption files = new FilterOption();
-
-    @Mixin
-    private S3Option s3 = new S3Option();
+    private PathOption files = new PathOption();
 
     @Mixin
     private WaitOption newer = new WaitOption();
@@ -188,7 +178,7 @@ final class PullCommand extends ControlCommand {
     int ask(ControlClient daemon) throws CommandFailed {
         daemon.logInWith(logins(environment));
         if (bucketLister == null) {
-            bucketLister = s3.lister(environment);
+            bucketLister = sources.lister(environment);
         }
         unpack.check(daemon, into.isWanted() || to.isWanted() || squashfs.isWanted());
         if (rollout.isWanted()) {
@@ -210,7 +200,9 @@ final class PullCommand extends ControlCommand {
 
     @Override
     void afterAsking() {
-        to.close();
+        if (plan != null) {
+            plan.loop.destination.close();
+        }
         if (bucketLister != null) {
             bucketLister.close();
         }
@@ -218,7 +210,9 @@ final class PullCommand extends ControlCommand {
 
     @Override
     CommandFailed reword(CommandFailed failure) {
-        return failure.exitCode() == ExitCode.NO_DAEMON ? failure.with(to.warning()) : failure;
+        return failure.exitCode() == ExitCode.NO_DAEMON && plan != null
+                ? failure.with(plan.loop.destination.warning())
+                : failure;
     }
 
     @Override
@@ -232,15 +226,13 @@ final class PullCommand extends ControlCommand {
             return false;
         }
         err().println("ringpull: the daemon is not running, so this command copies the files itself");
-        try (S3Lister lister = s3.lister(environment)) {
-            List<Listing> listings = list(lister, Optional.empty());
-            List<PullTarget> all = targets(listings);
-            ListingCheck check = Listing.checkOnce(listings);
-            to.prepare(all, links(listings), check, err());
-            new FolderDestination(this, terminal, to, check).copyDirectly(all, Path.of("/dev/null"));
-            check.run();
-        } finally {
-            to.close();
+        try (BucketLister lister = sources.lister(environment)) {
+            Listing all = merge(list(lister, Optional.empty()));
+            to.check();
+            try (FolderDestination folder = to.open(this, terminal, all)) {
+                folder.copyDirectly(all.targets(), Path.of("/dev/null"));
+            }
+            all.check().run();
         }
         more.checkNoneSkipped();
         return true;
@@ -250,7 +242,7 @@ final class PullCommand extends ControlCommand {
         return more.with(names);
     }
 
-    private int rollOut(ControlClient daemon, S3Lister lister) throws CommandFailed {
+    private int rollOut(ControlClient daemon, BucketLister lister) throws CommandFailed {
         if (into.isWanted()
                 || to.isWanted()
                 || squashfs.isWanted()
@@ -260,14 +252,8 @@ final class PullCommand extends ControlCommand {
                     "--everywhere and --on fill only the stores of nodes: leave out --to, --path, --into and"
                             + " --squashfs, and use them on each node afterwards");
         }
-        PathFilter filter = files.filter();
-        RolloutRequest.Builder request = rollout.request(
-                daemon,
-                TaskOptions.newBuilder()
-                        .setUnpack(unpack.isWanted())
-                        .setPlatform(platform)
-                        .addAllInclude(filter.include())
-                        .addAllExclude(filter.exclude()));
+        RolloutRequest.Builder request =
+                rollout.request(daemon, requests().task().setUnpack(unpack.isWanted()));
         List<Listing> listings = list(lister, Optional.empty());
         List<PullTarget> all = targets(listings);
         if (rollout.isDryRun() && all.stream().anyMatch(PullTarget::isFile)) {
@@ -291,7 +277,7 @@ final class PullCommand extends ControlCommand {
         if (request.getNamesCount() == 0) {
             more.checkNoneSkipped();
         }
-        request.setHubToken(all.stream().anyMatch(PullTarget::isModel) ? hubToken(environment) : "");
+        request.setHubToken(requests().tokenFor(all));
         int exitCode = rollout.run(this, daemon, request.build(), all, terminal);
         more.checkNoneSkipped();
         return exitCode;
@@ -299,31 +285,33 @@ final class PullCommand extends ControlCommand {
 
     private RolloutRequest.Name.Builder forNodes(Listing listing, StorePull store) throws CommandFailed {
         PullTarget first = listing.targets().getFirst();
-        if (first.shared().isPresent()) {
+        if (first.reference() instanceof Reference.Shared) {
             throw new CommandFailed(
                     ExitCode.WRONG_USAGE,
                     "a rollout cannot take file:///PATH: run the pull on each node, as with srun");
         }
-        if (first.object().isPresent()) {
-            return RolloutOptions.stored(store.pull(listing, options(first, "")));
+        if (first.listed().isPresent()) {
+            return RolloutOptions.stored(store.pull(listing, options(first)));
         }
         if (!first.isFile()) {
             return RolloutOptions.name(first);
         }
         return RolloutOptions.stored(PinRequest.newBuilder()
                 .setName(first.reference().withoutCredentials())
-                .setVersion(store.pull(first, options(first, "")).root())
+                .setVersion(store.pull(first, options(first)).root())
                 .build());
     }
 
     private Plan plan(ControlClient daemon, List<Listing> listings) throws CommandFailed {
-        List<PullTarget> all = targets(listings);
-        ListingCheck check = Listing.checkOnce(listings);
+        Listing merged = merge(listings);
+        List<PullTarget> all = merged.targets();
+        ListingCheck check = merged.check();
         squashfs.prepare(all, into.isWanted() || to.isWanted());
-        to.prepare(all, links(listings), check, err());
+        to.check();
+        Destination destination = destination(merged);
         newer.await(daemon, all, to::version, err());
-        String token = all.stream().anyMatch(PullTarget::isModel) ? hubToken(environment) : "";
-        Destination destination = destination(check);
+        String token = requests().tokenFor(all);
+
         destination.plan(daemon, all);
         // The loop continues after a failure, unless the source has changed or the destination forbids it.
         PullLoop.Failures failures = (current, target, e) -> {
@@ -342,7 +330,7 @@ final class PullCommand extends ControlCommand {
                 check.run();
             }
         };
-        return new Plan(all, check, new PullLoop(this, terminal, destination, one -> options(one, token), failures));
+        return new Plan(all, check, new PullLoop(this, terminal, destination, this::options, failures));
     }
 
     private String advice(PullTarget target, CommandFailed failure, boolean hasToken) throws CommandFailed {
@@ -355,9 +343,9 @@ final class PullCommand extends ControlCommand {
         return ". To download a file from a URL, add --to" + (typedNames().size() == 1 ? " or --sha256" : "");
     }
 
-    private Destination destination(ListingCheck listings) {
+    private Destination destination(Listing all) throws CommandFailed {
         if (to.isWanted()) {
-            return new FolderDestination(this, terminal, to, listings);
+            return to.open(this, terminal, all);
         }
         if (into.isWanted()) {
             return new ContainerdDestination(this, terminal, into);
@@ -377,15 +365,15 @@ final class PullCommand extends ControlCommand {
     }
 
     /** @param daemon present to skip the shared folders that it refuses */
-    private List<Listing> list(S3Lister lister, Optional<ControlClient> daemon) throws CommandFailed {
+    private List<Listing> list(BucketLister lister, Optional<ControlClient> daemon) throws CommandFailed {
         if (into.isWanted() && to.isWanted()) {
             throw new CommandFailed(ExitCode.WRONG_USAGE, "use either --into or --to, not both");
         }
         List<Listing> listings = new ArrayList<>();
-        PathFilter filter = files.filter();
+        PathFilter filter = sources.filter();
         ShareLister shares = shares(); // one for all names, so that they follow a link to the same folder
         for (String typed : typedNames()) {
-            if (into.isWanted() && Reference.parse(typed) instanceof Reference.S3) {
+            if (into.isWanted() && Reference.parse(typed) instanceof Reference.Bucket) {
                 throw new CommandFailed(ExitCode.WRONG_USAGE, "--into needs an image's name");
             }
             if (more.isSkipped(typed)) {
@@ -418,11 +406,8 @@ final class PullCommand extends ControlCommand {
         return listings;
     }
 
-    private static List<Map.Entry<String, Path>> links(List<Listing> listings) {
-        return listings.stream()
-                .flatMap(listing -> listing.links().entrySet().stream())
-                .sorted(Map.Entry.comparingByKey())
-                .toList();
+    private Listing merge(List<Listing> listings) throws CommandFailed {
+        return Listing.merge(listings, targets(listings));
     }
 
     private List<PullTarget> targets(List<Listing> listings) throws CommandFailed {
@@ -434,7 +419,8 @@ final class PullCommand extends ControlCommand {
         for (PullTarget one : all) {
             var _ = sha256.digest(one); // a direct copy would ignore it
         }
-        return files.applyTo(typedNames(), all, to.isWanted());
+        sources.checkAppliesTo(typedNames(), to.isWanted());
+        return files.applyTo(all, to.isWanted());
     }
 
     /**
@@ -445,18 +431,12 @@ final class PullCommand extends ControlCommand {
      */
     record Placed(String key, ObjectNode json, String line, String failure) {}
 
-    private ResolveRequest options(PullTarget target, String token) throws CommandFailed {
-        ResolveRequest.Builder request = ResolveRequest.newBuilder()
-                .setPlatform(platform)
+    private ResolveRequest options(PullTarget target) throws CommandFailed {
+        return requests()
+                .of(target)
                 .setDigest(sha256.digest(target))
-                .setCopy(to.isWanted());
-        if (target.isModel()) {
-            PathFilter filter = files.filter();
-            request.addAllInclude(filter.include())
-                    .addAllExclude(filter.exclude())
-                    .setHubToken(token);
-        }
-        return request.build();
+                .setCopy(to.isWanted())
+                .build();
     }
 
     /** The option {@code --sha256} of {@code ringpull pull}. */
@@ -479,13 +459,16 @@ final class PullCommand extends ControlCommand {
             if (sha256.isEmpty()) {
                 return "";
             }
-            Digest digest = Digest.tryParse(
-                            "sha256:" + sha256.toLowerCase(Locale.ROOT).replaceFirst("^sha256:", ""))
+            Digest digest = PullRequests.sha256(sha256)
                     .orElseThrow(() -> new CommandFailed(ExitCode.WRONG_USAGE, "--sha256 takes 64 hex digits"));
             if (!target.isFile()) {
                 throw new CommandFailed(ExitCode.WRONG_USAGE, "--sha256 belongs to a URL: http://, https:// or s3://");
             }
             return digest.toString();
         }
+    }
+
+    private PullRequests requests() throws CommandFailed {
+        return sources.requests(this, environment);
     }
 }

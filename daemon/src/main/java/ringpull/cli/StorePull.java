@@ -10,9 +10,9 @@ import ringpull.api.client.ControlClient;
 import ringpull.v1.PinRequest;
 import ringpull.v1.ResolveRequest;
 import ringpull.volume.pull.Listing;
+import ringpull.volume.pull.PassedFolder;
 import ringpull.volume.pull.PullReport;
 import ringpull.volume.pull.PullTarget;
-import ringpull.volume.pull.S3Folder;
 
 /** Downloads names into this node's store, before they are pinned or rolled out. Their blobs stay pinned until the command ends. */
 record StorePull(ControlCommand command, ControlClient daemon, boolean terminal) {
@@ -22,17 +22,17 @@ record StorePull(ControlCommand command, ControlClient daemon, boolean terminal)
         return reports.getLast();
     }
 
-    /** Returns the name and the version under which an {@code s3://} name is recorded. */
+    /** Returns the name and the version under which a bucket's object or folder is recorded. */
     PinRequest pull(Listing objects, ResolveRequest options) throws CommandFailed {
         Map<String, String> versions = new HashMap<>();
         pull(objects.targets(), options, done -> versions.put(done.target.name(), done.report.root()));
-        return new S3Folder(objects).record(daemon, versions);
+        return new PassedFolder(objects).record(daemon, versions);
     }
 
     private void pull(List<PullTarget> targets, ResolveRequest options, Consumer<TargetPull> onArrival)
             throws CommandFailed {
         PullLoop loop = new PullLoop(command, terminal, new Store(onArrival), _ -> options, (_, target, e) -> {
-            throw target.object().isEmpty() ? e : e.with(target.advice(e, false) + " (" + target.name() + ")");
+            throw target.listed().isEmpty() ? e : e.with(target.advice(e, false) + " (" + target.name() + ")");
         });
         long sizeBytes = targets.stream()
                 .flatMap(target -> target.listedBytes().stream())

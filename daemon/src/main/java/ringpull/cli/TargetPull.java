@@ -61,10 +61,7 @@ final class TargetPull implements AutoCloseable {
 
     /** The daemon and the JSON output give files the role of a layer. The files of a model are shown by their paths. */
     private ImagePullEvent forPeople(ImagePullEvent event) {
-        boolean isFile = target.isFile()
-                || target.shared().isPresent()
-                || target.isPublished()
-                || target.reference() instanceof Reference.Added;
+        boolean isFile = target.isSingleFile() || target.isPublished() || target.reference() instanceof Reference.Added;
         return isFile && event.getBlob().getRole().equals("layer")
                 ? event.toBuilder()
                         .setBlob(event.getBlob().toBuilder().setRole("file"))

@@ -24,7 +24,7 @@ class ReferenceTest {
         https://hf.co/org/model/resolve/main/a   | Url       | Model
         https://huggingface.co.example/org/model | Url       | Image
         HTTP://files.example/a                   | Url       | Image
-        s3://bucket/folder/                      | S3        | S3
+        s3://bucket/folder/                      | Bucket    | Bucket
         ring://policy@0123456789ab               | Published | Published
         /data/ckpt                               | Added     | Added
         ./a://b                                  | Added     | Added
@@ -42,7 +42,9 @@ class ReferenceTest {
     @ParameterizedTest
     @CsvSource({"s3://b, ''", "s3://b/, ''", "s3://b//a?x, /a?x", "s3://b/folder/, folder/"})
     void anS3NameHasABucketAndAKey(String text, String key) {
-        assertThat(new Reference.S3(text)).returns("b", Reference.S3::bucket).returns(key, Reference.S3::key);
+        assertThat(new Reference.Bucket(text))
+                .returns("b", Reference.Bucket::bucket)
+                .returns(key, Reference.Bucket::key);
     }
 
     @ParameterizedTest
@@ -59,7 +61,7 @@ class ReferenceTest {
 
     @Test
     void onlyTheSchemeIsConvertedToLowerCase() {
-        assertThat(Reference.parse("S3://Bucket/Key ")).isEqualTo(new Reference.S3("s3://Bucket/Key "));
+        assertThat(Reference.parse("S3://Bucket/Key ")).isEqualTo(new Reference.Bucket("s3://Bucket/Key "));
     }
 
     @Test

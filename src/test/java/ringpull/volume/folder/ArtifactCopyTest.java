@@ -64,6 +64,9 @@ class ArtifactCopyTest implements ArtifactCopy.Progress {
     @Override
     public void waits() {}
 
+    @Override
+    public void note(String text) {}
+
     private class Stored implements ArtifactSource.Content {
         @Override
         public Optional<Path> stored() {

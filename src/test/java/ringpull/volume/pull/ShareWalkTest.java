@@ -59,7 +59,7 @@ class ShareWalkTest {
         shell("ln -sfn 2 latest");
 
         assertThat(List.of(named.run(), above.run())).isEqualTo(first);
-        ListedFile file = first.getFirst().files().getFirst();
+        ListedPath file = first.getFirst().files().getFirst();
         try (Descriptor open = file.open()) {
             file.checkUnchanged(open);
         }
@@ -77,8 +77,8 @@ class ShareWalkTest {
 
         ShareWalk.Tree tree = walk("p", PathFilter.ALL).run();
 
-        assertThat(tree.files()).extracting(ListedFile::name).containsExactly("farm/back", "hard", "soft");
-        assertThat(tree.files().stream().map(ListedFile::identity).distinct()).hasSize(1);
+        assertThat(tree.files()).extracting(ListedPath::name).containsExactly("farm/back", "hard", "soft");
+        assertThat(tree.files().stream().map(ListedPath::identity).distinct()).hasSize(1);
         assertThat(tree.links())
                 .isEqualTo(Map.of(
                         "local",
@@ -108,7 +108,7 @@ class ShareWalkTest {
         for (PathFilter filter : List.of(
                 new PathFilter(List.of("[g]o?d/*"), List.of()), new PathFilter(List.of("*w"), List.of("bad/")))) {
             ShareWalk walk = walk("", filter);
-            assertThat(walk.run().files()).extracting(ListedFile::name).containsExactly("good/w");
+            assertThat(walk.run().files()).extracting(ListedPath::name).containsExactly("good/w");
             assertThat(walk.steps).as("the other folder is not entered").hasValue(4);
         }
     }

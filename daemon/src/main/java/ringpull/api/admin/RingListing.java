@@ -177,7 +177,7 @@ final class RingListing {
     private void dropFilesOfFolders() {
         List<String> folders = rows.values().stream()
                 .map(ListEntry.Builder::getName)
-                .filter(name -> name.endsWith("/") && Reference.parse(name) instanceof Reference.S3)
+                .filter(name -> name.endsWith("/") && Reference.parse(name) instanceof Reference.Bucket)
                 .distinct()
                 .limit(ROWS_WITH_LACKING_MAX)
                 .toList();

@@ -353,6 +353,11 @@ public final class ControlClient implements AutoCloseable {
         return new PullStream(() -> ControlGrpc.newBlockingStub(channel).read(request), _ -> {}, this::explain);
     }
 
+    /** Whether the daemon is of a release before 0.5.0. */
+    public boolean isBefore050() throws CommandFailed {
+        return status().getVersion().matches("0\\.[0-4]\\..*");
+    }
+
     /** Has the daemon verify a blob that this client may read. Empty if it cannot, or is of a release before 0.5.0. */
     public Optional<LendReply> lend(Digest digest) {
         LendRequest request =

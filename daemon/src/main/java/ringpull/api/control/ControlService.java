@@ -257,7 +257,7 @@ final class ControlService extends ControlGrpc.ControlImplBase {
     }
 
     private static boolean isFile(Reference reference) {
-        return reference instanceof Reference.S3 || (reference instanceof Reference.Url url && url.hasPath());
+        return reference instanceof Reference.Bucket || (reference instanceof Reference.Url url && url.hasPath());
     }
 
     /** A URL that no node has downloaded may be an image name, copied from a browser's address bar. */

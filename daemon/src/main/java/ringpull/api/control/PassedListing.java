@@ -22,7 +22,7 @@ final class PassedListing {
         if (!request.getContinues()) {
             entries.clear();
         }
-        if (!(Reference.parse(request.getName()) instanceof Reference.S3)
+        if (!(Reference.parse(request.getName()) instanceof Reference.Bucket)
                 || !request.getVersion().matches("[0-9a-f]{64}")
                 || entries.size() + request.getObjectsCount() > OBJECTS_MAX) {
             throw new IllegalArgumentException("the listing is malformed or too long");

@@ -97,7 +97,7 @@ public final class NamePattern {
             case Reference.Published published -> exactly(ImageName.checkPublished(published.text()));
             case Reference.Image image -> image(image, anyTag);
             case Reference.Model model -> model.isPage() ? model(model).or(file(model)) : model(model);
-            case Reference.S3 s3 -> file(s3);
+            case Reference.Bucket bucket -> file(bucket);
             case Reference.Url url -> {
                 // Depending on its options, pull takes a URL as a file, as a model, or as an image.
                 try {
@@ -215,7 +215,7 @@ public final class NamePattern {
     /** Whether the text names files of a web server, a bucket or a share. */
     public boolean isOfFiles() {
         return reference instanceof Reference.Url
-                || reference instanceof Reference.S3
+                || reference instanceof Reference.Bucket
                 || reference instanceof Reference.Shared;
     }
 

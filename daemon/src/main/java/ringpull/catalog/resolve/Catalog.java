@@ -70,7 +70,7 @@ public final class Catalog {
             case Reference.Image image -> images.resolve(image, caller);
             case Reference.Published published -> images.resolve(published.name(), caller);
             case Reference.Model model -> models.resolve(model, caller);
-            case Reference.Url _, Reference.S3 _ -> urls.resolve(whole, caller);
+            case Reference.Url _, Reference.Bucket _ -> urls.resolve(whole, caller);
             case Reference.Shared shared -> shares.resolve(shared, caller);
             case Reference.Blob blob -> blobs.resolve(blob, caller);
             case Reference.Added _ ->
@@ -83,7 +83,7 @@ public final class Catalog {
     public static Reference ofUser(Reference reference) throws ImageFailed {
         boolean isOpen = switch (reference) {
             case Reference.Image image -> imageName(image.text()).source() instanceof Repository;
-            case Reference.Model _, Reference.Url _, Reference.S3 _, Reference.Shared _, Reference.Blob _ -> true;
+            case Reference.Model _, Reference.Url _, Reference.Bucket _, Reference.Shared _, Reference.Blob _ -> true;
             case Reference.Published _, Reference.Added _ -> false;
             case Reference.Other other -> throw unsupported(other.scheme());
         };

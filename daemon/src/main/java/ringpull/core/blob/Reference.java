@@ -37,13 +37,13 @@ public sealed interface Reference {
             case "hf" -> new Model(text);
             case "ring" -> new Published(text.strip());
             case "file" -> new Shared(text);
-            case "s3" -> new S3(text);
+
             case "http", "https" -> {
                 boolean isPage = Model.page(text).matches()
                         && !SafeText.withoutQuery(text).contains("/resolve/");
                 yield isPage ? new Model(text) : new Url(text);
             }
-            default -> new Other(name, text);
+            default -> Bucket.Provider.of(name).isPresent() ? new Bucket(text) : new Other(name, text);
         };
     }
 
@@ -70,7 +70,8 @@ public sealed interface Reference {
 
     /** Whether this is a web server or a bucket, and no slash follows it. */
     default boolean isServer() {
-        return (this instanceof Url || this instanceof S3) && withoutScheme().matches("[^/]+");
+        return (this instanceof Url || this instanceof Bucket)
+                && withoutScheme().matches("[^/]+");
     }
 
     /** The text without a web address's user and query, which may be credentials. */
@@ -247,11 +248,35 @@ public sealed interface Reference {
     }
 
     /** {@code s3://bucket/key}, or all objects below {@code s3://bucket/folder/}. */
-    record S3(String text) implements Reference {
-        private static final Pattern FORM = Pattern.compile("(?s)s3://([A-Za-z0-9._-]{1,255})(?:/|\\z)(.*)");
+    record Bucket(String text) implements Reference {
+        private static final Pattern FORM = Pattern.compile("(?s)\\w+://([A-Za-z0-9._-]{1,255})(?:/|\\z)(.*)");
 
-        public static S3 of(String bucket, String key) {
-            return new S3("s3://" + bucket + "/" + key);
+        /** The kinds of object stores, each named like its scheme. */
+        public enum Provider {
+            S3;
+
+            static Optional<Provider> of(String scheme) {
+                return Stream.of(values())
+                        .filter(provider -> provider.name().equalsIgnoreCase(scheme))
+                        .findAny();
+            }
+        }
+
+        private String scheme() {
+            return text.substring(0, text.indexOf(':'));
+        }
+
+        public Provider provider() {
+            return Provider.of(scheme()).orElseThrow();
+        }
+
+        /** An object or a folder of the same bucket. */
+        public Bucket withKey(String key) {
+            return new Bucket(scheme() + "://" + bucket() + "/" + key);
+        }
+
+        public boolean isFolder() {
+            return key().isEmpty() || key().endsWith("/");
         }
 
         public String bucket() {
@@ -266,8 +291,8 @@ public sealed interface Reference {
         private String part(int group) {
             Matcher parts = FORM.matcher(text);
             if (!parts.matches()) {
-                throw new IllegalArgumentException(
-                        "write s3://bucket/key for a file, or s3://bucket/folder/ for a whole folder");
+                throw new IllegalArgumentException("write " + scheme() + "://bucket/key for a file, or " + scheme()
+                        + "://bucket/folder/ for a whole folder");
             }
             return parts.group(group);
         }

@@ -105,7 +105,7 @@ final class PrefetchReader {
         return MODEL.matcher(name.withoutScheme()).matches()
                 && switch (name) {
                     case Reference.Model _, Reference.Published _ -> true;
-                    case Reference.S3 _ -> text.endsWith("/");
+                    case Reference.Bucket _ -> text.endsWith("/");
                     case Reference.Url url -> !url.hubPaths(List.of()).isEmpty();
                     default -> false;
                 };

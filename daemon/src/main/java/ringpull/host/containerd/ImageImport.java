@@ -84,7 +84,7 @@ public final class ImageImport implements AutoCloseable {
             Progress progress)
             throws IOException, InterruptedException {
         ImageName name = ImageName.parse(image);
-        try (LocalRepository daemon = new LocalRepository(mirror, name.repository(), false)) {
+        try (MirrorClient daemon = new MirrorClient(mirror, false)) {
             Copy copy = new Copy(daemon, privateBlobs, name, downloaded, progress);
             Descriptor target = copy.manifest(Digest.parse(root));
             List<String> names = names(name, root);
@@ -126,7 +126,7 @@ public final class ImageImport implements AutoCloseable {
 
     /** Copies one image, children first. */
     private final class Copy {
-        private final LocalRepository daemon;
+        private final MirrorClient daemon;
         private final Optional<PrivateBlobs> privateBlobs;
         private final ImageName image;
         private final Set<String> downloaded;
@@ -136,7 +136,7 @@ public final class ImageImport implements AutoCloseable {
         private long writtenBytes;
 
         Copy(
-                LocalRepository daemon,
+                MirrorClient daemon,
                 Optional<PrivateBlobs> privateBlobs,
                 ImageName image,
                 Set<String> downloaded,
@@ -149,7 +149,7 @@ public final class ImageImport implements AutoCloseable {
         }
 
         Descriptor manifest(Digest digest) throws IOException, InterruptedException {
-            LocalRepository.Manifest manifest = read(digest);
+            MirrorClient.Manifest manifest = read(digest);
             ByteString json = manifest.json();
             List<ImagePart> children = new ArrayList<>();
             ImagePart.Role role = ImagePart.Role.MANIFEST;
@@ -189,13 +189,13 @@ public final class ImageImport implements AutoCloseable {
                     .build();
         }
 
-        private LocalRepository.Manifest read(Digest digest) throws IOException, InterruptedException {
+        private MirrorClient.Manifest read(Digest digest) throws IOException, InterruptedException {
             if (privateBlobs.isEmpty()) {
-                return daemon.manifest(digest);
+                return daemon.manifest(image.repository(), digest);
             }
             try (InputStream in = privateBlobs.get().open(digest)) {
                 byte[] json = in.readNBytes(ManifestJson.BYTES_MAX);
-                return new LocalRepository.Manifest(
+                return new MirrorClient.Manifest(
                         ManifestType.of(json).orElseThrow(() -> new IOException(digest + " is not a manifest")),
                         ByteString.copyFrom(json));
             }
@@ -222,7 +222,7 @@ public final class ImageImport implements AutoCloseable {
                         part,
                         () -> privateBlobs.isPresent()
                                 ? privateBlobs.get().open(part.digest())
-                                : daemon.blob(part.digest()),
+                                : daemon.blob(image.repository(), part.digest()),
                         List.of());
             }
         }

@@ -59,7 +59,7 @@ public final class IngestRepair {
     public List<Result> run(boolean dryRun) throws IOException, InterruptedException {
         List<Result> results = new ArrayList<>();
         IngestFiles files = IngestFiles.under(root);
-        try (MirrorClient right = new MirrorClient(mirror)) {
+        try (MirrorClient right = new MirrorClient(mirror, false)) {
             for (String namespace : containerd.namespaces()) {
                 for (ContentClient.Ingest ingest : containerd.ingests(namespace)) {
                     Result result = check(ingest, files, right);

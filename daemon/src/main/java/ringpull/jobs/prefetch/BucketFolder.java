@@ -20,8 +20,10 @@ import ringpull.core.blob.Digest;
 import ringpull.core.blob.Reference;
 import ringpull.core.blob.Source;
 import ringpull.origin.OriginException;
-import ringpull.origin.s3.S3Listing;
-import ringpull.origin.s3.S3Objects;
+import ringpull.origin.bucket.BucketObject;
+import ringpull.origin.bucket.BucketSession;
+import ringpull.origin.bucket.BucketFiles;
+import ringpull.origin.s3.S3Session;
 import ringpull.origin.url.RemoteFile;
 import ringpull.store.BlobStore;
 import ringpull.store.NamedContent;
@@ -29,17 +31,23 @@ import ringpull.store.Names;
 import ringpull.store.PinOwner;
 import ringpull.store.StoreFull;
 
-/** One version of an S3 folder, listed with the daemon's own credentials. The digests of its files are known only after their download. */
+/** One version of a bucket's folder, listed with the daemon's own credentials. The digests of its files are known only after their download. */
 final class BucketFolder {
-    private final S3Listing listing;
+    private final BucketFiles listing;
     private final Catalog catalog;
 
-    BucketFolder(S3Listing listing, Catalog catalog) throws IOException {
+    BucketFolder(BucketFiles listing, Catalog catalog) throws IOException {
         if (listing.files().isEmpty()) {
             throw new IOException("[prefetch] include and exclude select none of its files");
         }
         this.listing = listing;
         this.catalog = catalog;
+    }
+
+    static BucketSession session(Reference.Bucket.Provider provider) throws IOException {
+        return switch (provider) {
+            case S3 -> new S3Session(System.getenv(), false);
+        };
     }
 
     String version() {
@@ -49,7 +57,7 @@ final class BucketFolder {
     /** Pins the files that are stored already, and returns the size of the others. */
     long pinStored(BlobStore store, PinOwner owner) throws IOException, StoreFull, InterruptedException {
         List<ObjectListing.Entry> entries = new ArrayList<>();
-        for (S3Objects.File file : listing.files()) {
+        for (BucketObject file : listing.files()) {
             entries.add(new ObjectListing.Entry(file.fileName(), file.sizeBytes(), file.versionName(), file.digest()));
         }
         Map<Digest, Long> stored = new HashMap<>();
@@ -86,7 +94,7 @@ final class BucketFolder {
 
     private void downloadAll(PinOwner owner, Pace pace, List<NamedContent.Part> parts)
             throws IOException, InterruptedException {
-        for (S3Objects.File file : listing.files()) {
+        for (BucketObject file : listing.files()) {
             pace.await(file.sizeBytes());
             try {
                 parts.add(download(file, owner));
@@ -99,12 +107,12 @@ final class BucketFolder {
         }
     }
 
-    private NamedContent.Part download(S3Objects.File file, PinOwner owner)
+    private NamedContent.Part download(BucketObject file, PinOwner owner)
             throws ImageFailed, OriginException, FileDoesNotFit, IOException, InterruptedException {
         Caller.Link link = new Caller.Link(file.url(), Optional.of(file::renewedUrl));
         Caller caller =
                 new Caller(CallerIdentity.NODE, Optional.empty(), listing.filter(), "", Optional.of(link), _ -> {});
-        try (Resolved resolved = catalog.resolve(new Reference.S3(file.name()), caller)) {
+        try (Resolved resolved = catalog.resolve(new Reference.Bucket(file.name()), caller)) {
             RemoteFile remote = ((Resolved.Web) resolved).file();
             Optional<Digest> digest = file.digest();
             if (digest.isEmpty()) {

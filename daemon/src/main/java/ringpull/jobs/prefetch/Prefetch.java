@@ -28,8 +28,8 @@ import ringpull.core.files.FileProblem;
 import ringpull.core.limits.Background;
 import ringpull.core.limits.Job;
 import ringpull.core.text.Problem;
-import ringpull.origin.s3.S3Listing;
-import ringpull.origin.s3.S3Session;
+import ringpull.origin.bucket.BucketSession;
+import ringpull.origin.bucket.BucketFiles;
 import ringpull.store.BlobStore;
 import ringpull.store.NamedContent;
 import ringpull.store.PinOwner;
@@ -182,8 +182,8 @@ public final class Prefetch implements AutoCloseable {
 
         for (String name : names) {
             turn.awaitRing(why -> waiting = why);
-            if (Reference.parse(name) instanceof Reference.S3) {
-                again |= !refreshFolder(name);
+            if (Reference.parse(name) instanceof Reference.Bucket bucket) {
+                again |= !refreshFolder(name, bucket.provider());
                 continue;
             }
             Optional<Content> earlier = Optional.ofNullable(contents.get(name));
@@ -225,17 +225,17 @@ public final class Prefetch implements AutoCloseable {
     }
 
     /** Returns false if a retry may help. The previous version stays pinned until the current one is complete, if both fit. */
-    private boolean refreshFolder(String name) throws InterruptedException {
+    private boolean refreshFolder(String name, Reference.Bucket.Provider provider) throws InterruptedException {
         if (leavesToOthers(name)) {
             return true;
         }
         store.pins().of(PinOwner.Kind.PREFETCH).stream()
                 .filter(pin -> pin.key().equals(name))
                 .forEach(pin -> contents.put(name, Content.of(pin.content())));
-        try (S3Session session = new S3Session(System.getenv(), false);
+        try (BucketSession session = BucketFolder.session(provider);
                 PinOwner owner = store.pinOwner()) {
             owner.exempt();
-            BucketFolder folder = new BucketFolder(S3Listing.of(name, settings.files(), session), catalog);
+            BucketFolder folder = new BucketFolder(BucketFiles.of(name, settings.files(), session), catalog);
             refusals.remove(name);
             Content content = contents.get(name);
             if (content == null || !content.version().equals(folder.version()) || !isHere(name)) {
@@ -250,7 +250,7 @@ public final class Prefetch implements AutoCloseable {
             failures.remove(name);
             return true;
         } catch (IOException | StoreFull | IllegalArgumentException e) {
-            if (S3Listing.isRefusal(e)) {
+            if (e instanceof BucketSession.Refused) {
                 refusals.put(name, String.valueOf(e.getMessage()));
             }
             failures.put(name, String.valueOf(e.getMessage()));

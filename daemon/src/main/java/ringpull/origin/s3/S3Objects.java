@@ -2,7 +2,6 @@ package ringpull.origin.s3;
 
 import java.io.FileNotFoundException;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
@@ -14,15 +13,15 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Function;
-import java.util.stream.Collectors;
 import org.apache.hc.client5.http.utils.DateUtils;
 import org.jspecify.annotations.Nullable;
 import ringpull.core.blob.Digest;
-import ringpull.core.blob.ImageName;
 import ringpull.core.blob.Reference;
+import ringpull.origin.bucket.BucketObject;
+import ringpull.origin.bucket.BucketSession;
+import ringpull.origin.bucket.BucketFiles;
 import ringpull.origin.url.RemoteFile;
 import ringpull.origin.url.StatedDigest;
-import ringpull.origin.url.UrlNames;
 import software.amazon.awssdk.core.exception.SdkException;
 import software.amazon.awssdk.services.s3.S3Client;
 import software.amazon.awssdk.services.s3.model.ChecksumAlgorithm;
@@ -36,7 +35,7 @@ import software.amazon.awssdk.services.s3.model.S3Exception;
 import software.amazon.awssdk.services.s3.model.S3Object;
 
 /** The objects that an {@code s3://} URL names: one object or, with a trailing slash, a whole folder. */
-public final class S3Objects {
+final class S3Objects {
 
     private static final int OBJECTS_MAX = 250_000;
     private static final int PAGES_MAX = 10_000;
@@ -46,52 +45,34 @@ public final class S3Objects {
 
     private final S3Session session;
     private final S3Bucket store;
+    private final Reference.Bucket name;
     private final String bucket;
     private final String path;
 
-    private S3Objects(S3Session session, String bucket, String path) {
+    private S3Objects(S3Session session, Reference.Bucket name) {
         this.session = session;
+        this.name = name;
+        this.bucket = name.bucket();
+        this.path = name.key();
         this.store = new S3Bucket(session, bucket);
-        this.bucket = bucket;
-        this.path = path;
     }
 
-    /**
-     * Returns the objects; at least one.
-     *
-     * @throws IllegalArgumentException if this is not an {@code s3://} URL
-     */
-    public static List<File> list(String url, S3Session session) throws IOException, InterruptedException {
-        Reference.S3 name = new Reference.S3(url);
-        String path = name.key();
+    static List<BucketObject> list(Reference.Bucket name, S3Session session) throws IOException, InterruptedException {
         try {
-            S3Objects objects = new S3Objects(session, name.bucket(), path);
-            return objects.isFolder() ? objects.folder() : List.of(objects.single());
+            S3Objects objects = new S3Objects(session, name);
+            return name.isFolder() ? List.copyOf(objects.folder()) : List.of(objects.single());
         } catch (SdkException e) {
-            throw S3Errors.failed(Reference.S3.of(name.bucket(), path).text(), e, session.login());
+            throw failed(name.withKey(name.key()).text(), e, session);
         }
     }
 
-    private boolean isFolder() {
-        return path.isEmpty() || path.endsWith("/");
+    private static IOException failed(String name, SdkException cause, S3Session session) {
+        IOException failure = S3Errors.failed(name, cause, session.login());
+        return S3Errors.status(cause) >= 400 && S3Errors.status(cause) <= 403
+                ? new BucketSession.Refused(failure)
+                : failure;
     }
 
-    /** The message for a file or a folder that is no longer as it was listed. */
-    public static String changed(String name) {
-        return name + " changed during the pull: pull it again when its upload has ended."
-                + " If you used --to without --atomic, empty that folder first";
-    }
-
-    /** The version of a folder with these files. It is no digest of a blob. */
-    public static String version(List<File> files) {
-        String text = files.stream()
-                .map(file -> file.fileName() + "\0" + file.sizeBytes + " " + file.validator + "\0")
-                .sorted()
-                .collect(Collectors.joining());
-        return Digest.of(text.getBytes(StandardCharsets.UTF_8)).hex();
-    }
-
-    /** The ETag or, from a store that has none, the time. Both have the form of a download's header. */
     private static String validator(@Nullable String etag, @Nullable Instant modified) {
         String tag = Objects.toString(etag, "").replaceFirst("^W/", "").replace("\"", "");
         if (!tag.isEmpty()) {
@@ -206,11 +187,10 @@ public final class S3Objects {
     }
 
     private String name(String key) {
-        return Reference.S3.of(bucket, key).text();
+        return name.withKey(key).text();
     }
 
-    /** One object. Used by one thread at a time. */
-    public final class File {
+    private final class File implements BucketObject {
         private final String key;
         private final long sizeBytes;
         private final String validator;
@@ -228,50 +208,46 @@ public final class S3Objects {
             this.known = known;
         }
 
+        @Override
         public String name() {
             return S3Objects.this.name(key);
         }
 
-        /** The key relative to the named folder or, for a single object, to its parent folder. */
+        @Override
         public String fileName() {
             return key.substring(path.lastIndexOf('/') + 1).replaceFirst("^/+", "");
         }
 
+        @Override
         public long sizeBytes() {
             return sizeBytes;
         }
 
-        /** Without an ETag, two versions of one second look the same. */
-        public boolean hasEtag() {
-            return validator.startsWith("\"");
-        }
-
-        /** The key under which the ring records the digest of the listed version. */
-        public ImageName versionName() throws IOException {
-            return UrlNames.of(url(), sizeBytes, validator);
+        @Override
+        public String validator() {
+            return validator;
         }
 
         private RemoteFile.Version version() {
             return new RemoteFile.Version(sizeBytes, validator);
         }
 
-        /**
-         * Fails unless the version that the store has just sent is the listed one. Some stores list other ETags than they send, so
-         * after a difference this file is listed again.
-         */
+        /** Some stores list other ETags than they send, so after a difference this file is listed again. */
+        @Override
         public void checkListed(RemoteFile.Version sent) throws IOException, InterruptedException {
-            RemoteFile.Version quoted = new RemoteFile.Version(sent.sizeBytes(), validator(sent.validator(), null));
+            RemoteFile.Version quoted =
+                    new RemoteFile.Version(sent.sizeBytes(), S3Objects.validator(sent.validator(), null));
             try {
                 if (!sent.equals(version()) && !quoted.equals(version()) && !isStillListed()) {
-                    throw new IOException(changed(name()));
+                    throw new IOException(BucketFiles.changed(name()));
                 }
             } catch (SdkException e) {
-                throw S3Errors.failed(name(), e, session.login());
+                throw failed(name(), e, session);
             }
         }
 
         private boolean isStillListed() throws InterruptedException {
-            if (!isFolder()) {
+            if (!name.isFolder()) {
                 return versionOf(store.call(client -> head(client, key))).equals(version());
             }
             return store.call(client -> client.listObjectsV2(listing(key).build())).contents().stream()
@@ -279,11 +255,7 @@ public final class S3Objects {
                             object.key().equals(key) && listed(object).version().equals(version()));
         }
 
-        /**
-         * The SHA-256 that the store verified at the upload of the listed version, if there is one. May send a request.
-         *
-         * @throws IOException if the file has changed
-         */
+        @Override
         public Optional<Digest> digest() throws IOException, InterruptedException {
             if (!mayHaveDigest) {
                 return known;
@@ -297,7 +269,8 @@ public final class S3Objects {
             }
         }
 
-        /** Returns a URL with which anyone can read the object, for 12 hours or until the credentials expire. */
+        /** It is valid for 12 hours, or until the credentials expire. */
+        @Override
         public String url() throws IOException {
             try {
                 used = session.login();
@@ -307,7 +280,7 @@ public final class S3Objects {
             }
         }
 
-        /** Like {@link #url}, after the store has refused the last one. If it is empty, the download fails with that refusal. */
+        @Override
         public Optional<String> renewedUrl() {
             try {
                 if (!used.isAnonymous() || !used.problem().isEmpty()) {
@@ -319,7 +292,7 @@ public final class S3Objects {
             }
         }
 
-        /** Why the user's credentials cannot be used; may be empty. */
+        @Override
         public String problem() {
             return session.login().problem();
         }

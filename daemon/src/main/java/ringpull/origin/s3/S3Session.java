@@ -6,6 +6,9 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import ringpull.core.blob.Reference;
+import ringpull.origin.bucket.BucketObject;
+import ringpull.origin.bucket.BucketSession;
 import ringpull.origin.http.HttpEnvironment;
 import software.amazon.awssdk.auth.credentials.AnonymousCredentialsProvider;
 import software.amazon.awssdk.auth.credentials.AwsBasicCredentials;
@@ -16,7 +19,7 @@ import software.amazon.awssdk.http.SdkHttpClient;
 import software.amazon.awssdk.profiles.ProfileFile;
 
 /** The settings, credentials and connections that the {@code s3://} names of one command share. Thread-safe. */
-public final class S3Session implements AutoCloseable {
+public final class S3Session implements BucketSession {
     private final AwsProfiles files = new AwsProfiles();
     private final ProfileFile profiles;
     private final Optional<String> payer;
@@ -74,6 +77,11 @@ public final class S3Session implements AutoCloseable {
         account = Optional.empty();
         login = AwsLogin.find(files, profiles);
         http = new AwsHttp(httpEnvironment);
+    }
+
+    @Override
+    public List<BucketObject> list(Reference.Bucket name) throws IOException, InterruptedException {
+        return S3Objects.list(name, this);
     }
 
     ProfileFile profiles() {

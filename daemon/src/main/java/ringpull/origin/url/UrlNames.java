@@ -32,7 +32,7 @@ public final class UrlNames {
      */
     public static ImageName latest(String url) {
         Reference name = Reference.parse(url);
-        boolean isPlain = name instanceof Reference.S3 || name instanceof Reference.Shared;
+        boolean isPlain = name instanceof Reference.Bucket || name instanceof Reference.Shared;
         return new ImageName(source(isPlain ? url : unsigned(HttpUrl.typed(url))), "latest");
     }
 

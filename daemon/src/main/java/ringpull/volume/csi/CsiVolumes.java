@@ -27,9 +27,10 @@ import ringpull.volume.folder.ArtifactLinks;
 import ringpull.volume.mount.MountSource;
 import ringpull.volume.mount.MountTable;
 import ringpull.volume.mount.Mounter;
+import ringpull.volume.pull.BucketLister;
 import ringpull.volume.pull.ExactName;
+import ringpull.volume.pull.PullRequests;
 import ringpull.volume.pull.PullTarget;
-import ringpull.volume.pull.S3Lister;
 import ringpull.volume.pull.ShareLister;
 
 /** Mounts the volumes of Pods, with nothing but their own secrets. Thread-safe. */
@@ -79,7 +80,7 @@ public final class CsiVolumes {
     void check(Volume volume) throws StatusException {
         String name = volume.source();
         Reference source = Reference.parse(name);
-        if (!(source instanceof Reference.S3)
+        if (!(source instanceof Reference.Bucket)
                 && (volume.endpoint().isPresent() || volume.region().isPresent())) {
             throw Status.INVALID_ARGUMENT
                     .withDescription("endpoint and region need a source with s3://")
@@ -104,7 +105,7 @@ public final class CsiVolumes {
     /** The allow list compares text, so a source has only one spelling, and is never abbreviated. */
     private static boolean canBeAllowed(Reference source, String typed) {
         return switch (source) {
-            case Reference.S3 _, Reference.Url _, Reference.Published _ ->
+            case Reference.Bucket _, Reference.Url _, Reference.Published _ ->
                 source.text().equals(typed) && typed.matches("\\w+://.+");
             case Reference.Blob _ -> Digest.tryParse(typed).isPresent();
             case Reference.Image _, Reference.Model _, Reference.Added _, Reference.Shared _, Reference.Other _ ->
@@ -144,17 +145,20 @@ public final class CsiVolumes {
             throws IOException, InterruptedException {
         try (ControlClient daemon = ControlClient.open(socket);
                 Mounter mounter = new Mounter(daemon, socket, state, SCOPE);
-                S3Lister s3 = new S3Lister(() -> new S3Session(environment, account(volume)));
+                BucketLister buckets = new BucketLister(provider -> switch (provider) {
+                    case S3 -> new S3Session(environment, account(volume));
+                });
                 VolumeSize size = new VolumeSize(limits, volume.namespace())) {
             ResolveRequest options = ResolveRequest.newBuilder()
-                    .setHubToken(token(volume).orElse(""))
                     .setTenantDockerConfig(volume.secret(".dockerconfigjson").orElse(""))
                     .setTenantNamespace(volume.namespace())
                     .build();
             String name = earlier.map(version -> ExactName.of(volume.source(), version))
                     .orElse(volume.source());
+            PullRequests requests = new PullRequests(
+                    options, volume.filter(), () -> token(volume).orElse(""));
             MountSource source = MountSource.of(
-                            name, volume.filter(), volume.sha256(), options, s3, new ShareLister(socket, _ -> {}))
+                            name, volume.sha256(), requests, buckets, new ShareLister(socket, _ -> {}))
                     .withPath(volume.path());
             size.expect(source.targets());
             AtomicReference<String> mounted = new AtomicReference<>("");

@@ -27,8 +27,8 @@ final class VolumeSize implements Consumer<ImagePullEvent>, AutoCloseable {
     void expect(List<PullTarget> targets) {
         Map<String, Long> listed = new HashMap<>();
         for (PullTarget target : targets) {
-            if (target.object().isPresent()) {
-                listed.put(key(target), target.object().get().sizeBytes());
+            if (target.listed().isPresent()) {
+                listed.put(key(target), target.listed().get().sizeBytes());
             } else if (target.isFile()) {
                 url = key(target);
             }

@@ -69,6 +69,9 @@ public final class ArtifactCopy implements AutoCloseable {
 
         /** Another command is writing the same files. */
         void waits();
+
+        /** Reports a problem that does not fail the command. */
+        void note(String text);
     }
 
     /**
@@ -256,7 +259,7 @@ public final class ArtifactCopy implements AutoCloseable {
                 && done.layer().digest().equals(PlacedLayer.digest(entry.layer().part()))) {
             return report(done);
         }
-        if (content.stored().isPresent()) {
+        if (content.isVerified()) {
             return inTurn(List.of(entry), () -> write(entry.layer(), _ -> content));
         }
         // The server would not wait for a turn. A lock of its own only protects the part file.

@@ -183,8 +183,8 @@ public final class ArtifactLinks implements AutoCloseable {
     }
 
     /** Adds symbolic links with these names and targets. Call it after the last file. */
-    public void addSymbolic(Map<String, Path> links) throws IOException {
-        for (Map.Entry<String, Path> link : links.entrySet()) {
+    public void addSymbolic(List<Map.Entry<String, Path>> links) throws IOException {
+        for (Map.Entry<String, Path> link : links) {
             try {
                 RelativePath path = RelativePath.parse(link.getKey());
                 try (Descriptor folder = enter(path.parent())) {

@@ -36,8 +36,13 @@ public interface ArtifactSource {
 
     /** The bytes of one layer. They stay available until this is closed, which may happen twice. */
     interface Content extends AutoCloseable {
-        /** The verified file in the store, which this user may be unable to read; empty if the bytes bypass the store, unverified. */
+        /** The file in the store, which this user may be unable to read. */
         Optional<Path> stored();
+
+        /** False if the bytes bypass the store, so that nobody has verified them yet. */
+        default boolean isVerified() {
+            return stored().isPresent();
+        }
 
         /** Opens the store's file, if the daemon confirms that it is intact. The caller closes it. */
         default Optional<VerifiedFile> verified() {

@@ -429,7 +429,7 @@ final class LayerWriter {
                 : new Unpacking(target, path.parent(), path.parent());
         try (Content content = download.get(layer.part());
                 VerifiedInput in = new VerifiedInput(content.open(), part.digest())) {
-            if (content.stored().isPresent()) {
+            if (content.isVerified()) {
                 unpacking.run(in);
             } else {
                 // Its files get their names one by one, so the whole archive must be verified first.

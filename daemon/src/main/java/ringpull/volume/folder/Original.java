@@ -15,10 +15,14 @@ import ringpull.host.os.Descriptor;
  * @param group if present, the group's permissions of the copy apply only if it gets this group
  */
 public record Original(Optional<String> version, Optional<String> identity, OptionalInt group) {
-    static final Original UNLISTED = new Original(Optional.empty(), Optional.empty(), OptionalInt.empty());
+    public static final Original UNLISTED = new Original(Optional.empty(), Optional.empty(), OptionalInt.empty());
 
     private static final int GROUP_BITS = 070;
     private static final int INHERITS_GROUP = 02000;
+
+    public Original withVersion(Optional<String> other) {
+        return new Original(other, identity, group);
+    }
 
     /** The permissions for a new copy in a folder. With an ACL, those of the group would also apply to the users that it names. */
     int modeIn(Descriptor folder, int mode) throws IOException {

@@ -13,7 +13,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Queue;
 import java.util.function.Consumer;
-import org.jspecify.annotations.Nullable;
 import ringpull.api.client.CommandFailed;
 import ringpull.api.client.ControlClient;
 import ringpull.api.client.ExitCode;
@@ -24,7 +23,6 @@ import ringpull.core.blob.Reference;
 import ringpull.core.blob.Source;
 import ringpull.core.manifest.ImagePart;
 import ringpull.core.manifest.ManifestJson;
-import ringpull.host.containerd.LocalRepository;
 import ringpull.host.os.Descriptor;
 import ringpull.v1.ImagePullEvent;
 import ringpull.v1.MountPinRequest;
@@ -37,12 +35,14 @@ import ringpull.volume.pull.FilesAhead;
 import ringpull.volume.pull.PullReport;
 import ringpull.volume.pull.PullTarget;
 import ringpull.volume.pull.ShareLister;
+import ringpull.volume.pull.StoreReader;
 
 /** Downloads the blobs of one mount, pins them for it, and reads them from the store's files. Used by one thread. */
 final class MountBlobs implements ArtifactSource, ArtifactLinks.Originals, AutoCloseable {
     private final ControlClient daemon;
     private final MountSource source;
     private final StoreFiles store;
+    private final StoreReader reader;
     private final MountFolder folder;
     private final Consumer<ImagePullEvent> events;
     private final MountPinRequest.Builder pin;
@@ -52,8 +52,6 @@ final class MountBlobs implements ArtifactSource, ArtifactLinks.Originals, AutoC
 
     /** The files in the store that this mount may read, by digest. */
     private Map<String, String> fileNames = new HashMap<>();
-
-    private @Nullable LocalRepository mirror;
 
     private record Pending(PullTarget target, PullReport report) {}
 
@@ -70,6 +68,7 @@ final class MountBlobs implements ArtifactSource, ArtifactLinks.Originals, AutoC
         this.daemon = daemon;
         this.source = source;
         this.store = store;
+        this.reader = new StoreReader(daemon);
         this.folder = folder;
         this.events = events;
         this.pin = MountPinRequest.newBuilder().setMountPoint(point.toString());
@@ -181,7 +180,12 @@ final class MountBlobs implements ArtifactSource, ArtifactLinks.Originals, AutoC
         return new Content() {
             @Override
             public Optional<Path> stored() {
-                return Optional.of(Path.of("/dev/null")); // verified, but not to be opened by a path
+                return Optional.empty(); // root must not open it by a path
+            }
+
+            @Override
+            public boolean isVerified() {
+                return true;
             }
 
             @Override
@@ -232,10 +236,7 @@ final class MountBlobs implements ArtifactSource, ArtifactLinks.Originals, AutoC
                 return Files.newInputStream(file.path());
             }
         }
-        if (mirror == null) {
-            mirror = new LocalRepository(ControlClient.mirror(daemon.status()), Source.RING_ONLY);
-        }
-        return mirror.blob(digest);
+        return reader.open(digest, Optional.of(Source.RING_ONLY));
     }
 
     @Override
@@ -265,8 +266,6 @@ final class MountBlobs implements ArtifactSource, ArtifactLinks.Originals, AutoC
 
     @Override
     public void close() {
-        if (mirror != null) {
-            mirror.close();
-        }
+        reader.close();
     }
 }

@@ -1,16 +1,15 @@
 package ringpull.volume.mount;
 
 import java.util.List;
-import java.util.Locale;
 import java.util.Optional;
 import ringpull.api.client.CommandFailed;
 import ringpull.api.client.ExitCode;
 import ringpull.core.blob.Digest;
-import ringpull.core.files.PathFilter;
 import ringpull.v1.ResolveRequest;
+import ringpull.volume.pull.BucketLister;
 import ringpull.volume.pull.Listing;
+import ringpull.volume.pull.PullRequests;
 import ringpull.volume.pull.PullTarget;
-import ringpull.volume.pull.S3Lister;
 import ringpull.volume.pull.ShareLister;
 
 /**
@@ -24,31 +23,25 @@ import ringpull.volume.pull.ShareLister;
 public record MountSource(
         String name, List<PullTarget> targets, ResolveRequest options, Optional<Digest> sha256, Listing listing) {
 
-    /**
-     * @param options has the platform and the caller's credentials
-     * @param sha256 may be empty
-     */
+    /** @param sha256 may be empty */
     public static MountSource of(
-            String name, PathFilter filter, String sha256, ResolveRequest options, S3Lister s3, ShareLister shares)
+            String name, String sha256, PullRequests requests, BucketLister buckets, ShareLister shares)
             throws CommandFailed {
-        Listing listed = Listing.of(name, true, filter, s3, shares);
+        Listing listed = Listing.of(name, true, requests.filter(), buckets, shares);
         List<PullTarget> targets = listed.targets();
         PullTarget first = targets.getFirst();
-        ResolveRequest.Builder request = options.toBuilder();
-        if (first.isModel()) {
-            request.addAllInclude(filter.include()).addAllExclude(filter.exclude());
-        } else if (first.listedBytes().isEmpty() && !filter.selectsAll()) {
+        ResolveRequest.Builder request = requests.of(first);
+        if (!first.isModel() && first.listed().isEmpty() && !requests.filter().selectsAll()) {
             throw new CommandFailed(
                     ExitCode.WRONG_USAGE,
                     "include and exclude need a model, hf://org/model, or an S3 folder. For an image, use path");
         }
-        Optional<Digest> digest =
-                Digest.tryParse("sha256:" + sha256.toLowerCase(Locale.ROOT).replaceFirst("^sha256:", ""));
+        Optional<Digest> digest = PullRequests.sha256(sha256);
         if (!sha256.isEmpty() && (digest.isEmpty() || !first.isFile() || targets.size() > 1)) {
             throw new CommandFailed(ExitCode.WRONG_USAGE, "sha256 takes 64 hex digits, and belongs to a single URL");
         }
         // A digest in the request would let a tenant read any stored file without asking the server.
-        if (!options.hasTenantDockerConfig()) {
+        if (!request.hasTenantDockerConfig()) {
             digest.ifPresent(given -> request.setDigest(given.toString()));
         }
         return new MountSource(name, targets, request.build(), digest, listed);

@@ -2,7 +2,6 @@ package ringpull.volume.pull;
 
 import java.io.IOException;
 import java.io.InputStream;
-import java.net.URI;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -11,15 +10,14 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
+import ringpull.api.client.CommandFailed;
 import ringpull.api.client.ControlClient;
 import ringpull.api.client.PullStream;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.Reference;
 import ringpull.core.blob.Source;
-import ringpull.host.containerd.LocalRepository;
 import ringpull.v1.Contents;
 import ringpull.v1.FetchRequest;
 import ringpull.v1.ImagePullEvent;
@@ -34,9 +32,9 @@ public final class DaemonLayers implements ArtifactSource, AutoCloseable {
     private static final int BATCHES_MAX = 4;
 
     private final ControlClient daemon;
-    private final URI mirror;
+    private final StoreReader reader;
     private final Path store;
-    private final Map<Source, LocalRepository> repositories = new ConcurrentHashMap<>();
+
     private final Map<Digest, Layer> expected = new LinkedHashMap<>();
     private final List<LayerBatch> ahead = new ArrayList<>();
 
@@ -49,13 +47,13 @@ public final class DaemonLayers implements ArtifactSource, AutoCloseable {
     private PullReport report = new PullReport();
     private Consumer<ImagePullEvent> listener = _ -> {};
 
-    public DaemonLayers(ControlClient daemon, URI mirror, Path store) {
+    DaemonLayers(ControlClient daemon) throws CommandFailed {
         this.daemon = daemon;
-        this.mirror = mirror;
-        this.store = store;
+        reader = new StoreReader(daemon);
+        store = Path.of(daemon.status().getStoreDirectory());
     }
 
-    public Path store() {
+    Path store() {
         return store;
     }
 
@@ -64,7 +62,7 @@ public final class DaemonLayers implements ArtifactSource, AutoCloseable {
      *
      * @param events receives the events about layers
      */
-    public void begin(PullReport first, Consumer<ImagePullEvent> events) {
+    void begin(PullReport first, Consumer<ImagePullEvent> events) {
         dropAhead();
 
         if (first.contents().getManifestsCount() > 0) {
@@ -103,16 +101,8 @@ public final class DaemonLayers implements ArtifactSource, AutoCloseable {
 
     @Override
     public byte[] manifest(Source repository, Digest digest) throws IOException, InterruptedException {
-        if (privateManifests.contains(digest.toString())) {
-            try (PullStream call = daemon.read(digest)) {
-                return call.data().readAllBytes();
-            }
-        }
-        return mirror(repository).manifest(digest).json().toByteArray();
-    }
-
-    private LocalRepository mirror(Source repository) {
-        return repositories.computeIfAbsent(repository, _ -> new LocalRepository(mirror, repository));
+        return reader.manifest(
+                digest, Optional.of(repository).filter(_ -> !privateManifests.contains(digest.toString())));
     }
 
     @Override
@@ -228,12 +218,8 @@ public final class DaemonLayers implements ArtifactSource, AutoCloseable {
 
     /** Thread-safe. For a file of a list, the mirror would ask the origin again whether this user may read it. */
     Content stored(Layer layer, Optional<String> privateFile, boolean isOfList, Runnable release) {
-        return new StoredContent(
-                daemon,
-                layer.part(),
-                store.resolve(privateFile.orElse(layer.part().digest().hex())),
-                () -> isOfList || privateFile.isPresent() ? Optional.empty() : Optional.of(mirror(layer.repository())),
-                release);
+        Path file = store.resolve(privateFile.orElse(layer.part().digest().hex()));
+        return reader.content(layer, file, !isOfList && privateFile.isEmpty(), release);
     }
 
     /** A blob that the daemon sends in this call. */
@@ -265,6 +251,6 @@ public final class DaemonLayers implements ArtifactSource, AutoCloseable {
     @Override
     public void close() {
         dropAhead();
-        repositories.values().forEach(LocalRepository::close);
+        reader.close();
     }
 }

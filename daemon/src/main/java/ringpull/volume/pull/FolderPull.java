@@ -19,21 +19,21 @@ import ringpull.volume.folder.PlacedLayer;
  *
  * @param unstored present if the daemon is about to send a single file in this call
  */
-public record FolderPull(
+record FolderPull(
         PullReport report,
         Optional<PullStream> unstored,
         PullTarget target,
         DaemonLayers layers,
-        ListedEntries listed) {
+        Optional<ListedEntries> listed) {
     /** The {@code ring://} name, without a version. */
-    public Optional<String> publishedName() {
+    Optional<String> publishedName() {
         return Reference.parse(report.image()) instanceof Reference.Published published
                 ? Optional.of(published.name().recordedName())
                 : Optional.empty();
     }
 
     /** Equal for the same files under the same names. For a published name, it is the version. */
-    public Digest id() {
+    Digest id() {
         if (publishedName().isPresent()) {
             return Digest.parse(report.root());
         }
@@ -48,7 +48,7 @@ public record FolderPull(
         return Digest.of(text.toString().getBytes(StandardCharsets.UTF_8));
     }
 
-    public List<PlacedLayer> writeTo(ArtifactCopy copy) throws IOException, InterruptedException {
+    List<PlacedLayer> writeTo(ArtifactCopy copy) throws IOException, InterruptedException {
         List<ArtifactLayers.Entry> entries = report.entries(target.file(), layers);
         if (!report.isSingleFile()) {
             return copy.run(entries, layers);
@@ -61,7 +61,10 @@ public record FolderPull(
         try (ArtifactSource.Content content =
                 unstored.map(DaemonLayers::unstored).orElseGet(() -> layers.stored(file))) {
             PlacedLayer placed = copy.run(
-                    target.listedBytes().isPresent() ? listed.of(target, file.part()) : entries.getFirst(), content);
+                    target.listedBytes().isPresent()
+                            ? listed.orElseThrow().of(target, file.part())
+                            : entries.getFirst(),
+                    content);
             if (digest.equals(ImagePart.UNKNOWN_DIGEST)) {
                 report.learned(placed.digest());
             }

@@ -15,13 +15,13 @@ import ringpull.volume.folder.ArtifactLayers;
 import ringpull.volume.folder.ArtifactSource;
 
 /** Spares listed files their download if the folder has them, and writes the others as soon as they arrive. */
-public final class ListedCopies implements FilesAhead.Receiver {
+final class ListedCopies implements FilesAhead.Receiver {
     private final ListedEntries entries;
     private final ArtifactCopy copy;
     private final DaemonLayers layers;
     private final boolean isAnyOrder;
 
-    public ListedCopies(List<PullTarget> all, ListedEntries entries, ArtifactCopy copy, DaemonLayers layers) {
+    ListedCopies(List<PullTarget> all, ListedEntries entries, ArtifactCopy copy, DaemonLayers layers) {
         this.entries = entries;
         this.copy = copy;
         this.layers = layers;
@@ -32,6 +32,10 @@ public final class ListedCopies implements FilesAhead.Receiver {
                         .filter(file -> !entries.isFurtherName(file))
                         .map(entries::of)
                         .toList());
+    }
+
+    ListedEntries entries() {
+        return entries;
     }
 
     @Override
@@ -54,11 +58,13 @@ public final class ListedCopies implements FilesAhead.Receiver {
     }
 
     /** Places a file without a download, and reports it as present. Returns false if that is impossible. */
-    public boolean reuse(ControlClient daemon, PullTarget file, ResolveRequest options, Consumer<ImagePullEvent> events)
+    boolean reuse(ControlClient daemon, PullTarget file, ResolveRequest options, Consumer<ImagePullEvent> events)
             throws IOException, InterruptedException {
         ArtifactLayers.Entry entry = entries.of(file);
-        Optional<String> digest =
-                copy.hasContent(entry) && mayRead(daemon, file, options) ? copy.reuse(entry) : Optional.empty();
+        Optional<String> digest = copy.hasContent(entry)
+                        && file.listed().orElseThrow().mayRead(() -> file.resolve(daemon, options, _ -> {}))
+                ? copy.reuse(entry)
+                : Optional.empty();
         if (digest.isPresent()) {
             long sizeBytes = file.listedBytes().orElseThrow();
             events.accept(ImagePullEvent.newBuilder()
@@ -73,13 +79,5 @@ public final class ListedCopies implements FilesAhead.Receiver {
                     .build());
         }
         return digest.isPresent();
-    }
-
-    /** The listing of a share has opened each file. The right to list a bucket proves nothing, so its server must answer for the object. */
-    private static boolean mayRead(ControlClient daemon, PullTarget file, ResolveRequest options)
-            throws IOException, InterruptedException {
-        return file.object().isEmpty()
-                || file.resolve(daemon, options, _ -> {}).hasUrlVersion()
-                || file.object().get().digest().isPresent();
     }
 }

@@ -16,8 +16,6 @@ import ringpull.api.client.PullStream;
 import ringpull.catalog.hub.ModelName;
 import ringpull.core.blob.Reason;
 import ringpull.core.blob.Reference;
-import ringpull.origin.s3.S3Objects;
-import ringpull.origin.url.RemoteFile;
 import ringpull.v1.Contents;
 import ringpull.v1.FetchRequest;
 import ringpull.v1.ImagePullEvent;
@@ -28,45 +26,31 @@ import ringpull.volume.folder.ArtifactLayers;
  * One image, model or file that {@code ringpull pull} downloads.
  *
  * @param name as the user would write it
- * @param object present for a file in S3
  * @param file the name of a single file in the target folder, or the folder to take from an image; may be empty
- * @param shared present for a file on a shared file system
+ * @param listed present for a file of a bucket or a share
  */
-public record PullTarget(
-        String name, Reference reference, Optional<S3Objects.File> object, String file, Optional<ListedFile> shared) {
+public record PullTarget(String name, Reference reference, String file, Optional<ListedFile> listed) {
 
     /** How a loader names a model. As an image, it is a repository on Docker Hub. */
     private static final Pattern LIKE_MODEL =
             Pattern.compile("(?:(?:huggingface|hf)\\.co/)?((?!localhost/)[\\w-]+/[\\w.-]+)");
 
-    /** These daemons refuse an ordinary user who asks for a URL's version. With them, only the final listing finds a change. */
-    static final Pattern WITHOUT_URL_VERSIONS = Pattern.compile("0\\.[0-4]\\.");
-
-    private PullTarget(String name, Reference reference, Optional<S3Objects.File> object, String file) {
-        this(name, reference, object, file, Optional.empty());
-    }
-
     /** @param wantsFile whether the options ask for files. Otherwise a URL is an image's name, copied from a browser */
     public static PullTarget of(String name, boolean wantsFile) {
         String whole = withAbsolutePath(name);
         return wantsFile && Reference.parse(whole) instanceof Reference.Url url && url.hasPath()
-                ? new PullTarget(name, url, Optional.empty(), decoded(url.fileName()))
-                : new PullTarget(name, Reference.parseName(whole), Optional.empty(), "");
-    }
-
-    public static PullTarget of(S3Objects.File object) {
-        return new PullTarget(object.name(), new Reference.S3(object.name()), Optional.of(object), object.fileName());
+                ? new PullTarget(name, url, decoded(url.fileName()), Optional.empty())
+                : new PullTarget(name, Reference.parseName(whole), "", Optional.empty());
     }
 
     static PullTarget of(ListedFile file) {
-        Reference name = Reference.Shared.of(file.path());
-        return new PullTarget(name.text(), name, Optional.empty(), file.name(), Optional.of(file));
+        Reference name = file.reference();
+        return new PullTarget(name.text(), name, file.name(), Optional.of(file));
     }
 
     /** The size, if this is a file that the command has listed. */
     public Optional<Long> listedBytes() {
-        return object.map(S3Objects.File::sizeBytes)
-                .or(() -> shared.map(listed -> listed.status().sizeBytes()));
+        return listed.map(ListedFile::sizeBytes);
     }
 
     /** Selects one folder of an image. An empty path changes nothing. */
@@ -80,7 +64,7 @@ public record PullTarget(
                     "path selects a folder of an image. For a model or an S3 folder, use include");
         }
         try {
-            return new PullTarget(name, reference, object, ArtifactLayers.imageFolder(path));
+            return new PullTarget(name, reference, ArtifactLayers.imageFolder(path), listed);
         } catch (IllegalArgumentException e) {
             throw new CommandFailed(ExitCode.WRONG_USAGE, "path takes a folder such as /models, not " + e.getMessage());
         }
@@ -88,7 +72,7 @@ public record PullTarget(
 
     /** The same target, which the daemon resolves under another name. */
     public PullTarget as(String other) {
-        return other.equals(reference.text()) ? this : new PullTarget(name, Reference.parseName(other), object, file);
+        return other.equals(reference.text()) ? this : new PullTarget(name, Reference.parseName(other), file, listed);
     }
 
     /** Makes a path absolute, as {@code add} records it. Other names stay as they are. */
@@ -112,7 +96,12 @@ public record PullTarget(
 
     /** Whether this is a file on a server. */
     public boolean isFile() {
-        return reference instanceof Reference.Url || reference instanceof Reference.S3;
+        return reference instanceof Reference.Url || reference instanceof Reference.Bucket;
+    }
+
+    /** Whether this is one file of a server or a share. */
+    public boolean isSingleFile() {
+        return isFile() || listed.isPresent();
     }
 
     public boolean isPublished() {
@@ -146,8 +135,8 @@ public record PullTarget(
                     ? ". Your token was sent: check that it is valid, and that its account has access"
                     : ". Set HF_TOKEN, or log in with hf auth login; sudo drops the variable without -E";
         }
-        if (object.isPresent()) {
-            return object.get().problem().isEmpty() ? "" : "; " + object.get().problem();
+        if (listed.isPresent()) {
+            return listed.get().advice();
         }
         if (reference instanceof Reference.Url url) {
             if (url.asName() instanceof Reference.Model model && failure.is(Reason.DENIED)) {
@@ -175,56 +164,20 @@ public record PullTarget(
     }
 
     /**
-     * Resolves the name. A URL of S3 is signed now. Fails if a listed file has changed.
+     * Resolves the name. Fails if a listed file has changed.
      *
      * @param options the fields that come from the command's options
      */
     public Contents resolve(ControlClient daemon, ResolveRequest options, Consumer<ImagePullEvent> listener)
             throws CommandFailed {
         ResolveRequest.Builder request = options.toBuilder().setName(reference.text());
-        if (shared.isPresent()) {
-            try (ShareClient files = new ShareClient(daemon)) {
-                return daemon.resolve(request.setUrl(files.pass(shared.get())).build(), listener);
-            }
-        }
-        if (object.isEmpty()) {
-            return daemon.resolve(
-                    request.setUrl(isFile() ? reference.text() : "").build(), listener);
-        }
-        return S3Lister.send(() -> {
-            if (request.getDigest().isEmpty()) {
-                object.get().digest().ifPresent(digest -> request.setDigest(digest.toString()));
-            }
-            // A digest identifies the version already.
-            request.setUrl(object.get().url())
-                    .setRenews(true)
-                    .setWantsUrlVersion(request.getDigest().isEmpty());
-            Contents contents = resolveObject(daemon, request, renewing(daemon, listener));
-            if (contents.hasUrlVersion()) {
-                Contents.UrlVersion sent = contents.getUrlVersion();
-                object.get().checkListed(new RemoteFile.Version(sent.getSizeBytes(), sent.getValidator()));
-            }
-            return contents;
-        });
+        return listed.isPresent()
+                ? listed.get().resolve(daemon, request, renewing(daemon, listener))
+                : daemon.resolve(
+                        request.setUrl(isFile() ? reference.text() : "").build(), listener);
     }
 
-    private static Contents resolveObject(
-            ControlClient daemon, ResolveRequest.Builder request, Consumer<ImagePullEvent> listener)
-            throws CommandFailed {
-        try {
-            return daemon.resolve(request.build(), listener);
-        } catch (CommandFailed e) {
-            if (!request.getWantsUrlVersion()
-                    || !WITHOUT_URL_VERSIONS
-                            .matcher(daemon.status().getVersion())
-                            .lookingAt()) {
-                throw e;
-            }
-            return daemon.resolve(request.clearWantsUrlVersion().build(), listener);
-        }
-    }
-
-    /** Starts to download all that {@link #resolve} has returned. A URL of S3 is signed again whenever the daemon asks for that. */
+    /** Starts to download all that {@link #resolve} has returned. A listed file's link is renewed whenever the daemon asks for that. */
     public PullStream fetch(
             ControlClient daemon, Contents contents, boolean mayBypassStore, Consumer<ImagePullEvent> listener) {
         FetchRequest request = FetchRequest.newBuilder()
@@ -238,7 +191,8 @@ public record PullTarget(
         return listener.andThen(event -> {
             if (event.hasExpired()) {
                 daemon.renewUrl(
-                        event.getExpired(), object.orElseThrow().renewedUrl().orElse(""));
+                        event.getExpired(),
+                        listed.flatMap(ListedFile::renewedLink).orElse(""));
             }
         });
     }

@@ -58,7 +58,7 @@ final class ShareClient implements AutoCloseable {
     }
 
     /** Returns the file's ticket, which is valid until the next call. */
-    String pass(ListedFile file) throws CommandFailed {
+    String pass(ListedPath file) throws CommandFailed {
         String answer;
         try (Descriptor open = file.open()) {
             socket.send(SharePort.OPEN, Optional.of(open));

@@ -60,7 +60,10 @@ public final class ShareLister {
         }
         // Each file is checked only until the end of its own read.
         return new Listing(
-                name.text(), tree.files().stream().map(PullTarget::of).toList(), tree.links(), () -> {
+                name.text(),
+                tree.files().stream().map(PullTarget::of).toList(),
+                List.copyOf(tree.links().entrySet()),
+                () -> {
                     if (!run(walk, top).equals(tree)) {
                         throw new CommandFailed(
                                 ExitCode.FAILED,
@@ -120,18 +123,19 @@ public final class ShareLister {
      * of them at once.
      */
     public static void check(ControlClient daemon, List<PullTarget> targets) throws CommandFailed {
-        if (targets.stream().filter(target -> target.shared().isPresent()).count() > 1) {
+        if (targets.stream().filter(target -> ListedPath.of(target).isPresent()).count() > 1) {
             checkEach(daemon, targets);
         }
     }
 
     /** Like {@link #check}, also for a single file. */
     public static void checkEach(ControlClient daemon, List<PullTarget> targets) throws CommandFailed {
-        List<ListedFile> listed =
-                targets.stream().flatMap(target -> target.shared().stream()).toList();
+        List<ListedPath> listed = targets.stream()
+                .flatMap(target -> ListedPath.of(target).stream())
+                .toList();
         if (!listed.isEmpty()) {
             try (ShareClient client = new ShareClient(daemon)) {
-                for (ListedFile file : listed) {
+                for (ListedPath file : listed) {
                     var _ = client.pass(file);
                 }
             }
@@ -141,7 +145,7 @@ public final class ShareLister {
     /** The files that {@code --to} copies itself, because the daemon refuses their file system. */
     public static List<PullTarget> withoutCtime(List<PullTarget> targets) {
         return targets.stream()
-                .filter(target -> target.shared()
+                .filter(target -> ListedPath.of(target)
                         .filter(file -> file.consistency() == Consistency.NO_CTIME)
                         .isPresent())
                 .toList();
@@ -150,7 +154,7 @@ public final class ShareLister {
     /** The files that {@code --to} copies itself, because that is faster. */
     public static List<PullTarget> tooSmall(List<PullTarget> targets) {
         List<PullTarget> small = targets.stream()
-                .filter(target -> target.shared()
+                .filter(target -> ListedPath.of(target)
                         .filter(file -> file.status().sizeBytes() <= SMALL_BYTES_MAX)
                         .isPresent())
                 .toList();

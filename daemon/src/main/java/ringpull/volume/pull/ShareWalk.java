@@ -48,7 +48,7 @@ final class ShareWalk {
     private final Map<Path, Path> resolved;
 
     /** The selected files, and the targets of the links that leave the shares, by name. */
-    record Tree(List<ListedFile> files, Map<String, Path> links) {}
+    record Tree(List<ListedPath> files, Map<String, Path> links) {}
 
     /**
      * How the walk has reached an entry.
@@ -76,7 +76,7 @@ final class ShareWalk {
         run.visit(real, new Way(top, new Readers.All(), false));
         return new Tree(
                 run.files.stream()
-                        .sorted(Comparator.comparing(ListedFile::name))
+                        .sorted(Comparator.comparing(ListedPath::name))
                         .toList(),
                 new TreeMap<>(run.links.stream().collect(Collectors.toMap(Map.Entry::getKey, Map.Entry::getValue))));
     }
@@ -131,7 +131,7 @@ final class ShareWalk {
     }
 
     private final class Run {
-        private final List<ListedFile> files = new ArrayList<>();
+        private final List<ListedPath> files = new ArrayList<>();
         private final List<Map.Entry<String, Path>> links = new ArrayList<>();
         private final Set<Path> entered = new HashSet<>();
         private final Readers.Finder rights =
@@ -231,7 +231,7 @@ final class ShareWalk {
                 if (way.hasLeft && consistency != Consistency.NO_CTIME) { // those are copied directly
                     throw new IOException(real + " is in no share");
                 }
-                files.add(new ListedFile(
+                files.add(new ListedPath(
                         way.typed,
                         real,
                         name(way),

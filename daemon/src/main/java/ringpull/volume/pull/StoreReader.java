@@ -9,62 +9,102 @@ import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Optional;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import ringpull.api.client.ControlClient;
-import ringpull.api.client.PullStream;
+import ringpull.core.blob.Digest;
 import ringpull.core.blob.DigestMismatch;
+import ringpull.core.blob.Source;
 import ringpull.core.blob.Verification;
 import ringpull.core.config.Config;
 import ringpull.core.limits.Timeouts;
 import ringpull.core.limits.Wait;
 import ringpull.core.manifest.ImagePart;
-import ringpull.host.containerd.LocalRepository;
+import ringpull.host.containerd.MirrorClient;
 import ringpull.host.os.Descriptor;
 import ringpull.host.os.UnixSocket;
 import ringpull.v1.LendReply;
 import ringpull.volume.folder.ArtifactSource;
 import ringpull.volume.folder.VerifiedFile;
 
-/** A blob that the store has pinned for this command. Used by one thread at a time. */
-final class StoredContent implements ArtifactSource.Content {
+/**
+ * Reads the blobs that the store has pinned for a command, in the cheapest way that is open to its user: from the file, from a
+ * descriptor that the daemon lends, or through the mirror or the control socket. The caller verifies the bytes. Thread-safe.
+ */
+public final class StoreReader implements AutoCloseable {
     /** A file up to this size is read from the store directly, because a request would cost more than its bytes. */
     private static final int DIRECT_BYTES_MAX = 1 << 20;
 
     private final ControlClient daemon;
-    private final ImagePart blob;
-    private final Path file;
-    private final Supplier<Optional<LocalRepository>> mirror;
-    private final Runnable release;
-    private @Nullable PullStream sending;
-    private boolean isClosed;
+    private @Nullable MirrorClient mirror;
 
-    /** @param mirror gives nothing if the blob is read through the control socket */
-    StoredContent(
-            ControlClient daemon,
-            ImagePart blob,
-            Path file,
-            Supplier<Optional<LocalRepository>> mirror,
-            Runnable release) {
+    public StoreReader(ControlClient daemon) {
         this.daemon = daemon;
-        this.blob = blob;
-        this.file = file;
-        this.mirror = mirror;
-        this.release = release;
     }
 
-    @Override
-    public Optional<Path> stored() {
-        return Optional.of(file);
-    }
-
-    @Override
-    public Optional<VerifiedFile> verified() {
-        if (blob.sizeBytes() <= DIRECT_BYTES_MAX) {
-            return Optional.empty();
+    private synchronized MirrorClient mirror() throws IOException {
+        if (mirror == null) {
+            mirror = new MirrorClient(ControlClient.mirror(daemon.status()), true);
         }
-        return daemon.lend(blob.digest())
-                .flatMap(loan -> borrow(loan).map(open -> new VerifiedFile(open, loan.getVersion())));
+        return mirror;
+    }
+
+    /** @param repository empty for a blob that the mirror does not serve */
+    public InputStream open(Digest digest, Optional<Source> repository) throws IOException, InterruptedException {
+        return repository.isPresent()
+                ? mirror().blob(repository.get(), digest)
+                : daemon.read(digest).closingData();
+    }
+
+    /** Like {@link #open}. The mirror also serves a manifest for which the store had no space. */
+    byte[] manifest(Digest digest, Optional<Source> repository) throws IOException, InterruptedException {
+        if (repository.isPresent()) {
+            return mirror().manifest(repository.get(), digest).json().toByteArray();
+        }
+        try (InputStream in = open(digest, repository)) {
+            return in.readAllBytes();
+        }
+    }
+
+    /**
+     * @param file the blob's place in the store
+     * @param release runs when the result is first closed
+     */
+    ArtifactSource.Content content(ArtifactSource.Layer layer, Path file, boolean isInMirror, Runnable release) {
+        ImagePart blob = layer.part();
+        return new ArtifactSource.Content() {
+            private boolean isClosed;
+
+            @Override
+            public Optional<Path> stored() {
+                return Optional.of(file);
+            }
+
+            @Override
+            public Optional<VerifiedFile> verified() {
+                if (blob.sizeBytes() <= DIRECT_BYTES_MAX) {
+                    return Optional.empty();
+                }
+                return daemon.lend(blob.digest())
+                        .flatMap(loan -> borrow(loan).map(open -> new VerifiedFile(open, loan.getVersion())));
+            }
+
+            @Override
+            public InputStream open() throws IOException, InterruptedException {
+                Optional<byte[]> small = readSmall(file, blob);
+                return small.isPresent()
+                        ? new ByteArrayInputStream(small.get())
+                        : StoreReader.this.open(
+                                blob.digest(), Optional.of(layer.repository()).filter(_ -> isInMirror));
+            }
+
+            @Override
+            public void close() {
+                if (!isClosed) {
+                    isClosed = true;
+                    release.run();
+                }
+            }
+        };
     }
 
     private Optional<Descriptor> borrow(LendReply loan) {
@@ -99,20 +139,6 @@ final class StoredContent implements ArtifactSource.Content {
         }
     }
 
-    @Override
-    public InputStream open() throws IOException, InterruptedException {
-        Optional<byte[]> small = readSmall(file, blob);
-        if (small.isPresent()) {
-            return new ByteArrayInputStream(small.get());
-        }
-        Optional<LocalRepository> repository = mirror.get();
-        if (repository.isPresent()) {
-            return repository.get().blob(blob.digest());
-        }
-        sending = daemon.read(blob.digest());
-        return sending.data();
-    }
-
     /** Empty if the file is large, unreadable for this user, or damaged. The daemon then sends it, and repairs it. */
     private static Optional<byte[]> readSmall(Path file, ImagePart blob) {
         if (blob.sizeBytes() > DIRECT_BYTES_MAX || !Files.isRegularFile(file, LinkOption.NOFOLLOW_LINKS)) {
@@ -128,13 +154,9 @@ final class StoredContent implements ArtifactSource.Content {
     }
 
     @Override
-    public void close() {
-        if (sending != null) {
-            sending.close();
-        }
-        if (!isClosed) {
-            isClosed = true;
-            release.run();
+    public synchronized void close() {
+        if (mirror != null) {
+            mirror.close();
         }
     }
 }

@@ -6,10 +6,10 @@ import picocli.CommandLine.Option;
 import ringpull.api.client.CommandFailed;
 import ringpull.api.client.ExitCode;
 import ringpull.origin.s3.S3Session;
-import ringpull.volume.pull.S3Lister;
+import ringpull.volume.pull.BucketLister;
 
-/** The option for {@code s3://} names. */
-final class S3Option {
+/** The option for the names of buckets. */
+final class BucketOption {
     @Option(
             names = "--request-payer",
             paramLabel = "requester",
@@ -17,12 +17,14 @@ final class S3Option {
     private Optional<String> payer = Optional.empty();
 
     /** Uses the caller's own settings and credentials. */
-    S3Lister lister(Map<String, String> environment) {
-        return new S3Lister(() -> {
+    BucketLister lister(Map<String, String> environment) {
+        return new BucketLister(provider -> {
             if (payer.filter(name -> !name.equals("requester")).isPresent()) {
                 throw new CommandFailed(ExitCode.WRONG_USAGE, "--request-payer takes only the value requester");
             }
-            return new S3Session(environment, payer.isPresent());
+            return switch (provider) {
+                case S3 -> new S3Session(environment, payer.isPresent());
+            };
         });
     }
 }

@@ -6,19 +6,23 @@ import java.util.Optional;
 import ringpull.api.client.CommandFailed;
 import ringpull.api.client.ControlClient;
 import ringpull.core.blob.Digest;
-import ringpull.origin.s3.S3Objects;
+import ringpull.origin.bucket.BucketObject;
+import ringpull.origin.bucket.BucketFiles;
 import ringpull.v1.ListObjectsRequest;
 import ringpull.v1.PinRequest;
 
-/** Passes the listing of an {@code s3://} name to the daemon, which lacks the credentials to list it. */
-public record S3Folder(Listing listing) {
+/** Passes the listing of a bucket's folder to the daemon, which lacks the credentials to list it. */
+public record PassedFolder(Listing listing) {
     /** The control socket takes requests of 64 KiB. */
     private static final int REQUEST_BYTES = 56 << 10;
 
+    private static BucketObject object(PullTarget file) {
+        return ((ListedObject) file.listed().orElseThrow()).object();
+    }
+
     private String version() {
-        return S3Objects.version(listing.targets().stream()
-                .map(file -> file.object().orElseThrow())
-                .toList());
+        return BucketFiles.version(
+                listing.targets().stream().map(PassedFolder::object).toList());
     }
 
     /** Lets {@code holders} and {@code trace} on this connection ask about the name. */
@@ -50,8 +54,7 @@ public record S3Folder(Listing listing) {
                 ListObjectsRequest.newBuilder().setName(as).setVersion(version());
         int sizeBytes = 0;
         for (PullTarget file : listing.targets()) {
-            ListObjectsRequest.Object object =
-                    S3Lister.send(() -> describe(file.object().orElseThrow(), digests));
+            ListObjectsRequest.Object object = BucketLister.send(() -> describe(object(file), digests));
             request.addObjects(object);
             sizeBytes += object.getSerializedSize() + Integer.BYTES;
             if (sizeBytes > REQUEST_BYTES) {
@@ -63,7 +66,7 @@ public record S3Folder(Listing listing) {
         daemon.listObjects(request.setRecord(!digests.isEmpty()).build());
     }
 
-    private static ListObjectsRequest.Object describe(S3Objects.File file, Map<String, String> digests)
+    private static ListObjectsRequest.Object describe(BucketObject file, Map<String, String> digests)
             throws IOException, InterruptedException {
         Optional<String> digest =
                 digests.isEmpty() ? file.digest().map(Digest::toString) : Optional.ofNullable(digests.get(file.name()));

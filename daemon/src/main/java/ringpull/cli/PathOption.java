@@ -2,17 +2,13 @@ package ringpull.cli;
 
 import java.util.ArrayList;
 import java.util.List;
-import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import ringpull.api.client.CommandFailed;
 import ringpull.api.client.ExitCode;
-import ringpull.core.files.PathFilter;
 import ringpull.volume.pull.PullTarget;
 
-/** The options of {@code pull} and {@code mount} that select files. */
-final class FilterOption {
-    @Mixin
-    private PatternOptions patterns = new PatternOptions();
+/** The option {@code --path} of {@code pull} and {@code mount}. */
+final class PathOption {
 
     @Option(
             names = "--path",
@@ -25,13 +21,9 @@ final class FilterOption {
         return path;
     }
 
-    PathFilter filter() throws CommandFailed {
-        return patterns.filter();
-    }
-
     /** Gives the targets their path. An option that was ignored would download much more than the user asked for. */
-    List<PullTarget> applyTo(List<String> names, List<PullTarget> targets, boolean writesFiles) throws CommandFailed {
-        patterns.checkAppliesTo(names, writesFiles);
+    List<PullTarget> applyTo(List<PullTarget> targets, boolean writesFiles) throws CommandFailed {
+
         if (!path.isEmpty() && !writesFiles) {
             throw new CommandFailed(ExitCode.WRONG_USAGE, "--path needs --to");
         }

@@ -1,15 +1,31 @@
 package ringpull.cli;
 
+import com.google.common.base.Suppliers;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import ringpull.api.client.CommandFailed;
 import ringpull.api.client.ExitCode;
 import ringpull.core.blob.Reference;
 import ringpull.core.files.PathFilter;
+import ringpull.v1.ResolveRequest;
+import ringpull.volume.pull.BucketLister;
+import ringpull.volume.pull.PullRequests;
 
-/** The options of {@code pull}, {@code pin} and {@code mount} that select files by their paths. */
-final class PatternOptions {
+/** The options of {@code pull}, {@code pin} and {@code mount} that say what to take from a source. */
+final class SourceOptions {
+    @Option(
+            names = "--platform",
+            paramLabel = "OS/ARCH[/VARIANT]",
+            defaultValue = "",
+            description =
+                    "Which image of a multi-platform index: for example linux/arm64, or all. Default: the daemon's"
+                            + " platform.")
+    private String platform = "";
+
     @Option(
             names = "--include",
             paramLabel = "PATTERN",
@@ -23,6 +39,26 @@ final class PatternOptions {
             paramLabel = "PATTERN",
             description = "Leave out the files whose paths match, such as 'original/'. May be repeated.")
     private List<String> exclude = new ArrayList<>();
+
+    @Mixin
+    private BucketOption buckets = new BucketOption();
+
+    private @Nullable PullRequests requests;
+
+    /** The token is read at most once. */
+    PullRequests requests(ControlCommand command, Map<String, String> environment) throws CommandFailed {
+        if (requests == null) {
+            requests = new PullRequests(
+                    ResolveRequest.newBuilder().setPlatform(platform).build(),
+                    filter(),
+                    Suppliers.memoize(() -> command.hubToken(environment)));
+        }
+        return requests;
+    }
+
+    BucketLister lister(Map<String, String> environment) {
+        return buckets.lister(environment);
+    }
 
     PathFilter filter() throws CommandFailed {
         try {
@@ -45,7 +81,7 @@ final class PatternOptions {
                         ExitCode.WRONG_USAGE, "each pattern needs its own --include or --exclude: " + name);
             }
             applies |= reference instanceof Reference.Model
-                    || reference instanceof Reference.S3
+                    || reference instanceof Reference.Bucket
                     || reference instanceof Reference.Shared;
         }
         if (!applies) {

@@ -1,0 +1,102 @@
+package ringpull.volume.pull;
+
+import java.io.IOException;
+import java.util.Optional;
+import java.util.function.Consumer;
+import ringpull.api.client.CommandFailed;
+import ringpull.api.client.ControlClient;
+import ringpull.core.blob.Reference;
+import ringpull.origin.bucket.BucketObject;
+import ringpull.origin.url.RemoteFile;
+import ringpull.v1.Contents;
+import ringpull.v1.ImagePullEvent;
+import ringpull.v1.ResolveRequest;
+import ringpull.volume.folder.Original;
+
+/** An object of a bucket. The daemon gets signed URLs for it, and never the credentials. */
+record ListedObject(BucketObject object) implements ListedFile {
+    /** Checking the right to read a smaller object takes as long as comparing it. */
+    private static final int VERSIONED_BYTES_MIN = 256 << 10;
+
+    @Override
+    public Reference reference() {
+        return new Reference.Bucket(object.name());
+    }
+
+    @Override
+    public String name() {
+        return object.fileName();
+    }
+
+    @Override
+    public long sizeBytes() {
+        return object.sizeBytes();
+    }
+
+    @Override
+    public int mode() {
+        return 0666;
+    }
+
+    @Override
+    public Original original() {
+        try {
+            return sizeBytes() > VERSIONED_BYTES_MIN && object.hasEtag()
+                    ? Original.UNLISTED.withVersion(
+                            Optional.of("object " + object.versionName().wireName()))
+                    : Original.UNLISTED;
+        } catch (IOException e) {
+            return Original.UNLISTED; // the download reports it
+        }
+    }
+
+    @Override
+    public Contents resolve(ControlClient daemon, ResolveRequest.Builder request, Consumer<ImagePullEvent> listener)
+            throws CommandFailed {
+        return BucketLister.send(() -> {
+            if (request.getDigest().isEmpty()) {
+                object.digest().ifPresent(digest -> request.setDigest(digest.toString()));
+            }
+            // A digest identifies the version already.
+            request.setUrl(object.url())
+                    .setRenews(true)
+                    .setWantsUrlVersion(request.getDigest().isEmpty());
+            Contents contents = send(daemon, request, listener);
+            if (contents.hasUrlVersion()) {
+                Contents.UrlVersion sent = contents.getUrlVersion();
+                object.checkListed(new RemoteFile.Version(sent.getSizeBytes(), sent.getValidator()));
+            }
+            return contents;
+        });
+    }
+
+    /** Earlier daemons refuse an ordinary user who asks for a URL's version. With them, only the final listing finds a change. */
+    private static Contents send(
+            ControlClient daemon, ResolveRequest.Builder request, Consumer<ImagePullEvent> listener)
+            throws CommandFailed {
+        try {
+            return daemon.resolve(request.build(), listener);
+        } catch (CommandFailed e) {
+            if (!request.getWantsUrlVersion() || !daemon.isBefore050()) {
+                throw e;
+            }
+            return daemon.resolve(request.clearWantsUrlVersion().build(), listener);
+        }
+    }
+
+    @Override
+    public Optional<String> renewedLink() {
+        return object.renewedUrl();
+    }
+
+    /** The right to list a bucket proves nothing, so its server must answer for the object. */
+    @Override
+    public boolean mayRead(Resolution resolution) throws IOException, InterruptedException {
+        return resolution.run().hasUrlVersion() || object.digest().isPresent();
+    }
+
+    @Override
+    public String advice() {
+        return object.problem().isEmpty() ? "" : "; " + object.problem();
+    }
+}
