@@ -164,7 +164,7 @@ class ForgedManifestTest extends CsiFixture {
 
             assertThatThrownBy(() -> daemon.read(layer).checkArrived()).hasMessageContaining("belongs to no name");
             assertThatThrownBy(() -> daemon.read(layer, 0, 1)).hasMessageContaining("belongs to no name");
-            assertThat(daemon.lend(layer)).isEmpty();
+            assertThat(daemon.lend(layer, false)).isEmpty();
 
             fetch(
                     daemon,
@@ -175,7 +175,7 @@ class ForgedManifestTest extends CsiFixture {
                                     .build(),
                             _ -> {})));
             assertThat(daemon.read(layer, 0, 1)).hasSize(1);
-            assertThat(daemon.lend(layer)).isPresent();
+            assertThat(daemon.lend(layer, false)).isPresent();
         }
     }
 

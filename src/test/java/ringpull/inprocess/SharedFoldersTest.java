@@ -148,7 +148,7 @@ class SharedFoldersTest {
         assertThat(readFromShare()).isEqualTo(readBytes);
         assertThat(temp.resolve("late/weights.safetensors")).hasBinaryContent(WEIGHTS.bytes());
         assertThat(temp.resolve("b-n1/empty")).doesNotExist();
-        assertThat(late.run("pull", name).err()).contains("broken.bin is a broken link");
+        assertThat(late.ringpull("pull", name).err()).contains("broken.bin stays a link to missing");
     }
 
     @Test
@@ -169,7 +169,7 @@ class SharedFoldersTest {
     @Test
     void aFileThatChangesDuringThePullFailsByName() throws IOException, InterruptedException {
         LocalNode node = grow(1, "").getFirst();
-        PullTarget listed = new ShareLister(node.socket(), _ -> {})
+        PullTarget listed = new ShareLister(node.socket(), Optional.empty(), _ -> {})
                 .list(Reference.Shared.of(share), PathFilter.ALL)
                 .targets()
                 .getFirst();
@@ -242,13 +242,16 @@ class SharedFoldersTest {
     }
 
     @Test
-    void aFolderOfPicturesGetsNoDirectoryThatALoaderTakesForAClass() throws IOException, InterruptedException {
-        Files.move(weights, Files.createDirectory(share.resolve("cats")).resolve("1.JPEG"));
-        LocalNode node = grow(1, "").getFirst();
+    void oldWeightsThatWouldHideTheShardsStopThePull() throws IOException, InterruptedException {
+        Files.writeString(share.resolve("model.safetensors.index.json"), "{}");
+        Path model = Files.createDirectory(temp.resolve("model"));
+        Files.writeString(model.resolve("model.safetensors"), "old");
 
-        succeeded(node.run("pull", "--to", to("train"), "file://" + share));
+        Ran ran = grow(1, "").getFirst().run("pull", "--to", to("model"), "file://" + share);
 
-        assertThat(temp.resolve("train").toFile().list()).containsExactly("cats");
+        assertThat(ran.exitCode()).isEqualTo(ExitCode.FAILED);
+        assertThat(ran.err()).contains("model.safetensors instead of the shards");
+        assertThat(model.toFile().list()).containsExactly("model.safetensors");
     }
 
     @Test
@@ -298,7 +301,7 @@ class SharedFoldersTest {
     @Test
     void theDaemonLendsOnlyIntactFilesThatTheCallerMayRead() throws IOException, InterruptedException {
         LocalNode node = grow(1, "").getFirst();
-        PullTarget listed = new ShareLister(node.socket(), _ -> {})
+        PullTarget listed = new ShareLister(node.socket(), Optional.empty(), _ -> {})
                 .list(Reference.Shared.of(share), PathFilter.ALL)
                 .targets()
                 .getFirst();
@@ -307,8 +310,8 @@ class SharedFoldersTest {
                 PullStream call = listed.fetch(
                         daemon, listed.resolve(daemon, ResolveRequest.getDefaultInstance(), _ -> {}), false, _ -> {})) {
             call.checkArrived();
-            LendReply loan = daemon.lend(WEIGHTS.digest()).orElseThrow();
-            assertThat(other.lend(WEIGHTS.digest())).isEmpty();
+            LendReply loan = daemon.lend(WEIGHTS.digest(), false).orElseThrow();
+            assertThat(other.lend(WEIGHTS.digest(), false)).isEmpty();
             try (PullStream read = daemon.read(WEIGHTS.digest())) {
                 assertThat(read.data().read(new byte[MIB]))
                         .as("one reply without a loan, of which a command has eight unread")
@@ -324,7 +327,7 @@ class SharedFoldersTest {
 
             Files.writeString(Path.of(loan.getFile()), "damage", StandardOpenOption.WRITE);
 
-            assertThat(daemon.lend(WEIGHTS.digest())).isEmpty();
+            assertThat(daemon.lend(WEIGHTS.digest(), false)).isEmpty();
         }
     }
 

@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Path;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Model.CommandSpec;
@@ -106,8 +107,8 @@ abstract class ControlCommand implements Callable<Integer> {
         return new RegistryLogins(environment, why -> note("continuing without a login: " + Text.printable(why)));
     }
 
-    final ShareLister shares() {
-        return new ShareLister(Config.Users.controlSocket(socket), text -> note(Text.printable(text)));
+    final ShareLister shares(Optional<Path> destination) {
+        return new ShareLister(Config.Users.controlSocket(socket), destination, text -> note(Text.printable(text)));
     }
 
     final Path socket() {

@@ -158,8 +158,8 @@ final class MountCommand extends ControlCommand {
     private Mounter.Mounted mount(ControlClient daemon, Mounter mounter, BucketLister lister, Path point)
             throws IOException, InterruptedException {
         Mounter.Readers readers = new Mounter.Readers(Optional.of(reader()), user.isEmpty(), false);
-        MountSource source =
-                MountSource.of(name, sha256, requests(), lister, shares()).withPath(files.path());
+        MountSource source = MountSource.of(name, sha256, requests(), lister, shares(Optional.empty()))
+                .withPath(files.path());
         PullView view = new PullView(out(), terminal, System::nanoTime);
         try {
             return mounter.mount(

@@ -229,7 +229,7 @@ final class PullCommand extends ControlCommand {
         try (BucketLister lister = sources.lister(environment)) {
             Listing all = merge(list(lister, Optional.empty()));
             to.check();
-            try (FolderDestination folder = to.open(this, terminal, all)) {
+            try (FolderDestination folder = to.open(this, terminal, all, sources.filter())) {
                 folder.copyDirectly(all.targets(), Path.of("/dev/null"));
             }
             all.check().run();
@@ -345,7 +345,7 @@ final class PullCommand extends ControlCommand {
 
     private Destination destination(Listing all) throws CommandFailed {
         if (to.isWanted()) {
-            return to.open(this, terminal, all);
+            return to.open(this, terminal, all, sources.filter());
         }
         if (into.isWanted()) {
             return new ContainerdDestination(this, terminal, into);
@@ -371,7 +371,7 @@ final class PullCommand extends ControlCommand {
         }
         List<Listing> listings = new ArrayList<>();
         PathFilter filter = sources.filter();
-        ShareLister shares = shares(); // one for all names, so that they follow a link to the same folder
+        ShareLister shares = shares(to.inPlace()); // one for all names, so that they follow a link to the same folder
         for (String typed : typedNames()) {
             if (into.isWanted() && Reference.parse(typed) instanceof Reference.Bucket) {
                 throw new CommandFailed(ExitCode.WRONG_USAGE, "--into needs an image's name");

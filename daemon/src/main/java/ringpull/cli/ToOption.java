@@ -5,6 +5,7 @@ import java.util.Optional;
 import picocli.CommandLine.Option;
 import ringpull.api.client.CommandFailed;
 import ringpull.api.client.ExitCode;
+import ringpull.core.files.PathFilter;
 import ringpull.volume.folder.AtomicFolder;
 import ringpull.volume.folder.FolderRecord;
 import ringpull.volume.pull.AtomicWriter;
@@ -39,6 +40,11 @@ final class ToOption {
         return folder.isPresent();
     }
 
+    /** The folder, if its present entries stay. */
+    Optional<Path> inPlace() {
+        return folder.filter(_ -> !isAtomic);
+    }
+
     boolean isAtomic() {
         return isAtomic;
     }
@@ -57,11 +63,13 @@ final class ToOption {
     }
 
     /** Checks the folder, before any wait or download. */
-    FolderDestination open(ControlCommand command, boolean terminal, Listing all) throws CommandFailed {
+    FolderDestination open(ControlCommand command, boolean terminal, Listing all, PathFilter filter)
+            throws CommandFailed {
         Path path = folder.orElseThrow();
         PlacedView view = new PlacedView(path, command.err());
-        FolderWriter writer =
-                isAtomic ? new AtomicWriter(path, all, view, keep.orElse(KEEP)) : new InPlaceWriter(path, all, view);
+        FolderWriter writer = isAtomic
+                ? new AtomicWriter(path, all, view, keep.orElse(KEEP))
+                : new InPlaceWriter(path, all, view, filter);
         writer.check();
         return new FolderDestination(command, terminal, writer, view, all.check());
     }

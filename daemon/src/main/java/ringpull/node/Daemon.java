@@ -171,7 +171,7 @@ final class Daemon implements AutoCloseable {
         metrics.statusPage(statusPage(admin));
         tls.ifPresent(watched -> parts.add("certificate watch", CertificateWatch.start(watched)));
 
-        FileLoans loans = new FileLoans(blobs, fetching.reads);
+        FileLoans loans = new FileLoans(blobs, fetching.verifier);
         parts.add("control socket", control(answers(loans), admin, health));
         parts.add("socket for stored files", loans.listen(config.node().controlSocket(), config.users()));
         UserSocket users = parts.add(

@@ -83,7 +83,7 @@ final class CompleteBlobs {
         this.removals = removals;
         this.clock = clock;
         blobs = known;
-        justVerified = Caches.map(JUST_VERIFIED_MAX, FileVersion.TRUSTED, clock);
+        justVerified = Caches.map(JUST_VERIFIED_MAX, FileVersion.JUST_VERIFIED, clock);
         details = new BlobDetails(index, known);
         known.stream(flags -> (flags & BlobSummaries.LINKED) != 0)
                 .map(BlobSummaries.Row::digest)

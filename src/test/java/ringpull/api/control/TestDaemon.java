@@ -44,7 +44,6 @@ import ringpull.fetch.Fetcher;
 import ringpull.fetch.Sources;
 import ringpull.fetch.TestFetchers;
 import ringpull.jobs.scrub.Damage;
-import ringpull.jobs.scrub.ReadGuard;
 import ringpull.jobs.scrub.Verifier;
 import ringpull.origin.http.HttpEnvironment;
 import ringpull.origin.memory.MemoryOrigin;
@@ -88,7 +87,7 @@ public final class TestDaemon implements AutoCloseable {
     private final OriginTags tags;
     private final Fetcher fetcher;
     private final Verifier verifier;
-    private final ReadGuard guard;
+
     private final ControlServer server;
 
     public TestDaemon(Path directory) throws IOException {
@@ -123,8 +122,7 @@ public final class TestDaemon implements AutoCloseable {
         fetcher = TestFetchers.of(
                 store, Sources.of(ring, transport, origin), journal, new Meters(new SimpleMeterRegistry()));
         images = new Images(tags, fetcher, journal, Grant::digest, Timeouts.STRETCHED);
-        guard = new ReadGuard(
-                store, new Damage(store, fetcher, journal), new Meters(new SimpleMeterRegistry()), System::nanoTime);
+
         verifier = new Verifier(store, new Damage(store, fetcher, journal), new Meters(new SimpleMeterRegistry()));
         names = NameRecorder.start(store, InstantSource.system());
         UrlFiles urls = urls(images);
@@ -162,7 +160,7 @@ public final class TestDaemon implements AutoCloseable {
                             catalog,
                             new Meters(new SimpleMeterRegistry()).deliveries(),
                             Optional.empty(),
-                            new FileLoans(store, guard)),
+                            new FileLoans(store, verifier)),
                     epoll,
                     services.apply(this).toArray(BindableService[]::new));
             bound = true;
@@ -223,7 +221,7 @@ public final class TestDaemon implements AutoCloseable {
     private void closeParts() {
         names.close();
         verifier.close();
-        guard.close();
+
         fetcher.close();
         tags.close();
         store.close();

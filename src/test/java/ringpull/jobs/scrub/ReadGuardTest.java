@@ -14,6 +14,7 @@ import java.nio.channels.ClosedChannelException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.FileTime;
+import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.Arrays;
@@ -38,7 +39,6 @@ import ringpull.core.blob.ByteRange;
 import ringpull.core.blob.CheckedRead;
 import ringpull.core.blob.ContentKind;
 import ringpull.core.blob.Digest;
-import ringpull.core.blob.FileVersion;
 import ringpull.core.blob.Repository;
 import ringpull.core.config.Config;
 import ringpull.core.limits.ClientShare;
@@ -84,7 +84,7 @@ class ReadGuardTest {
         guard = new ReadGuard(store, new Damage(store, fetcher, journal), new Meters(metrics), nanos::get);
         origin.put(SOURCE, ContentKind.BLOB, blob.digest(), "application/x", blob.bytes());
         blob.store(store);
-        nanos.addAndGet(FileVersion.TRUSTED.toNanos());
+        nanos.addAndGet(Duration.ofMinutes(1).toNanos());
     }
 
     @AfterEach

@@ -6,7 +6,7 @@ import com.google.common.util.concurrent.Uninterruptibles;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
-import java.io.UncheckedIOException;
+import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
@@ -20,17 +20,21 @@ import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.stream.Stream;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 import ringpull.core.blob.Digest;
+import ringpull.core.blob.DigestMismatch;
 import ringpull.core.blob.FileVersion;
+import ringpull.core.blob.Verification;
 import ringpull.core.manifest.ImagePart;
 import ringpull.host.os.Descriptor;
 import ringpull.host.os.FileReads;
+import ringpull.host.os.Mounts;
 import ringpull.inprocess.KnownBlob;
 import ringpull.transport.Await;
 import ringpull.volume.folder.ArtifactLayers.Entry;
@@ -48,6 +52,7 @@ class ArtifactCopyTest implements ArtifactCopy.Progress {
     private Path stored;
     private Path to;
     private int streams;
+    private int repairs;
 
     @BeforeEach
     void store() throws IOException {
@@ -74,17 +79,25 @@ class ArtifactCopyTest implements ArtifactCopy.Progress {
         }
 
         @Override
-        public Optional<VerifiedFile> verified() {
+        public Optional<LentFile> borrow() {
             try {
-                String version = FileVersion.of(stored).text();
-                afterVerification();
-                return Optional.of(new VerifiedFile(Descriptor.open(stored), version));
-            } catch (IOException e) {
-                throw new UncheckedIOException(e);
+                beforeCopy();
+                return Optional.of(new LentFile(
+                        Descriptor.open(stored),
+                        PART,
+                        Verification.of(BLOB.digest(), ByteBuffer.wrap(BLOB.bytes()))
+                                .ladder()));
+            } catch (IOException | DigestMismatch e) {
+                throw new AssertionError(e);
             }
         }
 
-        void afterVerification() throws IOException {}
+        @Override
+        public void repair() {
+            repairs++;
+        }
+
+        void beforeCopy() throws IOException {}
 
         @Override
         public InputStream open() {
@@ -113,14 +126,6 @@ class ArtifactCopyTest implements ArtifactCopy.Progress {
         Files.writeString(file, "other bytes", StandardOpenOption.WRITE);
     }
 
-    private Path entry() throws IOException {
-        try (Stream<Path> all = Files.walk(to)) {
-            return all.filter(path -> path.toString().contains("/copy-"))
-                    .findFirst()
-                    .orElseThrow();
-        }
-    }
-
     @Test
     void aVerifiedFileIsCopiedByTheKernelAndNotReadAgain() throws Exception {
         pull(WEIGHTS, new Stored());
@@ -128,19 +133,20 @@ class ArtifactCopyTest implements ArtifactCopy.Progress {
         assertThat(streams).isZero();
         assertThat(Files.mismatch(to.resolve("weights"), stored)).isNegative();
         assertThat(nextPullReads()).isFalse();
-        assertThat(entry().toString()).doesNotContain(BLOB.digest().hex());
+        assertThat(to.toFile().list()).containsExactly("weights");
     }
 
-    @Test
-    void aStoredFileThatChangesAfterItsVerificationIsNotUsed() throws Exception {
-        pull(WEIGHTS, new Stored() {
-            @Override
-            void afterVerification() throws IOException {
-                overwrite(stored);
-            }
-        });
+    @ParameterizedTest
+    @ValueSource(ints = {0, 9 << 20, (16 << 20) + 2})
+    void aWrongByteInTheStoreIsNotCopied(int offset) throws Exception {
+        byte[] damaged = BLOB.bytes().clone();
+        damaged[offset] ^= 1;
+        Files.write(stored, damaged);
+
+        pull(WEIGHTS, new Stored());
 
         assertThat(Digest.of(Files.readAllBytes(to.resolve("weights")))).isEqualTo(BLOB.digest());
+        assertThat(repairs).isOne();
     }
 
     @Test
@@ -158,25 +164,44 @@ class ArtifactCopyTest implements ArtifactCopy.Progress {
     }
 
     @Test
-    void aRenamedEntryProvesNothing() throws Exception {
-        pull(WEIGHTS, new Stored());
-        Path entry = entry();
-        Files.setAttribute(entry.resolveSibling(""), "unix:mode", 0777);
-        try (TargetFolder folder = TargetFolder.open(to)) {
-            new RecordEntries(folder).add("other");
+    void aFolderOfRelease050IsComparedOnceAndLosesThisUsersRecord() throws Exception {
+        String ofOtherUser = Bookkeeping.state("copies of 60001");
+        for (String record : List.of(Bookkeeping.state("copies of " + Mounts.user()), ofOtherUser)) {
+            Files.createDirectories(to.resolve(record).resolve("copy-1"));
         }
-        Files.move(entry.resolveSibling("other"), entry, StandardCopyOption.REPLACE_EXISTING);
-
-        assertThat(nextPullReads()).isTrue();
-    }
-
-    @Test
-    void anEntryThatOthersCanWriteProvesNothingAndIsReplaced() throws Exception {
-        pull(WEIGHTS, new Stored());
-        Files.setAttribute(entry(), "unix:mode", 01775);
+        Files.copy(stored, to.resolve("weights"), StandardCopyOption.COPY_ATTRIBUTES);
 
         assertThat(nextPullReads()).isTrue();
         assertThat(nextPullReads()).isFalse();
+        assertThat(to.toFile().list()).containsExactlyInAnyOrder("weights", ofOtherUser);
+    }
+
+    @Test
+    void manySmallPrivateFilesAreNotReadAgain() throws Exception {
+        byte[] picture = {1};
+        List<Entry> files = IntStream.range(0, 1_100)
+                .mapToObj(i -> ArtifactLayers.file(i + ".jpg", ImagePart.file(ImagePart.UNKNOWN_DIGEST, 1), 0600)
+                        .copyOf(Original.UNLISTED.withVersion(Optional.of("v" + i))))
+                .toList();
+        ArtifactSource.Content content = new Stored() {
+            @Override
+            public InputStream open() {
+                return new ByteArrayInputStream(picture);
+            }
+
+            @Override
+            public Optional<Path> stored() {
+                return Optional.empty();
+            }
+        };
+        try (ArtifactCopy first = new ArtifactCopy(to, temp, this)) {
+            assertThat(files).noneMatch(first::hasContent);
+            first.run(files.stream().map(file -> Map.entry(file, content)).toList());
+        }
+
+        try (ArtifactCopy next = new ArtifactCopy(to, temp, this)) {
+            assertThat(files).allMatch(next::hasContent);
+        }
     }
 
     @ParameterizedTest
@@ -187,7 +212,7 @@ class ArtifactCopyTest implements ArtifactCopy.Progress {
 
         pull(
                 ArtifactLayers.file("weights", PART, 0640)
-                        .copyOf(new Original(Optional.empty(), Optional.empty(), group)),
+                        .copyOf(new Original(Optional.empty(), Optional.empty(), group, Optional.empty())),
                 new Stored());
 
         assertThat((int) Files.getAttribute(to.resolve("weights"), "unix:mode") & 0777)
@@ -224,7 +249,7 @@ class ArtifactCopyTest implements ArtifactCopy.Progress {
         CountDownLatch both = new CountDownLatch(2);
         ArtifactSource.Content waiting = new Stored() {
             @Override
-            void afterVerification() {
+            void beforeCopy() {
                 both.countDown();
                 if (Uninterruptibles.awaitUninterruptibly(both, Duration.ofSeconds(30))) {
                     begun.incrementAndGet();

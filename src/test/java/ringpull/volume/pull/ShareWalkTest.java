@@ -9,6 +9,9 @@ import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -46,7 +49,8 @@ class ShareWalkTest {
                 share.resolve(top),
                 filter,
                 resolved,
-                folder -> folder.startsWith(share) ? Place.INSIDE : Place.OUTSIDE);
+                folder -> folder.startsWith(share) ? Place.INSIDE : Place.OUTSIDE,
+                Optional.empty());
     }
 
     @Test
@@ -68,7 +72,7 @@ class ShareWalkTest {
     }
 
     @Test
-    void onlyLinksWhoseFilesAreInNoShareStayLinks() throws Exception {
+    void linksOutOfTheTreeAreFollowedIfTheirFilesAreInAShare() throws Exception {
         shell("""
             mkdir p ../local ../farm; touch blob ../local/python; ln -s ../share/blob ../farm/back
             cd p; ln ../blob hard; ln -s ../blob soft; ln -s ../../farm ../../local ../../missing /bin/sh .
@@ -79,25 +83,19 @@ class ShareWalkTest {
 
         assertThat(tree.files()).extracting(ListedPath::name).containsExactly("farm/back", "hard", "soft");
         assertThat(tree.files().stream().map(ListedPath::identity).distinct()).hasSize(1);
-        assertThat(tree.links())
-                .isEqualTo(Map.of(
-                        "local",
-                        temp.resolve("local"),
-                        "python",
-                        temp.resolve("local/python"),
-                        "missing",
-                        temp.resolve("missing"),
-                        "chain",
-                        temp.resolve("missing"),
-                        "sh",
-                        Path.of("/bin/sh")));
+        assertThat(tree.others().describe())
+                .containsExactly(
+                        "chain=missing",
+                        "local=" + temp.resolve("local"),
+                        "missing=../../missing",
+                        "python=local/python",
+                        "sh=/bin/sh");
+        assertThat(tree.remarks()).hasSize(4).contains("chain stays a link to missing, which does not exist");
     }
 
     @ParameterizedTest
     @CsvSource({
-        "ln -s missing x, broken link",
-        "ln -s x x, broken link",
-        "ln -s .. x, bad/x",
+        "ln -s $PWD x, bad/x",
         "mkfifo x, not a regular file",
         "touch $(printf \"caf\\351\"), caf%E9 is not valid in the encoding"
     })
@@ -152,8 +150,49 @@ class ShareWalkTest {
 
     @Test
     void aLinkThatLeavesTheShareMayEndWithASlash() throws Exception {
-        shell("ln -s " + temp + "//scratch/ data");
+        shell("mkdir -p ../scratch/empty; ln -s " + temp + "//scratch/ data");
 
-        assertThat(walk("", PathFilter.ALL).run().links()).isEqualTo(Map.of("data", temp.resolve("scratch")));
+        assertThat(walk("", PathFilter.ALL).run().others().describe())
+                .containsExactly("data=" + temp.resolve("scratch"));
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "*, none, lib/a.bin lib/b.py lib64=lib run=lib64/b.py out/",
+        "*, *.bin, lib/b.py lib64=lib run=lib64/b.py out/",
+        "*.py, none, lib/b.py lib64=lib",
+        "run, none, run",
+        "lib64/, none, lib64/a.bin lib64/b.py",
+        "*, lib64/, lib/a.bin lib/b.py run out/",
+        "*, lib/b.py, lib/a.bin lib64/a.bin lib64/b.py run=lib64/b.py out/"
+    })
+    void aLinkStaysOnlyIfTheFilterSelectsItsTarget(String include, String exclude, String expected) throws Exception {
+        shell("mkdir lib out; touch lib/a.bin lib/b.py; ln -s lib lib64; ln -s lib64/b.py run");
+
+        assertThat(entries(walk("", new PathFilter(List.of(include), List.of(exclude)))))
+                .isEqualTo(expected);
+    }
+
+    @Test
+    void aLinkThatOnlySeemsToStayInTheTreeIsFollowed() throws Exception {
+        shell("mkdir p far; touch x p/x; ln -s ../x far/up; cd p; ln -s ../far .; ln -s far/../x odd; ln -s ../p/x"
+                + " back");
+
+        assertThat(entries(walk("p", PathFilter.ALL))).isEqualTo("back far/up odd x");
+    }
+
+    @Test
+    void theLocksAndRecordsOfAPulledFolderAreLeftOut() throws Exception {
+        shell("touch w; mkdir -p .ringpull-0123456789abcdef.state/copy-1 sub/.ringpull-0123456789abcdef.lock");
+
+        assertThat(entries(walk("", PathFilter.ALL))).isEqualTo("w sub/");
+    }
+
+    private static String entries(ShareWalk walk) throws IOException {
+        ShareWalk.Tree tree = walk.run();
+        return Stream.concat(
+                        tree.files().stream().map(ListedPath::name),
+                        tree.others().describe())
+                .collect(Collectors.joining(" "));
     }
 }

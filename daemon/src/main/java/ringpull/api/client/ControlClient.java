@@ -358,10 +358,12 @@ public final class ControlClient implements AutoCloseable {
         return status().getVersion().matches("0\\.[0-4]\\..*");
     }
 
-    /** Has the daemon verify a blob that this client may read. Empty if it cannot, or is of a release before 0.5.0. */
-    public Optional<LendReply> lend(Digest digest) {
-        LendRequest request =
-                LendRequest.newBuilder().setDigest(digest.toString()).build();
+    /** Borrows a blob that this client may read, with its ladder or else verified. Empty if the daemon cannot lend it, or is too old. */
+    public Optional<LendReply> lend(Digest digest, boolean wantsLadder) {
+        LendRequest request = LendRequest.newBuilder()
+                .setWantsLadder(wantsLadder)
+                .setDigest(digest.toString())
+                .build();
         try {
             return Optional.ofNullable(Iterators.getOnlyElement(
                     ControlGrpc.newBlockingStub(channel).lend(request)));

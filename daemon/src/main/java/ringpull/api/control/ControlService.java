@@ -352,7 +352,7 @@ final class ControlService extends ControlGrpc.ControlImplBase {
                 "too many reads are running: try again later",
                 () -> {
                     observer.onNext(sources.loans()
-                            .lend(granted.checkReadable(request.getDigest()).digest()));
+                            .lend(granted.checkReadable(request.getDigest()).digest(), request.getWantsLadder()));
                     observer.onCompleted();
                 });
     }

@@ -1,5 +1,6 @@
 package ringpull.api.control;
 
+import com.google.protobuf.ByteString;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
@@ -13,8 +14,6 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import ringpull.catalog.image.ImageFailed;
 import ringpull.core.blob.BlobFile;
-import ringpull.core.blob.ByteRange;
-import ringpull.core.blob.CheckedRead;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.FileVersion;
 import ringpull.core.blob.Reason;
@@ -26,12 +25,13 @@ import ringpull.host.os.Descriptor;
 import ringpull.host.os.FileStatus;
 import ringpull.host.os.UnixServer;
 import ringpull.host.os.UnixSocket;
-import ringpull.jobs.scrub.ReadGuard;
+import ringpull.jobs.scrub.Verified;
+import ringpull.jobs.scrub.Verifier;
 import ringpull.store.FileBlobStore;
 import ringpull.v1.LendReply;
 
 /**
- * Lets commands copy the store's files in the kernel. {@code Lend} verifies a file, and returns a ticket. An ordinary user, who cannot open
+ * Lets commands copy the store's files in the kernel. {@code Lend} returns a path and a ticket. An ordinary user, who cannot open
  * the store, exchanges that for a read-only descriptor on a socket beside the control socket. Thread-safe.
  */
 public final class FileLoans implements AutoCloseable {
@@ -45,16 +45,16 @@ public final class FileLoans implements AutoCloseable {
     private static final Duration TIMEOUT = Timeouts.STANDARD.of(Wait.FILE_LOAN);
 
     private final FileBlobStore store;
-    private final ReadGuard guard;
+    private final Verifier verifier;
     private final Map<String, Loan> tickets = Caches.map(TICKETS_MAX, TIMEOUT, System::nanoTime);
     private @Nullable Path socket;
     private @Nullable UnixServer server;
 
     private record Loan(Path file, FileVersion version) {}
 
-    public FileLoans(FileBlobStore store, ReadGuard guard) {
+    public FileLoans(FileBlobStore store, Verifier verifier) {
         this.store = store;
-        this.guard = guard;
+        this.verifier = verifier;
     }
 
     /** Opens the socket if the node admits ordinary users. This daemon must have bound the control socket. */
@@ -78,8 +78,8 @@ public final class FileLoans implements AutoCloseable {
         return this;
     }
 
-    /** Verifies a blob that the caller may read. A damaged one is downloaded again. */
-    LendReply lend(Digest blob) throws ImageFailed, InterruptedException {
+    /** Lends a blob that the caller may read. Without {@code wantsLadder} it is verified first, and a damaged one is downloaded again. */
+    LendReply lend(Digest blob, boolean wantsLadder) throws ImageFailed, InterruptedException {
         Path path = store.fileOf(blob).toAbsolutePath();
         try (BlobFile file = store.open(blob).orElseThrow(() -> new IOException("it is not stored"))) {
             FileVersion version = FileVersion.of(file);
@@ -87,29 +87,23 @@ public final class FileLoans implements AutoCloseable {
                     || !FileVersion.of(path).equals(version)) {
                 throw new IOException("the file is not the store's own");
             }
-            if (!store.isJustVerified(blob, version)) {
-                verify(file);
+            LendReply.Builder loan = LendReply.newBuilder();
+            if (wantsLadder) {
+                store.ladder(blob)
+                        .orElseThrow(() -> new IOException("it has no ladder"))
+                        .pages(0)
+                        .forEach(page -> loan.addLadderPages(ByteString.copyFrom(page)));
+            } else if (verifier.verify(blob, _ -> {}).outcome() != Verified.Outcome.SOUND) {
+                throw new IOException("it is damaged");
             }
             String ticket = UUID.randomUUID().toString();
             tickets.put(ticket, new Loan(path, version));
-            return LendReply.newBuilder()
-                    .setFile(path.toString())
+            return loan.setFile(path.toString())
                     .setVersion(version.text())
                     .setTicket(ticket)
                     .build();
         } catch (IOException e) {
             throw new ImageFailed(Reason.NOT_HELD, "cannot lend " + blob + ": " + e.getMessage());
-        }
-    }
-
-    private void verify(BlobFile file) throws IOException, InterruptedException {
-        if (store.ladder(file.digest()).isEmpty()) {
-            throw new IOException("it has no ladder"); // the guard would pass it unchecked
-        }
-        CheckedRead read = guard.open(file, Optional.empty());
-        if (!read.isIntact(new ByteRange(0, file.sizeBytes()))) {
-            read.repair();
-            throw new IOException("it is damaged");
         }
     }
 

@@ -64,8 +64,8 @@ final class UserCalls extends HandlerRegistry {
         FetchRequest id blob may_bypass_store more_digests
         FetchRequest.Blob repository digest
         ReadRequest digest
-        LendRequest digest
-        LendReply file version ticket
+        LendRequest digest wants_ladder
+        LendReply file version ticket ladder_pages
         ReadRangeRequest digest offset length
         ReadRangeReply data
         FindPointsRequest layer

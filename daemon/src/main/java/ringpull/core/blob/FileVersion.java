@@ -23,6 +23,9 @@ public record FileVersion(Object key, FileTime modified, FileTime changed) {
     /** How long the verification of an unchanged file is trusted. */
     public static final Duration TRUSTED = Duration.ofHours(1);
 
+    /** How long a download's own verification is trusted. It has seen the bytes on their way to the disk, and not what the disk returns. */
+    public static final Duration JUST_VERIFIED = Duration.ofMinutes(1);
+
     public static FileVersion of(Path file) throws IOException {
         Map<String, Object> all = Files.readAttributes(file, "unix:fileKey,lastModifiedTime,ctime");
         return new FileVersion(

@@ -39,6 +39,11 @@ public record PathFilter(List<String> include, List<String> exclude) {
         return (include.isEmpty() || matchesAny(include, path)) && !matchesAny(exclude, path);
     }
 
+    /** Whether a folder without entries is selected. */
+    public boolean selectsEmpty(String folder) {
+        return selects(folder + "/") && !matchesAny(exclude, folder);
+    }
+
     /** False if no path below this folder can be selected. */
     public boolean maySelectBelow(String folder) {
         String start = folder + "/";

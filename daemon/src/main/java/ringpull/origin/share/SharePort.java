@@ -13,6 +13,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import ringpull.core.files.WholeFile;
 import ringpull.core.text.Problem;
 import ringpull.host.os.Descriptor;
 import ringpull.host.os.UnixServer;
@@ -60,6 +61,11 @@ public final class SharePort implements AutoCloseable {
         return controlSocket.resolveSibling(controlSocket.getFileName() + ".share");
     }
 
+    /** The file with the path of each share. It outlasts the daemon, so that commands treat links alike without it. */
+    public static Path list(Path controlSocket) {
+        return controlSocket.resolveSibling(controlSocket.getFileName() + ".share-paths");
+    }
+
     /**
      * Listens if there is a share. A failure is reported as a problem, and the daemon runs without this socket.
      *
@@ -70,7 +76,7 @@ public final class SharePort implements AutoCloseable {
         SharePort port = new SharePort(beside(controlSocket), shares);
         shares.probe();
         try {
-            port.listen(hasUsers ? "rw-rw-rw-" : "rw-rw----");
+            port.listen(list(controlSocket), hasUsers ? "rw-rw-rw-" : "rw-rw----");
         } catch (IOException e) {
             port.problems = List.of(new Problem(
                     "share-socket",
@@ -79,9 +85,10 @@ public final class SharePort implements AutoCloseable {
         return port;
     }
 
-    private void listen(String mode) throws IOException {
+    private void listen(Path list, String mode) throws IOException {
         if (shares.isEmpty()) {
             Files.deleteIfExists(path); // left by a daemon that was killed
+            Files.deleteIfExists(list);
             return;
         }
         // A handler may hang in a file system, so the daemon's stop does not wait for it.
@@ -93,6 +100,10 @@ public final class SharePort implements AutoCloseable {
                 this::serve,
                 Duration.ZERO);
         Files.setPosixFilePermissions(path, PosixFilePermissions.fromString(mode));
+        WholeFile.write(
+                list,
+                String.join("\n", shares.paths()) + "\n",
+                next -> Files.setPosixFilePermissions(next, PosixFilePermissions.fromString(mode.replace('w', '-'))));
     }
 
     public List<Problem> problems() {

@@ -12,7 +12,6 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.stream.Collectors;
 import ringpull.core.blob.Digest;
 import ringpull.core.limits.Caches;
 import ringpull.core.limits.Timeouts;
@@ -65,6 +64,10 @@ public final class Shares {
                 .toList();
     }
 
+    List<String> paths() {
+        return shares.stream().map(share -> share.root.toString()).toList();
+    }
+
     List<Problem> pathProblems() {
         return shares.stream().flatMap(share -> share.pathProblem().stream()).toList();
     }
@@ -114,7 +117,7 @@ public final class Shares {
     }
 
     private String roots() {
-        return shares.stream().map(share -> share.root.toString()).collect(Collectors.joining(", "));
+        return String.join(", ", paths());
     }
 
     private String admit(Descriptor file, int uid, Share share, Path path, ShareMount mount) throws IOException {

@@ -158,7 +158,11 @@ public final class CsiVolumes {
             PullRequests requests = new PullRequests(
                     options, volume.filter(), () -> token(volume).orElse(""));
             MountSource source = MountSource.of(
-                            name, volume.sha256(), requests, buckets, new ShareLister(socket, _ -> {}))
+                            name,
+                            volume.sha256(),
+                            requests,
+                            buckets,
+                            new ShareLister(socket, Optional.empty(), _ -> {}))
                     .withPath(volume.path());
             size.expect(source.targets());
             AtomicReference<String> mounted = new AtomicReference<>("");

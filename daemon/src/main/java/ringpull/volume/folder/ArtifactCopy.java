@@ -3,7 +3,6 @@ package ringpull.volume.folder;
 import com.google.common.collect.Sets;
 import com.google.common.math.LongMath;
 import java.io.IOException;
-import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
@@ -25,7 +24,6 @@ import org.jspecify.annotations.Nullable;
 import ringpull.core.blob.Digest;
 import ringpull.core.files.FileProblem;
 import ringpull.core.manifest.ImagePart;
-import ringpull.host.os.Descriptor;
 import ringpull.volume.folder.ArtifactLayers.Entry;
 
 /**
@@ -41,7 +39,7 @@ public final class ArtifactCopy implements AutoCloseable {
     private final TargetFolder target;
     private final LayerWriter writer;
 
-    /** Empty if the record is outside the folder. */
+    /** Empty if there is none, or it belongs to the caller. */
     private final Optional<CopyRecord> ownRecord;
 
     private final Path store;
@@ -79,17 +77,22 @@ public final class ArtifactCopy implements AutoCloseable {
      * @param store the daemon's folder of blobs
      */
     public ArtifactCopy(Path folder, Path store, Progress progress) throws IOException {
-        this(folder, store, progress, Optional.empty());
+        this(folder, store, progress, Optional.empty(), true);
     }
 
-    /** @param record if empty, the folder has its own */
+    /** For one of several folders that share a record. */
     ArtifactCopy(Path folder, Path store, Progress progress, Optional<CopyRecord> record) throws IOException {
+        this(folder, store, progress, record, false);
+    }
+
+    private ArtifactCopy(Path folder, Path store, Progress progress, Optional<CopyRecord> record, boolean opensRecord)
+            throws IOException {
         try {
             target = TargetFolder.open(folder);
         } catch (IOException e) {
             throw FileProblem.writing(folder, e);
         }
-        ownRecord = record.isEmpty() ? Optional.of(new CopyRecord(target)) : Optional.empty();
+        ownRecord = opensRecord ? CopyRecord.open(target) : Optional.empty();
         writer = new LayerWriter(target, record.or(() -> ownRecord));
         this.store = store;
         this.progress = progress;
@@ -133,11 +136,6 @@ public final class ArtifactCopy implements AutoCloseable {
         return turn;
     }
 
-    /** Announces the names of the files that will be written. */
-    public void expect(List<String> names) {
-        ownRecord.ifPresent(record -> record.expect(names));
-    }
-
     /** Whether the disk has space to write large files in parallel. The store cannot evict a blob while it is being copied. */
     public boolean fitsInParallel(List<Entry> entries) {
         if (Files.exists(store) && !target.sharesFileSystem(store)) { // an ordinary user cannot see the store
@@ -156,7 +154,7 @@ public final class ArtifactCopy implements AutoCloseable {
         }
     }
 
-    /** Takes one turn for single files, before any is downloaded, if one is missing. It ends with {@link #unlock}. */
+    /** Locks the folder until {@link #unlock} if one of these files is missing. Call it before any is downloaded. */
     public void lockFor(List<String> names) throws IOException, InterruptedException {
         if (lacksAny(names)) {
             turnForAll = lock(String.join("\n", names));
@@ -210,40 +208,13 @@ public final class ArtifactCopy implements AutoCloseable {
         return Optional.of(written.layer().digest());
     }
 
-    /** Fails if a folder has something else in place of this symbolic link. */
-    public static void checkLink(Path folder, String name, Path to) throws IOException {
-        Path there = folder.resolve(name);
-        if (exists(folder, name)
-                && !(Files.isSymbolicLink(there)
-                        && Files.readSymbolicLink(there).equals(to))) {
-            throw new IOException(name + " " + PlacedLayer.State.DIFFERS);
-        }
-    }
-
-    /** Creates a symbolic link, unless an equal one exists. No file is ever written through a link. */
-    public void link(String name, Path to) throws IOException {
-        try {
-            RelativePath path = RelativePath.parse(name);
-            try (Descriptor folder = target.enter(path.folders())) {
-                Path there = folder.path().resolve(path.name());
-                try {
-                    Files.createSymbolicLink(there, to);
-                } catch (FileAlreadyExistsException e) {
-                    checkLink(target.path(), name, to);
-                }
-            }
-        } catch (IllegalArgumentException e) {
-            throw new IOException("the link " + name + " cannot be created: " + e.getMessage(), e);
-        }
-    }
-
     /**
      * Layers whose files exist already are compared with them, and not downloaded. If one differs, no file is added.
      *
      * @throws IOException if the files cannot fit on the target's file system
      */
     public List<PlacedLayer> run(List<Entry> entries, ArtifactSource source) throws IOException, InterruptedException {
-        expect(entries.stream().map(entry -> entry.layer().name()).toList());
+
         return inTurn(entries, () -> write(entries, source));
     }
 
@@ -462,6 +433,7 @@ public final class ArtifactCopy implements AutoCloseable {
         try {
             isClosed = true;
             unlock();
+            ownRecord.ifPresent(CopyRecord::close);
             target.close();
         } finally {
             use.writeLock().unlock();

@@ -32,6 +32,11 @@ public final class ArtifactLayers {
 
     /** A layer, and the repository that has it. */
     public record Entry(Source repository, ArtifactLayer layer) {
+        /** Of its file or its folder; may be empty. */
+        public String name() {
+            return layer.name();
+        }
+
         public Layer content() {
             return content(layer.part());
         }

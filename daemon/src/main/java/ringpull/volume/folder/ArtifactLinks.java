@@ -182,16 +182,15 @@ public final class ArtifactLinks implements AutoCloseable {
         }
     }
 
-    /** Adds symbolic links with these names and targets. Call it after the last file. */
-    public void addSymbolic(List<Map.Entry<String, Path>> links) throws IOException {
-        for (Map.Entry<String, Path> link : links) {
-            try {
-                RelativePath path = RelativePath.parse(link.getKey());
-                try (Descriptor folder = enter(path.parent())) {
-                    copySymbolicLink(link.getValue(), folder, path);
-                }
-            } catch (IllegalArgumentException e) {
-                throw new IOException(link.getKey() + ": " + e.getMessage(), e);
+    /** Call it after the last file. */
+    public void add(LinksAndFolders entries) throws IOException {
+        for (String name : entries.folders()) {
+            enter(LinksAndFolders.parse(name)).close();
+        }
+        for (Map.Entry<String, Path> link : entries.links()) {
+            RelativePath path = LinksAndFolders.parse(link.getKey());
+            try (Descriptor folder = enter(path.parent())) {
+                copySymbolicLink(link.getValue(), folder, path);
             }
         }
     }

@@ -44,10 +44,13 @@ public interface ArtifactSource {
             return stored().isPresent();
         }
 
-        /** Opens the store's file, if the daemon confirms that it is intact. The caller closes it. */
-        default Optional<VerifiedFile> verified() {
+        /** Opens the store's file, if the daemon lends it. The caller closes it. */
+        default Optional<LentFile> borrow() {
             return Optional.empty();
         }
+
+        /** Has the daemon verify its file, because the bytes seem to be wrong, and download it again if they are. */
+        default void repair() {}
 
         /** Whether another thread may read and close this while the source provides further layers. */
         default boolean isIndependent() {

@@ -43,7 +43,7 @@ public final class AtomicFolder implements AutoCloseable {
     private final TargetFolder versions;
 
     /** One for all versions, because they share files. */
-    private final CopyRecord record;
+    private final Optional<CopyRecord> record;
 
     private TargetFolder.@Nullable Turn turn;
     private String staged = "";
@@ -57,7 +57,7 @@ public final class AtomicFolder implements AutoCloseable {
         } catch (IOException e) {
             throw FileProblem.writing(directory.resolveSibling(""), e);
         }
-        record = new CopyRecord(versions);
+        record = CopyRecord.open(versions);
     }
 
     private static Path directory(Path link) {
@@ -126,8 +126,8 @@ public final class AtomicFolder implements AutoCloseable {
 
     /** Opens a folder from {@link #find}, to compare its files. The caller closes the result. */
     public ArtifactCopy open(Path version, Path store, ArtifactCopy.Progress progress) throws IOException {
-        record.load();
-        return new ArtifactCopy(version, store, progress, Optional.of(record));
+        record.ifPresent(CopyRecord::load);
+        return new ArtifactCopy(version, store, progress, record);
     }
 
     /**
@@ -154,7 +154,7 @@ public final class AtomicFolder implements AutoCloseable {
     public void lock(Runnable onWait) throws IOException, InterruptedException {
         if (turn == null) {
             turn = versions.lock("versions", onWait);
-            record.load();
+            record.ifPresent(CopyRecord::load);
         }
     }
 
@@ -186,8 +186,7 @@ public final class AtomicFolder implements AutoCloseable {
                 .max()
                 .orElse(0);
         staged = String.format(Locale.ROOT, "%09d-%s", last + 1, id.hex());
-        return new ArtifactCopy(directory.resolve(staged + PARTIAL), store, progress, Optional.of(record))
-                .reusing(sources);
+        return new ArtifactCopy(directory.resolve(staged + PARTIAL), store, progress, record).reusing(sources);
     }
 
     /**
@@ -279,11 +278,15 @@ public final class AtomicFolder implements AutoCloseable {
                         empty(below);
                     }
                 }
-                record.relink(entry, () -> Files.delete(entry));
+                delete(entry);
             }
         } catch (DirectoryIteratorException e) {
             throw new IOException(e.getMessage(), e);
         }
+    }
+
+    private void delete(Path path) throws IOException {
+        new FileDigests(record).relink(path, () -> Files.delete(path));
     }
 
     private void removeOld(Optional<String> previous, int keep) throws IOException {
@@ -319,7 +322,7 @@ public final class AtomicFolder implements AutoCloseable {
         for (Path path : tree(folder).reversed()) {
             try {
                 if (path.equals(folder) || listed.contains(line(folder, path))) {
-                    record.relink(path, () -> Files.delete(path));
+                    delete(path);
                 }
             } catch (DirectoryNotEmptyException e) {
                 TargetFolder.sync(path); // The user has added or changed a file, which stays.
@@ -365,6 +368,7 @@ public final class AtomicFolder implements AutoCloseable {
     @Override
     public void close() {
         unlock();
+        record.ifPresent(CopyRecord::close);
         versions.close();
     }
 }

@@ -1,20 +1,11 @@
 package ringpull.volume.folder;
 
 import java.io.IOException;
-import java.math.BigInteger;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
-import java.time.Instant;
-import java.util.HashSet;
-import java.util.LinkedHashMap;
-import java.util.List;
-import java.util.Locale;
-import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
-import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import ringpull.core.blob.Digest;
@@ -24,62 +15,46 @@ import ringpull.host.os.FileStatus;
 /**
  * Remembers which version of its source each file is a copy of, so that later pulls need not read it. A version is a digest, or a text from
  * the source's listing. An entry applies while the file keeps its inode, size, mtime and ctime. It gives no right to replace the file, and
- * losing it only costs a comparison. Thread-safe.
+ * losing it only costs a comparison. The record is a file in the user's {@link RecordDirectory}. Thread-safe.
  */
-final class CopyRecord {
-    /** An entry takes a disk block. Small files get one only beside larger files, and only while the record is short. */
-    private static final int SHORT_ENTRIES_MAX = 1_000;
+final class CopyRecord implements AutoCloseable {
+    /** The largest listing fits. */
+    private static final int ENTRIES_MAX = 300_000;
 
-    /** Entries of files that the user has removed stay until the record is this long. */
-    private static final int ENTRIES_MAX = 50_000;
-
-    private static final int OTHERS_READ = 04;
-    private static final Pattern ENTRY =
-            Pattern.compile("copy-([0-9a-f]{1,16})-([0-9.]+)-([0-9a-f]{64})-([0-9a-f]{64})");
-
-    private static final Pattern SAMPLE =
-            Pattern.compile("(?i)\\.(?:jpe?g|png|p[gp]m|bmp|tiff?|webp|gif|wav|flac|mp[34]|ogg|avi|mkv|webm)$");
+    /** The ctime, the digest, and the {@link #key}. */
+    private static final Pattern ENTRY = Pattern.compile("(\\S+) ([0-9a-f]{64}) ([0-9a-f]{32})");
 
     private final TargetFolder home;
-    private final RecordEntries saved;
-    private final boolean hasReliableCtime;
-    private final Map<Long, Copy> byInode = new LinkedHashMap<>();
+    private final RecordDirectory directory;
+    private final RecordFile entries;
 
-    /** The inodes of small files, while there is no larger one. */
-    private final Set<Long> unsaved = new HashSet<>();
-
-    private boolean isDataSet;
-
-    /**
-     * Other users can list the entries, and a digest may be the right to read a blob. So an entry is useless without the version.
-     *
-     * @param key a hash of the version and the file's identity
-     * @param masked the file's digest, combined with another such hash
-     */
-    private record Copy(long inode, String changed, String key, String masked) {
-        String name() {
-            return String.join("-", "copy", Long.toHexString(inode), changed, key, masked);
-        }
+    private CopyRecord(TargetFolder home, RecordDirectory directory) throws IOException {
+        this.home = home;
+        this.directory = directory;
+        entries = new RecordFile(directory.use(home.path()), ENTRIES_MAX);
+        entries.load();
     }
 
-    /** @param home the folder that has the record, and the files somewhere below it */
-    CopyRecord(TargetFolder home) {
-        this.home = home;
-        saved = new RecordEntries(home);
-        hasReliableCtime = home.hasReliableCtime();
-        load();
+    /** Opens the record of the files below a folder. Empty if their ctime is unreliable, or this user has no place for records. */
+    static Optional<CopyRecord> open(TargetFolder home) {
+        Bookkeeping.removeOldCopyRecord(home.path());
+        RecordDirectory directory = home.hasReliableCtime()
+                ? RecordDirectory.open(RecordDirectory.parents(System.getenv())).orElse(null)
+                : null;
+        if (directory == null) {
+            return Optional.empty();
+        }
+        try {
+            return Optional.of(new CopyRecord(home, directory));
+        } catch (IOException e) {
+            directory.close();
+            return Optional.empty();
+        }
     }
 
     /** Reads the entries that other commands have added. */
     synchronized void load() {
-        for (String name : saved.list().stream().sorted().toList()) { // the latest ctime comes last
-            Matcher parts = ENTRY.matcher(name);
-            if (parts.matches()) {
-                long inode = Long.parseUnsignedLong(parts.group(1), 16);
-                byInode.put(inode, new Copy(inode, parts.group(2), parts.group(3), parts.group(4)));
-                unsaved.remove(inode);
-            }
-        }
+        entries.load();
     }
 
     /** Opens the file, so it fails unless this user may read it. */
@@ -98,83 +73,35 @@ final class CopyRecord {
         return file.inode() + " " + file.sizeBytes() + " " + file.modified();
     }
 
-    private static String changed(FileStatus file) {
-        Instant ctime = file.changed();
-        return String.format(Locale.ROOT, "%d.%09d", ctime.getEpochSecond(), ctime.getNano());
+    /** Also covers the digest, so a damaged entry matches nothing. */
+    private static String key(FileStatus file, String version, String digits) {
+        return Digest.of((identity(file) + " " + digits + " " + version).getBytes(StandardCharsets.UTF_8))
+                .hex()
+                .substring(0, 32);
     }
 
-    private static String hash(String purpose, FileStatus file, String version) {
-        return Digest.of((purpose + " " + identity(file) + " " + version).getBytes(StandardCharsets.UTF_8))
-                .hex();
-    }
-
-    /** Is its own inverse. */
-    private static String mask(String hex, FileStatus file, String version) {
-        return String.format(
-                Locale.ROOT, "%064x", new BigInteger(hex, 16).xor(new BigInteger(hash("mask", file, version), 16)));
-    }
-
-    private Optional<Copy> valid(FileStatus file) {
-        return Optional.ofNullable(byInode.get(file.inode()))
-                .filter(copy -> copy.changed.equals(changed(file))
-                        && (unsaved.contains(copy.inode) || saved.isOwn(copy.name())));
+    private Optional<Matcher> valid(FileStatus file) {
+        return entries.get(file.inode())
+                .map(ENTRY::matcher)
+                .filter(entry ->
+                        entry.matches() && entry.group(1).equals(file.changed().toString()));
     }
 
     /** The digest of a file, if it is an unchanged copy of this version. */
     synchronized Optional<Digest> find(Path path, FileStatus file, String version) {
         return valid(file)
-                .filter(copy ->
-                        copy.key.equals(hash("key", file, version)) && hasReliableCtime && home.sharesFileSystem(path))
-                .map(copy -> Digest.parse("sha256:" + mask(copy.masked, file, version)));
-    }
-
-    /** Takes no more entries if nearly all these files are samples. Their loaders would take the record for a class, or for a sample. */
-    synchronized void expect(List<String> names) {
-        isDataSet |= 10 * names.stream().filter(SAMPLE.asPredicate()).count() > 9L * names.size();
-    }
-
-    /** Whether a file of this size may get an entry. */
-    synchronized boolean takes(long sizeBytes) {
-        return hasReliableCtime
-                && !isDataSet
-                && (sizeBytes > WriteQueue.FILE_BYTES_MAX || byInode.size() < SHORT_ENTRIES_MAX);
+                .filter(entry ->
+                        entry.group(3).equals(key(file, version, entry.group(2))) && home.sharesFileSystem(path))
+                .map(entry -> Digest.parse("sha256:" + entry.group(2)));
     }
 
     /** Records a file whose content is durable. */
     synchronized void add(FileStatus file, String version, Digest digest) {
-        // With an entry, other users could test guesses at a small secret.
-        if (takes(file.sizeBytes()) && (!isSmall(file) || (file.mode() & OTHERS_READ) != 0)) {
-            put(file, hash("key", file, version), mask(digest.hex(), file, version));
-        }
+        put(file, digest.hex(), key(file, version, digest.hex()));
     }
 
-    private static boolean isSmall(FileStatus file) {
-        return file.sizeBytes() <= WriteQueue.FILE_BYTES_MAX;
-    }
-
-    private void put(FileStatus file, String key, String masked) {
-        Copy copy = new Copy(file.inode(), changed(file), key, masked);
-        if (valid(file).equals(Optional.of(copy))) {
-            return;
-        }
-        forget(copy.inode);
-        if (byInode.size() >= ENTRIES_MAX) {
-            forget(byInode.keySet().iterator().next());
-        }
-        byInode.put(copy.inode, copy);
-        unsaved.add(copy.inode);
-        if (!isSmall(file) || byInode.size() > unsaved.size()) {
-            unsaved.forEach(inode ->
-                    saved.add(Objects.requireNonNull(byInode.get(inode)).name()));
-            unsaved.clear();
-        }
-    }
-
-    private void forget(long inode) {
-        Copy old = byInode.remove(inode);
-        if (old != null && !unsaved.remove(inode)) {
-            saved.remove(old.name());
-        }
+    private void put(FileStatus file, String digits, String key) {
+        entries.put(file.inode(), file.changed() + " " + digits + " " + key);
     }
 
     /** Adds or removes a name of a file. */
@@ -198,20 +125,29 @@ final class CopyRecord {
 
     private synchronized boolean isRecorded(Path path) throws IOException {
         return Files.isRegularFile(path, LinkOption.NOFOLLOW_LINKS)
-                && byInode.containsKey((Long) Files.getAttribute(path, "unix:ino", LinkOption.NOFOLLOW_LINKS))
+                && entries.get((long) Files.getAttribute(path, "unix:ino", LinkOption.NOFOLLOW_LINKS))
+                        .isPresent()
                 && Files.isReadable(path);
     }
 
     private synchronized void follow(Descriptor file, FileStatus before) {
-        Optional<Copy> copy = valid(before);
+        Optional<Matcher> entry = valid(before);
         try {
-            if (copy.isPresent() && (int) Files.getAttribute(file.path(), "unix:nlink") > 0) {
-                put(FileStatus.of(file), copy.get().key, copy.get().masked); // the key covers the size and the mtime
+            if (entry.isPresent() && (int) Files.getAttribute(file.path(), "unix:nlink") > 0) {
+                put(
+                        FileStatus.of(file),
+                        entry.get().group(2),
+                        entry.get().group(3)); // the key covers the size and the mtime
                 return;
             }
         } catch (IOException e) {
             // The file is gone.
         }
-        forget(before.inode());
+        entries.remove(before.inode());
+    }
+
+    @Override
+    public void close() {
+        directory.close();
     }
 }

@@ -5,6 +5,7 @@ import java.nio.file.AccessMode;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
+import java.nio.file.attribute.FileTime;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Map;
@@ -66,11 +67,11 @@ final class FileDigests {
 
     /** The status under which a file can be recorded after it has been read. Empty if a write at this moment might not change it. */
     Optional<FileStatus> beforeRead(Descriptor file) throws IOException {
-        if (!records(file.sizeBytes())) {
+        if (record.isEmpty()) {
             return Optional.empty();
         }
         return Optional.of(FileStatus.of(file))
-                .filter(status -> status.modified().isBefore(status.changed())
+                .filter(status -> !status.modified().equals(status.changed())
                         || status.changed().plus(TICK_MAX).isBefore(Instant.now()));
     }
 
@@ -92,8 +93,8 @@ final class FileDigests {
         }
     }
 
-    boolean records(long sizeBytes) {
-        return record.isPresent() && record.get().takes(sizeBytes);
+    boolean records() {
+        return record.isPresent();
     }
 
     /** Syncs a file that {@link #matches} a layer, because its writer may not have done so, and records it. */
@@ -105,9 +106,36 @@ final class FileDigests {
         }
     }
 
+    /** Gives an existing copy the mtime of its original, if this user may. Its entry follows. */
+    void adoptTime(Path file, ArtifactLayer layer, Digest digest) {
+        Instant wanted = layer.original().modified().orElse(null);
+        if (wanted == null) {
+            return;
+        }
+        try (Descriptor open = Descriptor.openItself(file)) {
+            FileStatus before = FileStatus.of(open);
+            if (before.modified().getEpochSecond() != wanted.getEpochSecond()) { // some file systems keep only seconds
+                boolean isRecorded = record.flatMap(copies -> copies.find(file, before, version(layer, digest)))
+                        .equals(Optional.of(digest));
+                boolean isUnchanged = FileStatus.of(open).equals(before);
+                Files.setLastModifiedTime(open.path(), FileTime.from(wanted));
+                FileStatus after = FileStatus.of(open);
+                if (isRecorded && isUnchanged && after.modified().getEpochSecond() == wanted.getEpochSecond()) {
+                    add(after, layer, digest);
+                }
+            }
+        } catch (IOException e) {
+            // It belongs to another user.
+        }
+    }
+
+    private static String version(ArtifactLayer layer, Digest digest) {
+        return layer.original().version().orElse(digest.toString());
+    }
+
     /** Records a durable file. */
     void add(FileStatus file, ArtifactLayer layer, Digest digest) {
-        record.ifPresent(copies -> copies.add(file, layer.original().version().orElse(digest.toString()), digest));
+        record.ifPresent(copies -> copies.add(file, version(layer, digest), digest));
     }
 
     /** See {@link CopyRecord#relink}. */

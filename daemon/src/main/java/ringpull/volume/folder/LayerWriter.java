@@ -8,6 +8,7 @@ import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
+import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -289,6 +290,7 @@ final class LayerWriter {
                 Optional<Digest> same = exists ? identify(layer, there, part) : reuse(layer, path, there);
                 if (same.isPresent()) {
                     digests.keep(there, layer);
+                    digests.adoptTime(there, layer, same.get());
                     return placed(layer, path, same.get(), State.SAME);
                 }
                 if (exists && !part.digest().equals(ImagePart.UNKNOWN_DIGEST)) {
@@ -337,6 +339,7 @@ final class LayerWriter {
             TargetFolder.sync(there);
             Digest digest = in.finish();
             status.ifPresent(file -> digests.add(file, layer, digest));
+            digests.adoptTime(there, layer, digest);
             return placed(layer, path, digest, State.SAME);
         }
     }
@@ -366,8 +369,9 @@ final class LayerWriter {
         try (NewFile file = NewFile.in(folder, layer.original().modeIn(folder, layer.mode()))) {
             Optional<State> byKernel = isPlain ? fromStore(file, content, part, progress) : Optional.empty();
             Digest digest = byKernel.isPresent() ? part.digest() : stream(file, content, layer, progress);
+            Optional<Instant> modified = layer.original().modified();
             Optional<FileStatus> complete =
-                    isPlain && digests.records(part.sizeBytes()) ? file.backdate() : Optional.empty();
+                    isPlain && (digests.records() || modified.isPresent()) ? file.backdate(modified) : Optional.empty();
             target.checkLock();
             naming.give(file, path.name());
             if (complete.isPresent()) {
@@ -379,17 +383,22 @@ final class LayerWriter {
         }
     }
 
-    /** Has the kernel clone or copy the store's file. The result is hashed unless the daemon has verified that file, and it is unchanged. */
+    /** Has the kernel clone or copy the store's file. The result is always verified, because the store's disk can return wrong bytes. */
     private static Optional<State> fromStore(NewFile file, Content content, ImagePart part, LongConsumer progress)
             throws IOException, InterruptedException {
-        try (VerifiedFile stored = file.takesKernelCopy() ? content.verified().orElse(null) : null) {
-            boolean isShared =
-                    stored == null ? content.stored().filter(file::share).isPresent() : file.share(stored.file());
-            boolean isFilled = isShared || (stored != null && file.copy(stored.file(), part.sizeBytes(), progress));
-            return isFilled && ((stored != null && stored.isIntact(part)) || isBlob(file.read(), part))
-                    ? Optional.of(isShared ? State.SHARED : State.COPIED)
-                    : Optional.empty();
+        try (LentFile lent = file.takesKernelCopy() ? content.borrow().orElse(null) : null) {
+            if (lent == null) {
+                return content.stored().filter(file::share).isPresent() && isBlob(file.read(), part)
+                        ? Optional.of(State.SHARED)
+                        : Optional.empty();
+            }
+            boolean isShared = file.share(lent.file());
+            if (isShared ? file.matches(lent, progress) : file.copy(lent, progress)) {
+                return Optional.of(isShared ? State.SHARED : State.COPIED);
+            }
         }
+        content.repair();
+        return Optional.empty();
     }
 
     private static Digest stream(NewFile file, Content content, ArtifactLayer layer, LongConsumer progress)
@@ -399,6 +408,9 @@ final class LayerWriter {
                 InputStream plain = isPlain ? in : Compression.decompress(in)) {
             file.write(plain, isPlain ? layer.part().sizeBytes() : NewFile.UNKNOWN_SIZE, progress);
             return in.finish();
+        } catch (DigestMismatch e) {
+            content.repair(); // for the next pull
+            throw e;
         }
     }
 

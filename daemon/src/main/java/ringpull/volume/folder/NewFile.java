@@ -14,6 +14,7 @@ import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.FileTime;
 import java.nio.file.attribute.PosixFilePermission;
 import java.nio.file.attribute.PosixFilePermissions;
+import java.time.Instant;
 import java.util.EnumSet;
 import java.util.Objects;
 import java.util.Optional;
@@ -114,34 +115,39 @@ public final class NewFile implements AutoCloseable {
         return unnamed != null;
     }
 
-    /** Has the kernel fill it from another file. Returns false after an I/O error, which {@link #write} then avoids or reports. */
-    boolean copy(Descriptor source, long sizeBytes, LongConsumer progress)
-            throws FreeSpace.Exhausted, InterruptedException {
+    /**
+     * Has the kernel fill it from a file of the store, and verifies each part of the copy while that is in the page cache. Returns false if a part is
+     * wrong, and after an I/O error, which {@link #write} then avoids or reports.
+     */
+    boolean copy(LentFile source, LongConsumer progress) throws FreeSpace.Exhausted, InterruptedException {
         Descriptor file = Objects.requireNonNull(unnamed);
+        long sizeBytes = source.blob().sizeBytes();
         boolean isAllocated = FreeSpace.allocate(folder, file, sizeBytes);
-        try {
-            new KernelCopy(source, file, sizeBytes, bytes -> {
-                        if (!isAllocated) {
-                            FreeSpace.check(folder, sizeBytes - bytes);
-                        }
-                        progress.accept(bytes);
-                    })
-                    .run();
-            return true;
-        } catch (IOException e) {
-            return false;
-        }
+        return new LadderPass(
+                        source, channel, part -> file.copy(source.file(), part.offset(), part.length()), bytes -> {
+                            if (!isAllocated) {
+                                FreeSpace.check(folder, sizeBytes - bytes);
+                            }
+                            progress.accept(bytes);
+                        })
+                .run();
+    }
+
+    /** Verifies it after {@link #share}. */
+    boolean matches(LentFile source, LongConsumer progress) throws InterruptedException {
+        return new LadderPass(source, channel, _ -> {}, progress::accept).run();
     }
 
     /**
-     * Sets its mtime back by the smallest step, so that even a write in the same tick of the clock changes it. Returns its status, or
-     * nothing if the file system refuses.
+     * Sets its mtime to the original's, or else back by the smallest step, so that even a write in the same tick of the clock changes it.
+     * Returns its status, or nothing if the file system refuses.
      */
-    Optional<FileStatus> backdate() {
+    Optional<FileStatus> backdate(Optional<Instant> original) {
         try {
             Files.setLastModifiedTime(
                     path,
-                    FileTime.from(Files.getLastModifiedTime(path).toInstant().minusNanos(1)));
+                    FileTime.from(original.orElse(
+                            Files.getLastModifiedTime(path).toInstant().minusNanos(1))));
             return Optional.of(unnamed == null ? CopyRecord.status(path) : FileStatus.of(unnamed));
         } catch (IOException e) {
             return Optional.empty();

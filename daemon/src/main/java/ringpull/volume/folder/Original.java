@@ -3,6 +3,7 @@ package ringpull.volume.folder;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Instant;
 import java.util.Optional;
 import java.util.OptionalInt;
 import ringpull.host.os.Descriptor;
@@ -13,15 +14,18 @@ import ringpull.host.os.Descriptor;
  * @param version changes with the content; empty if the source has no reliable one
  * @param identity equal for all names of one file, within one command
  * @param group if present, the group's permissions of the copy apply only if it gets this group
+ * @param modified the mtime for the copy
  */
-public record Original(Optional<String> version, Optional<String> identity, OptionalInt group) {
-    public static final Original UNLISTED = new Original(Optional.empty(), Optional.empty(), OptionalInt.empty());
+public record Original(
+        Optional<String> version, Optional<String> identity, OptionalInt group, Optional<Instant> modified) {
+    public static final Original UNLISTED =
+            new Original(Optional.empty(), Optional.empty(), OptionalInt.empty(), Optional.empty());
 
     private static final int GROUP_BITS = 070;
     private static final int INHERITS_GROUP = 02000;
 
     public Original withVersion(Optional<String> other) {
-        return new Original(other, identity, group);
+        return new Original(other, identity, group, modified);
     }
 
     /** The permissions for a new copy in a folder. With an ACL, those of the group would also apply to the users that it names. */

@@ -124,7 +124,7 @@ public final class Mounter implements AutoCloseable {
                 for (ArtifactLayers.Entry entry : downloaded.entries()) {
                     links.add(entry);
                 }
-                links.addSymbolic(source.listing().links());
+                links.add(source.listing().others());
                 Optional<UserPrincipal> reader =
                         readers.user.filter(_ -> !readers.ifPrivate || blobs.hasPrivate() || source.hasSignedUrls());
                 ready.run();

@@ -83,7 +83,7 @@ public final class AtomicWriter extends FolderWriter {
             }
             copy = link().stage(id, pull.layers().store(), progress);
         }
-        List<PlacedLayer> placed = pull.writeTo(copy);
+        List<PlacedLayer> placed = pull.writeTo(copy, pull.entries());
         if (isComplete(placed)) {
             copied(1);
         }
@@ -101,7 +101,7 @@ public final class AtomicWriter extends FolderWriter {
             link().unlock(); // The ranks that did not write verify at the same time.
             try (ArtifactCopy existing =
                     link().open(current.get(), pull.layers().store(), progress)) {
-                List<PlacedLayer> placed = pull.writeTo(existing);
+                List<PlacedLayer> placed = pull.writeTo(existing, pull.entries());
                 if (isComplete(placed)) {
                     existing.sync();
                     return Optional.of(placed);
@@ -126,7 +126,7 @@ public final class AtomicWriter extends FolderWriter {
     private Digest idOfNames() {
         return Digest.of(Stream.concat(
                         all.targets().stream().map(PullTarget::name),
-                        all.links().stream().map(Object::toString))
+                        all.others().describe())
                 .toList()
                 .toString()
                 .getBytes(StandardCharsets.UTF_8));

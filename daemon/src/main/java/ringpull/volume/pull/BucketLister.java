@@ -8,8 +8,8 @@ import ringpull.api.client.CommandFailed;
 import ringpull.api.client.ExitCode;
 import ringpull.core.blob.Reference;
 import ringpull.core.files.PathFilter;
-import ringpull.origin.bucket.BucketSession;
 import ringpull.origin.bucket.BucketFiles;
+import ringpull.origin.bucket.BucketSession;
 
 /** Lists the names of buckets. Its sessions have the credentials, and sign the URLs of the targets until it is closed. */
 public final class BucketLister implements AutoCloseable {

@@ -48,8 +48,12 @@ record FolderPull(
         return Digest.of(text.toString().getBytes(StandardCharsets.UTF_8));
     }
 
-    List<PlacedLayer> writeTo(ArtifactCopy copy) throws IOException, InterruptedException {
-        List<ArtifactLayers.Entry> entries = report.entries(target.file(), layers);
+    List<ArtifactLayers.Entry> entries() throws IOException, InterruptedException {
+        return report.entries(target.file(), layers);
+    }
+
+    List<PlacedLayer> writeTo(ArtifactCopy copy, List<ArtifactLayers.Entry> entries)
+            throws IOException, InterruptedException {
         if (!report.isSingleFile()) {
             return copy.run(entries, layers);
         }

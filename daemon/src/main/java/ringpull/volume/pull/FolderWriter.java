@@ -180,11 +180,9 @@ public abstract sealed class FolderWriter implements AutoCloseable permits Atomi
                 && placed.stream().noneMatch(layer -> layer.state().isFailure());
     }
 
-    /** Adds the links, and makes the listed files durable. One sync serves all of them. */
+    /** Adds the links and the empty folders, and makes the listed files durable. One sync serves all of them. */
     final void finish(ArtifactCopy copy) throws IOException {
-        for (Map.Entry<String, Path> link : all.links()) {
-            copy.link(link.getKey(), link.getValue());
-        }
+        all.others().addTo(copy);
         copy.unlock();
         copy.sync();
     }

@@ -9,15 +9,18 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import ringpull.api.client.CommandFailed;
 import ringpull.api.client.ControlClient;
 import ringpull.api.client.ExitCode;
 import ringpull.core.blob.Digest;
+import ringpull.core.files.PathFilter;
 import ringpull.core.manifest.ImagePart;
 import ringpull.v1.WrittenFiles;
 import ringpull.v1.WrittenRequest;
 import ringpull.volume.folder.ArtifactCopy;
+import ringpull.volume.folder.ArtifactLayers;
 import ringpull.volume.folder.AtomicFolder;
 import ringpull.volume.folder.FolderRecord;
 import ringpull.volume.folder.FolderUpdate;
@@ -25,11 +28,13 @@ import ringpull.volume.folder.PlacedLayer;
 
 /** Writes into the folder itself. Only a published name replaces files. */
 public final class InPlaceWriter extends FolderWriter {
+    private final OldWeights oldWeights;
     private @Nullable ArtifactCopy copy;
     private volatile boolean isMixed;
 
-    public InPlaceWriter(Path folder, Listing all, ArtifactCopy.Progress progress) {
+    public InPlaceWriter(Path folder, Listing all, ArtifactCopy.Progress progress, PathFilter filter) {
         super(folder, all, progress);
+        oldWeights = new OldWeights(folder, filter, progress::note);
     }
 
     @Override
@@ -38,9 +43,10 @@ public final class InPlaceWriter extends FolderWriter {
             throw new CommandFailed(ExitCode.WRONG_USAGE, folder + " was written with --atomic: add that option");
         }
         try {
-            for (Map.Entry<String, Path> link : all.links()) {
-                ArtifactCopy.checkLink(folder, link.getKey(), link.getValue());
-            }
+            all.others().check(folder);
+            oldWeights.check(Stream.concat(
+                            names().stream(), all.others().links().stream().map(Map.Entry::getKey))
+                    .toList());
         } catch (IOException e) {
             throw failed(e);
         }
@@ -70,7 +76,6 @@ public final class InPlaceWriter extends FolderWriter {
     private ArtifactCopy open(Path store) throws IOException {
         if (copy == null) {
             copy = new ArtifactCopy(folder, store, progress);
-            copy.expect(names());
         }
         return copy;
     }
@@ -99,7 +104,9 @@ public final class InPlaceWriter extends FolderWriter {
             }
             return updated;
         }
-        List<PlacedLayer> placed = pull.writeTo(into);
+        List<ArtifactLayers.Entry> entries = pull.entries();
+        oldWeights.check(Lists.transform(entries, ArtifactLayers.Entry::name));
+        List<PlacedLayer> placed = pull.writeTo(into, entries);
         if (pull.target().listed().isEmpty()) {
             into.sync();
         }

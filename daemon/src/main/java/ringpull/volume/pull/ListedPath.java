@@ -72,7 +72,8 @@ record ListedPath(
         return new Original(
                 Optional.of("share " + version()).filter(_ -> consistency != Consistency.NO_CTIME),
                 Optional.of(file + " " + readers),
-                readers instanceof Readers.Group(int gid) ? OptionalInt.of(gid) : OptionalInt.empty());
+                readers instanceof Readers.Group(int gid) ? OptionalInt.of(gid) : OptionalInt.empty(),
+                Optional.of(status.modified()));
     }
 
     @Override

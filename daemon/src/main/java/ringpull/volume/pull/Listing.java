@@ -1,22 +1,20 @@
 package ringpull.volume.pull;
 
-import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import ringpull.api.client.CommandFailed;
 import ringpull.core.blob.Reference;
 import ringpull.core.files.PathFilter;
+import ringpull.volume.folder.LinksAndFolders;
 
 /**
  * One version of a name from any source.
  *
  * @param targets the files of a bucket or a share, each in its listed version, or else one name that the daemon resolves
- * @param links the absolute targets of the symbolic links that leave the shares, by name. No file is listed below such a name
  */
-public record Listing(String name, List<PullTarget> targets, List<Map.Entry<String, Path>> links, ListingCheck check) {
+public record Listing(String name, List<PullTarget> targets, LinksAndFolders others, ListingCheck check) {
     Listing(String name, List<PullTarget> targets, ListingCheck check) {
-        this(name, targets, List.of(), check);
+        this(name, targets, LinksAndFolders.NONE, check);
     }
 
     /** See {@link PullTarget#of(String, boolean)} for {@code wantsFile}. */
@@ -40,10 +38,7 @@ public record Listing(String name, List<PullTarget> targets, List<Map.Entry<Stri
         return new Listing(
                 "",
                 targets,
-                listings.stream()
-                        .flatMap(listing -> listing.links.stream())
-                        .sorted(Map.Entry.comparingByKey())
-                        .toList(),
+                listings.stream().map(Listing::others).reduce(LinksAndFolders.NONE, LinksAndFolders::and),
                 () -> {
                     while (!unchecked.isEmpty()) {
                         unchecked.removeLast().check.run();

@@ -6,8 +6,8 @@ import java.util.Optional;
 import ringpull.api.client.CommandFailed;
 import ringpull.api.client.ControlClient;
 import ringpull.core.blob.Digest;
-import ringpull.origin.bucket.BucketObject;
 import ringpull.origin.bucket.BucketFiles;
+import ringpull.origin.bucket.BucketObject;
 import ringpull.v1.ListObjectsRequest;
 import ringpull.v1.PinRequest;
 

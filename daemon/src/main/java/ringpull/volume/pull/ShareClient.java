@@ -34,7 +34,7 @@ final class ShareClient implements AutoCloseable {
         }
     }
 
-    /** Whether a share has a path. That is unknown without shares, without a daemon, and with release 0.4.0. */
+    /** Whether a share has a path. That is unknown without shares, with release 0.4.0, and if a stopped daemon has left no list. */
     enum Place {
         INSIDE,
         OUTSIDE,
@@ -52,6 +52,14 @@ final class ShareClient implements AutoCloseable {
                     default -> Place.UNKNOWN;
                 };
             }
+        } catch (IOException e) {
+            return locateInList(SharePort.list(controlSocket), path);
+        }
+    }
+
+    private static Place locateInList(Path list, Path path) {
+        try {
+            return Files.readAllLines(list).stream().anyMatch(path::startsWith) ? Place.INSIDE : Place.OUTSIDE;
         } catch (IOException e) {
             return Place.UNKNOWN;
         }

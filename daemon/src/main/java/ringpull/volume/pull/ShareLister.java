@@ -8,6 +8,7 @@ import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import ringpull.api.client.CommandFailed;
@@ -31,11 +32,16 @@ public final class ShareLister {
     private static final int SMALL_FILES_MAX = 1000;
 
     private final Path controlSocket;
+    private final Optional<Path> copy;
     private final Consumer<String> notes;
     private final Map<Path, Path> folderLinks = new HashMap<>();
 
-    /** The notes are for the user, and may come from another thread. */
-    public ShareLister(Path controlSocket, Consumer<String> notes) {
+    /**
+     * @param copy the folder that receives the files in place
+     * @param notes are for the user, and may come from another thread
+     */
+    public ShareLister(Path controlSocket, Optional<Path> copy, Consumer<String> notes) {
+        this.copy = copy;
         this.controlSocket = controlSocket;
         this.notes = notes;
     }
@@ -50,9 +56,9 @@ public final class ShareLister {
         }
         Map<Path, ShareClient.Place> places = new HashMap<>();
         ShareWalk walk =
-                new ShareWalk(top, filter, folderLinks, folder -> places.computeIfAbsent(folder, this::locate));
+                new ShareWalk(top, filter, folderLinks, folder -> places.computeIfAbsent(folder, this::locate), copy);
         ShareWalk.Tree tree = run(walk, top);
-        report(tree.links());
+        report(tree.remarks());
         if (tree.files().isEmpty()) {
             throw new CommandFailed(
                     ExitCode.NOT_FOUND,
@@ -60,10 +66,7 @@ public final class ShareLister {
         }
         // Each file is checked only until the end of its own read.
         return new Listing(
-                name.text(),
-                tree.files().stream().map(PullTarget::of).toList(),
-                List.copyOf(tree.links().entrySet()),
-                () -> {
+                name.text(), tree.files().stream().map(PullTarget::of).toList(), tree.others(), () -> {
                     if (!run(walk, top).equals(tree)) {
                         throw new CommandFailed(
                                 ExitCode.FAILED,
@@ -93,13 +96,10 @@ public final class ShareLister {
         }
     }
 
-    private void report(Map<String, Path> links) {
-        links.entrySet().stream()
-                .limit(REPORTED_LINKS_MAX)
-                .forEach(link ->
-                        notes.accept(link.getKey() + " stays a link to " + link.getValue() + ", which is in no share"));
+    private void report(List<String> links) {
+        links.stream().limit(REPORTED_LINKS_MAX).forEach(notes);
         if (links.size() > REPORTED_LINKS_MAX) {
-            notes.accept("further links that leave the shares: " + (links.size() - REPORTED_LINKS_MAX));
+            notes.accept("further links that dangle or leave the shares: " + (links.size() - REPORTED_LINKS_MAX));
         }
     }
 

@@ -12,31 +12,30 @@ import java.nio.file.Path;
 import java.nio.file.attribute.BasicFileAttributes;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
-import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Function;
-import java.util.stream.Collectors;
 import ringpull.core.files.PathFilter;
 import ringpull.host.os.Consistency;
 import ringpull.host.os.Descriptor;
 import ringpull.host.os.FileStatus;
 import ringpull.host.os.Readers;
+import ringpull.volume.folder.Bookkeeping;
+import ringpull.volume.folder.LinksAndFolders;
 import ringpull.volume.pull.ShareClient.Place;
 
 /**
- * Lists one {@code file://} name, with the rights of this process. It follows symbolic links unless they leave the shares. The name and
- * links to folders are resolved once, so a second run lists the same folders after {@code latest} has moved. Used by one thread.
+ * Lists one {@code file://} name, with the rights of this process. A symbolic link stays a link if it works in the copy, dangles,
+ * or leaves the shares, and is otherwise followed. The name and links to folders are resolved once, so a second run lists the same folders after {@code latest} has moved. Used by one thread.
  */
 final class ShareWalk {
     private static final int FILES_MAX = 250_000;
-
-    /** The kernel's limit for the links in one path. */
-    private static final int HOPS_MAX = 40;
 
     /** Counts the entries visited. Any thread may read it. */
     final AtomicLong steps = new AtomicLong();
@@ -46,9 +45,16 @@ final class ShareWalk {
     private final Function<Path, Place> places;
     private final Consistency.Finder mounts = new Consistency.Finder();
     private final Map<Path, Path> resolved;
+    private final Optional<Path> copy;
 
-    /** The selected files, and the targets of the links that leave the shares, by name. */
-    record Tree(List<ListedPath> files, Map<String, Path> links) {}
+    /** The targets of the links to folders that stay links, by name. */
+    private final Map<String, Path> keptLinks = new HashMap<>();
+
+    /** @param remarks describe the links that may not work in the copy */
+    record Tree(List<ListedPath> files, LinksAndFolders others, List<String> remarks) {}
+
+    /** @param remark empty for a link within the tree */
+    private record Link(String name, Path target, String remark) {}
 
     /**
      * How the walk has reached an entry.
@@ -61,24 +67,36 @@ final class ShareWalk {
     /**
      * @param resolved where links have led, for all walks of a command
      * @param places locates a real folder
+     * @param copy a folder that may have an earlier copy. Its links keep their form, so that it can be compared
      */
-    ShareWalk(Path top, PathFilter filter, Map<Path, Path> resolved, Function<Path, Place> places) {
+    ShareWalk(
+            Path top, PathFilter filter, Map<Path, Path> resolved, Function<Path, Place> places, Optional<Path> copy) {
         this.top = top;
         this.filter = filter;
         this.resolved = resolved;
         this.places = places;
+        this.copy = copy;
     }
 
     Tree run() throws IOException {
         Path real = destination(top, new AtomicInteger());
         resolved.put(top, real);
-        Run run = new Run();
+        Run run = new Run(new InnerLinks(real, filter));
         run.visit(real, new Way(top, new Readers.All(), false));
         return new Tree(
                 run.files.stream()
                         .sorted(Comparator.comparing(ListedPath::name))
                         .toList(),
-                new TreeMap<>(run.links.stream().collect(Collectors.toMap(Map.Entry::getKey, Map.Entry::getValue))));
+                new LinksAndFolders(
+                        run.links.stream()
+                                .map(link -> Map.entry(link.name, link.target))
+                                .toList(),
+                        run.emptyFolders),
+                run.links.stream()
+                        .map(Link::remark)
+                        .filter(remark -> !remark.isEmpty())
+                        .sorted()
+                        .toList());
     }
 
     private String name(Way way) {
@@ -97,10 +115,10 @@ final class ShareWalk {
         Path last = destination(parent, hops).resolve(path.getFileName());
         Path real = resolved.get(last);
         if (real == null) {
-            real = Files.isSymbolicLink(last) && hops.incrementAndGet() <= HOPS_MAX
+            real = Files.isSymbolicLink(last) && hops.incrementAndGet() <= InnerLinks.HOPS_MAX
                     ? destination(target(last), hops)
                     : last;
-            if (hops.get() <= HOPS_MAX && Files.isDirectory(real)) {
+            if (hops.get() <= InnerLinks.HOPS_MAX && Files.isDirectory(real)) {
                 real = real.toRealPath();
                 resolved.put(last, real);
             }
@@ -132,10 +150,16 @@ final class ShareWalk {
 
     private final class Run {
         private final List<ListedPath> files = new ArrayList<>();
-        private final List<Map.Entry<String, Path>> links = new ArrayList<>();
+        private final List<Link> links = new ArrayList<>();
+        private final List<String> emptyFolders = new ArrayList<>();
+        private final InnerLinks inner;
         private final Set<Path> entered = new HashSet<>();
         private final Readers.Finder rights =
                 new Readers.Finder(mounts, folder -> places.apply(folder) == Place.INSIDE);
+
+        Run(InnerLinks inner) {
+            this.inner = inner;
+        }
 
         /** Only the last name of the path may be a link. */
         private void visit(Path path, Way way) throws IOException {
@@ -167,8 +191,16 @@ final class ShareWalk {
             }
             try (DirectoryStream<Path> entries = Files.newDirectoryStream(folder)) {
                 Readers readers = way.readers.and(rights.ofFolder(folder));
+                boolean isEmpty = true;
                 for (Path entry : entries) {
-                    visit(entry, new Way(way.typed.resolve(entry.getFileName()), readers, way.hasLeft));
+                    if (!Bookkeeping.isName(entry.getFileName().toString())) {
+                        isEmpty = false;
+                        visit(entry, new Way(way.typed.resolve(entry.getFileName()), readers, way.hasLeft));
+                    }
+                }
+                if (isEmpty && !way.typed.equals(top) && filter.selectsEmpty(name(way))) {
+                    checkAddable(folder, way);
+                    emptyFolders.add(name(way));
                 }
             } catch (DirectoryIteratorException e) {
                 throw e.getCause();
@@ -178,21 +210,74 @@ final class ShareWalk {
         }
 
         private void visitLink(Path link, Way way, boolean isSelected, boolean mayEnter) throws IOException {
+            Path kept = keptLinks.get(name(way));
+            if (kept != null) {
+                links.add(new Link(name(way), kept, ""));
+                return;
+            }
             Path real = destination(link, new AtomicInteger());
             boolean isFolder = Files.isDirectory(real);
             if (isFolder ? !mayEnter : !isSelected) {
                 return;
             }
-            boolean leaves = places.apply(isFolder ? real : real.resolveSibling("")) == Place.OUTSIDE;
-            Way further = new Way(way.typed, way.readers, leaves);
-            if (!leaves || way.hasLeft) {
-                follow(real, further);
-            } else if (!tryFollow(real, further)) {
-                Path text = Files.readSymbolicLink(link);
-                Path target = text.isAbsolute() ? target(link) : real; // a relative one would not work in the copy
-                checkAddable(target, way);
-                links.add(Map.entry(name(way), target));
+            Path text = Files.readSymbolicLink(link);
+            Path absolute = text.isAbsolute() ? target(link) : real;
+            // Release 0.5.0 followed every link, or made it absolute.
+            Optional<Path> existing = copy.map(folder -> folder.resolve(top.relativize(way.typed)))
+                    .filter(there -> Files.exists(there, LinkOption.NOFOLLOW_LINKS));
+            boolean wasFollowed =
+                    existing.filter(there -> !Files.isSymbolicLink(there)).isPresent();
+            boolean wasAbsolute = existing.isPresent()
+                    && !wasFollowed
+                    && Files.readSymbolicLink(existing.get()).equals(absolute);
+            if (way.hasLeft || way.typed.equals(top)) {
+                follow(real, new Way(way.typed, way.readers, leavesShares(real, wasFollowed)));
+            } else if (dangles(real)) {
+                addLink(way, wasAbsolute ? absolute : text, "which does not exist");
+            } else if (!wasFollowed && !wasAbsolute && inner.worksInCopy(Path.of(name(way)))) {
+                addLink(way, text, "");
+                if (isFolder) {
+                    keptLinks.put(name(way), text);
+                }
+            } else if (!leavesShares(real, wasFollowed)) {
+                if (wasAbsolute) {
+                    addLink(way, absolute, "as it is in the folder");
+                } else {
+                    follow(real, way);
+                }
+            } else if (!tryFollow(real, new Way(way.typed, way.readers, true))) {
+                checkEncoding(absolute);
+                addLink(way, absolute, "which is in no share");
             }
+        }
+
+        private static boolean dangles(Path real) {
+            Path parent = real.getParent();
+            return Files.notExists(real)
+                    || Files.isSymbolicLink(real)
+                    || (parent != null && !Files.exists(real) && (Files.isRegularFile(parent) || dangles(parent)));
+        }
+
+        /** If the shares are unknown, they are taken to be the tree's file system, below the same top-level folder. */
+        private boolean leavesShares(Path real, boolean wasFollowed) throws IOException {
+            Path folder = Files.isDirectory(real) ? real : real.resolveSibling("");
+            return switch (places.apply(folder)) {
+                case INSIDE -> false;
+                case OUTSIDE -> true;
+                case UNKNOWN ->
+                    !wasFollowed
+                            && !(inner.top().getNameCount() > 0
+                                    && folder.startsWith("/" + inner.top().getName(0))
+                                    && Files.exists(folder)
+                                    && Files.getAttribute(folder, "unix:dev")
+                                            .equals(Files.getAttribute(inner.top(), "unix:dev")));
+            };
+        }
+
+        private void addLink(Way way, Path target, String why) throws IOException {
+            checkAddable(way.typed, way);
+            links.add(new Link(
+                    name(way), target, why.isEmpty() ? "" : name(way) + " stays a link to " + target + ", " + why));
         }
 
         private void follow(Path real, Way way) throws IOException {
@@ -206,20 +291,24 @@ final class ShareWalk {
         private boolean tryFollow(Path real, Way way) {
             int filesBefore = files.size();
             int linksBefore = links.size();
+            int foldersBefore = emptyFolders.size();
             try {
                 follow(real, way);
-                return files.size() > filesBefore || links.size() > linksBefore || !filter.selects(name(way));
+                if (files.size() > filesBefore || links.size() > linksBefore || !filter.selects(name(way))) {
+                    return true;
+                }
             } catch (IOException e) {
                 files.subList(filesBefore, files.size()).clear();
                 links.subList(linksBefore, links.size()).clear();
-                return false;
             }
+            emptyFolders.subList(foldersBefore, emptyFolders.size()).clear();
+            return false;
         }
 
         private void checkAddable(Path real, Way way) throws IOException {
             checkEncoding(way.typed);
             checkEncoding(real);
-            if (files.size() + links.size() == FILES_MAX) {
+            if (files.size() + links.size() == FILES_MAX || emptyFolders.size() == FILES_MAX) {
                 throw new IOException(top + " has more than " + FILES_MAX + " files: select some with --include");
             }
         }

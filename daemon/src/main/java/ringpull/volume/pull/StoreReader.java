@@ -1,5 +1,6 @@
 package ringpull.volume.pull;
 
+import com.google.protobuf.ByteString;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -10,9 +11,12 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
+import ringpull.api.client.CommandFailed;
 import ringpull.api.client.ControlClient;
+import ringpull.api.client.PullStream;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.DigestMismatch;
+import ringpull.core.blob.Ladder;
 import ringpull.core.blob.Source;
 import ringpull.core.blob.Verification;
 import ringpull.core.config.Config;
@@ -24,7 +28,7 @@ import ringpull.host.os.Descriptor;
 import ringpull.host.os.UnixSocket;
 import ringpull.v1.LendReply;
 import ringpull.volume.folder.ArtifactSource;
-import ringpull.volume.folder.VerifiedFile;
+import ringpull.volume.folder.LentFile;
 
 /**
  * Reads the blobs that the store has pinned for a command, in the cheapest way that is open to its user: from the file, from a
@@ -80,17 +84,33 @@ public final class StoreReader implements AutoCloseable {
             }
 
             @Override
-            public Optional<VerifiedFile> verified() {
-                if (blob.sizeBytes() <= DIRECT_BYTES_MAX) {
-                    return Optional.empty();
+            public Optional<LentFile> borrow() {
+                return blob.sizeBytes() <= DIRECT_BYTES_MAX
+                        ? Optional.empty()
+                        : daemon.lend(blob.digest(), true)
+                                .flatMap(loan -> ladder(loan, blob)
+                                        .flatMap(ladder ->
+                                                descriptor(loan).map(open -> new LentFile(open, blob, ladder))));
+            }
+
+            @Override
+            public void repair() {
+                if (daemon.lend(blob.digest(), false).isEmpty()) {
+                    try (PullStream call =
+                            daemon.fetch(DaemonLayers.request(layer).build(), _ -> {})) {
+                        call.checkArrived();
+                    } catch (CommandFailed e) {
+                        // The file of a URL or a share needs a new pull, which the next read asks for.
+                    }
                 }
-                return daemon.lend(blob.digest())
-                        .flatMap(loan -> borrow(loan).map(open -> new VerifiedFile(open, loan.getVersion())));
             }
 
             @Override
             public InputStream open() throws IOException, InterruptedException {
                 Optional<byte[]> small = readSmall(file, blob);
+                if (small.isEmpty() && blob.sizeBytes() <= DIRECT_BYTES_MAX && Files.isReadable(file)) {
+                    repair();
+                }
                 return small.isPresent()
                         ? new ByteArrayInputStream(small.get())
                         : StoreReader.this.open(
@@ -107,7 +127,20 @@ public final class StoreReader implements AutoCloseable {
         };
     }
 
-    private Optional<Descriptor> borrow(LendReply loan) {
+    /** A daemon of release 0.5.0 sends none. */
+    private static Optional<Ladder> ladder(LendReply loan, ImagePart blob) {
+        try {
+            return Optional.of(new Ladder(
+                    blob.sizeBytes(),
+                    loan.getLadderPagesList().stream()
+                            .map(ByteString::toByteArray)
+                            .toList()));
+        } catch (IllegalArgumentException e) {
+            return Optional.empty();
+        }
+    }
+
+    private Optional<Descriptor> descriptor(LendReply loan) {
         Path lent = Path.of(loan.getFile());
         Duration timeout = Timeouts.STANDARD.of(Wait.FILE_LOAN);
         try {
@@ -139,7 +172,7 @@ public final class StoreReader implements AutoCloseable {
         }
     }
 
-    /** Empty if the file is large, unreadable for this user, or damaged. The daemon then sends it, and repairs it. */
+    /** Empty if the file is large, unreadable for this user, or damaged. */
     private static Optional<byte[]> readSmall(Path file, ImagePart blob) {
         if (blob.sizeBytes() > DIRECT_BYTES_MAX || !Files.isRegularFile(file, LinkOption.NOFOLLOW_LINKS)) {
             return Optional.empty();
