@@ -8,7 +8,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
-import ringpull.core.manifest.ImagePart;
+import ringpull.core.manifest.ContentPart;
 import ringpull.v1.ImagePullEvent;
 import ringpull.volume.folder.ArtifactCopy;
 import ringpull.volume.folder.PlacedLayer;
@@ -44,7 +44,7 @@ final class PlacedView implements ArtifactCopy.Progress {
     }
 
     @Override
-    public void writes(ImagePart layer, long bytes) {
+    public void writes(ContentPart layer, long bytes) {
         view.accept(event(PlacedLayer.digest(layer), layer.sizeBytes(), ImagePullEvent.State.RUNNING)
                 .setReceivedBytes(bytes)
                 .build());

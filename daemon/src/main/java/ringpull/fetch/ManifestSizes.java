@@ -17,7 +17,7 @@ import ringpull.core.blob.Digest;
 import ringpull.core.blob.PrivateSource;
 import ringpull.core.blob.Repository;
 import ringpull.core.limits.Caches;
-import ringpull.core.manifest.ImagePart;
+import ringpull.core.manifest.ContentPart;
 import ringpull.core.manifest.LayerAnnotations;
 import ringpull.core.manifest.MalformedManifest;
 import ringpull.core.manifest.ManifestJson;
@@ -36,7 +36,7 @@ final class ManifestSizes {
     private static final int LAYERS_MAX = 256;
 
     private final Origin origin;
-    private final Map<Digest, ImagePart> named = Caches.map(BLOBS_MAX);
+    private final Map<Digest, ContentPart> named = Caches.map(BLOBS_MAX);
     private final Map<Named, ChunkedLayer> chunked = Caches.map(BLOBS_MAX);
     private final Set<Named> read = Caches.set(MANIFESTS_MAX);
 
@@ -49,7 +49,7 @@ final class ManifestSizes {
 
     /** The blob's size; empty if no cached manifest lists it. */
     OptionalLong of(Digest digest) {
-        ImagePart part = named.get(digest);
+        ContentPart part = named.get(digest);
         return part == null ? OptionalLong.empty() : OptionalLong.of(part.sizeBytes());
     }
 
@@ -58,7 +58,7 @@ final class ManifestSizes {
      * read.
      */
     boolean hasTocDigest(Digest digest) {
-        ImagePart part = named.get(digest);
+        ContentPart part = named.get(digest);
         return part != null && part.hasTocDigest();
     }
 
@@ -90,11 +90,11 @@ final class ManifestSizes {
         try {
             byte[] json = manifest.read();
             if (ManifestJson.parse(manifest.digest(), ByteBuffer.wrap(json), "")
-                    instanceof ManifestJson.Parsed.Manifest(ImagePart config, var layers)) {
+                    instanceof ManifestJson.Parsed.Manifest(ContentPart config, var layers)) {
                 if (!manifest.digest().isPrivate()) {
                     learn(Stream.concat(Stream.of(config), layers.stream()));
                 }
-                if (layers.size() <= LAYERS_MAX && layers.stream().anyMatch(ImagePart::hasTocDigest)) {
+                if (layers.size() <= LAYERS_MAX && layers.stream().anyMatch(ContentPart::hasTocDigest)) {
                     learnChunked(repository, layers, LayerAnnotations.of(manifest.digest(), json));
                 }
             }
@@ -107,8 +107,8 @@ final class ManifestSizes {
     }
 
     private void learnChunked(
-            Optional<Repository> repository, List<ImagePart> layers, List<Map<String, String>> annotations) {
-        Set<Digest> all = layers.stream().map(ImagePart::digest).collect(Collectors.toUnmodifiableSet());
+            Optional<Repository> repository, List<ContentPart> layers, List<Map<String, String>> annotations) {
+        Set<Digest> all = layers.stream().map(ContentPart::digest).collect(Collectors.toUnmodifiableSet());
         for (int i = 0; i < layers.size(); i++) {
             if (annotations.get(i).keySet().stream()
                     .anyMatch(name -> name.endsWith(".zstd-chunked.manifest-position"))) {
@@ -119,7 +119,7 @@ final class ManifestSizes {
         }
     }
 
-    private void learn(Stream<ImagePart> parts) {
+    private void learn(Stream<ContentPart> parts) {
         parts.forEach(part -> {
             named.put(part.digest(), part);
             origin.expect(part.digest(), part.sizeBytes());

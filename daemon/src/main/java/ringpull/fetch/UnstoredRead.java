@@ -19,7 +19,7 @@ import ringpull.core.blob.OriginReason;
 import ringpull.core.blob.Reason;
 import ringpull.core.limits.Hedge;
 import ringpull.core.limits.Timeouts;
-import ringpull.core.manifest.ImagePart;
+import ringpull.core.manifest.ContentPart;
 import ringpull.core.metrics.Meters;
 import ringpull.core.trace.BlobTrace;
 import ringpull.core.trace.OriginCause;
@@ -114,7 +114,7 @@ final class UnstoredRead {
     private List<Member> usable(List<Holder> holders) {
         return holders.stream()
                 .filter(holder ->
-                        holder.sizeBytes() == sizeBytes && !request.digest().equals(ImagePart.UNKNOWN_DIGEST))
+                        holder.sizeBytes() == sizeBytes && !request.digest().equals(ContentPart.UNKNOWN_DIGEST))
                 .map(Holder::member)
                 .collect(Collectors.toCollection(ArrayList::new));
     }

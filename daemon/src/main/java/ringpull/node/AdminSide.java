@@ -98,7 +98,7 @@ final class AdminSide {
                         "roster",
                         new RosterExchange(members.roster, others, config.peer().certified()));
         roster.start(() -> drain.isFinished() || cordon.isFinished());
-        Intake intake = new Intake(store, fetching.images, ring, published, records, cordon);
+        Intake intake = new Intake(store, fetching.pulls, ring, published, records, cordon);
         copying = new CopyService(store, ring, others, published);
         mounts = new MountPinsService(store, fetching.names);
         VolumeReports volumes = mounts.volumes();
@@ -116,7 +116,7 @@ final class AdminSide {
         TaskRunner runner = new TaskRunner(
                 store,
                 fetching.catalog,
-                fetching.images,
+                fetching.pulls,
                 fetching.signatures,
                 intake,
                 ring,
@@ -152,7 +152,7 @@ final class AdminSide {
                         config.peer().certified(),
                         context.timeouts()));
         members.serve(diagnose.forMembers(remote));
-        PinKeeper keeper = context.parts().add("pins", PinKeeper.start(store, fetching.images, jobs.throttle));
+        PinKeeper keeper = context.parts().add("pins", PinKeeper.start(store, fetching.pulls, jobs.throttle));
         meters.problems().watch(ProblemList.Kind.STORE, keeper::problems);
         meters.gauge("ringpull.store.limit.bytes", store, s -> s.usage().quotaBytes());
         meters.gauge("ringpull.store.pinned.bytes", store.pins(), Pins::pinnedBytes);

@@ -322,7 +322,7 @@ final class Daemon implements AutoCloseable {
                 ring,
                 store,
                 node.journal(),
-                fetching.images,
+                fetching.pulls,
                 fetching.verifier,
                 this::status,
                 node.reputation(),

@@ -14,7 +14,7 @@ import ringpull.catalog.hub.HubAccess;
 import ringpull.catalog.hub.HubRecords;
 import ringpull.catalog.hub.HubStore;
 import ringpull.catalog.hub.SharedHub;
-import ringpull.catalog.image.Images;
+import ringpull.catalog.image.ContentPulls;
 import ringpull.catalog.image.LocalHomeAnswers;
 import ringpull.catalog.image.ManifestReader;
 import ringpull.catalog.name.NameRecorder;
@@ -98,7 +98,7 @@ final class FetchSide {
     final NameRecorder names;
     final PrivateImages privateImages;
     final PublishSide published;
-    final Images images;
+    final ContentPulls pulls;
     final Optional<Signatures> signatures;
     final Catalog catalog;
     final Verifier verifier;
@@ -172,20 +172,20 @@ final class FetchSide {
         pinnedTags = new PinnedTags(tags, pins, (name, root) -> isInRing(name, root, pins), store::hasLastingPin);
         hub = hub(models, hubAccess, pins);
         published = parts.add("published names", new PublishSide(node, members, this));
-        images = new Images(published.and(pinnedTags), blobs, journal, privateImages::name, node.timeouts());
+        pulls = new ContentPulls(published.and(pinnedTags), blobs, journal, privateImages::name, node.timeouts());
         signatures = signatures();
 
         FirstRead firstRead = new FirstRead(fetcher, store, privateNames, journal);
-        urls = new UrlFiles(web, records, store, members.ring, firstRead, images);
+        urls = new UrlFiles(web, records, store, members.ring, firstRead, pulls);
         Damage damage = new Damage(store, fetcher, journal);
         reads = parts.add("read guard", new ReadGuard(store, damage, meters, System::nanoTime));
         verifier = parts.add("verifier", new Verifier(store, damage, meters));
         store.verifyUnindexed(ManifestType::of);
         names = parts.add("names", NameRecorder.start(store, clock));
         TenantPull.Services tenants = new TenantPull.Services(
-                registries, attestations, gateways::usesGateway, privateImages, blobs, images, pinnedTags);
+                registries, attestations, gateways::usesGateway, privateImages, blobs, pulls, pinnedTags);
         catalog = new Catalog(
-                new Catalog.Services(store, members.ring, images, hub, urls, shares, () -> tenants, signatures),
+                new Catalog.Services(store, members.ring, pulls, hub, urls, shares, () -> tenants, signatures),
                 new Abbreviations(
                         store, journal, names, name -> published.names().versions(name)));
         published.start(members, meters.problems());
@@ -205,7 +205,7 @@ final class FetchSide {
     }
 
     private boolean isInRing(ImageName name, Digest root, PinnedNames pins) throws InterruptedException {
-        return images.isInRing(name, root, pins::isAvailable);
+        return pulls.isInRing(name, root, pins::isAvailable);
     }
 
     private SharedHub hub(HubOrigin models, HubAccess access, PinnedNames pins) {
@@ -221,7 +221,7 @@ final class FetchSide {
         }
         SignatureSources sources =
                 new SignatureSources(tags, pinnedTags, blobs, privateImages, members.swarm::hasPeers, node.timeouts());
-        return Optional.of(SignatureSide.start(node, sources, hub, images));
+        return Optional.of(SignatureSide.start(node, sources, hub, pulls));
     }
 
     private static OciOrigin.Site site(Config.Mirror mirror, InstantSource clock) {

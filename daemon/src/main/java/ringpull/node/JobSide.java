@@ -76,7 +76,7 @@ final class JobSide implements AutoCloseable {
                 () -> names.of(live.of(LiveConfig.Part.PREFETCH).prefetch());
         PrefetchConfig wanted = current.get();
         prefetch = Prefetch.start(
-                wanted, fetching.images, fetching.catalog, store, members, throttle, fetching.fetcher::isBusy, clock);
+                wanted, fetching.pulls, fetching.catalog, store, members, throttle, fetching.fetcher::isBusy, clock);
         stalled = stalled(wanted);
         parts.add("prefetch", this);
         live.follow(LiveConfig.Part.PREFETCH, parts, _ -> () -> replace(current)); // also follows [node] labels

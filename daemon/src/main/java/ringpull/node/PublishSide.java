@@ -41,7 +41,7 @@ final class PublishSide implements AutoCloseable {
                     solitude,
                     fetching.records,
                     node.store(),
-                    fetching.images,
+                    fetching.pulls,
                     fetching.names,
                     fetching.blobs::isWithheld,
                     node.clock()));

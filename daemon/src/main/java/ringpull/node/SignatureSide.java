@@ -1,7 +1,7 @@
 package ringpull.node;
 
 import ringpull.catalog.hub.SharedHub;
-import ringpull.catalog.image.Images;
+import ringpull.catalog.image.ContentPulls;
 import ringpull.catalog.signature.ModelCheck;
 import ringpull.catalog.signature.SignatureSources;
 import ringpull.catalog.signature.Signatures;
@@ -16,7 +16,7 @@ import ringpull.host.setup.UncheckedPulls;
 final class SignatureSide {
     private SignatureSide() {}
 
-    static Signatures start(NodeContext node, SignatureSources sources, SharedHub hub, Images images) {
+    static Signatures start(NodeContext node, SignatureSources sources, SharedHub hub, ContentPulls pulls) {
         Meters meters = node.meters();
         UncheckedPulls unchecked = UncheckedPulls.ofMirror(node.config().node().state());
         VerifierWatch watch = node.parts().add("verifier watch", new VerifierWatch(node.clock(), unchecked::add));
@@ -25,7 +25,7 @@ final class SignatureSide {
                 sources,
                 hub,
                 () -> node.live().of(LiveConfig.Part.HUB).hub().endpoints(),
-                new ModelCheck(hub, images, node.store(), node.clock()),
+                new ModelCheck(hub, pulls, node.store(), node.clock()),
                 watch,
                 node.journal(),
                 meters,

@@ -35,7 +35,7 @@ final class UnpackSide {
                 config.unpack().minBytes(),
                 node.store(),
                 fetching.blobs,
-                fetching.images,
+                fetching.pulls,
                 fetching.privateImages,
                 fetching.signatures.map(Signatures::images),
                 shared,

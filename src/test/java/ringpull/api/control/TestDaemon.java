@@ -16,7 +16,7 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 import ringpull.catalog.grant.TenantPull;
 import ringpull.catalog.hub.ScriptedHub;
-import ringpull.catalog.image.Images;
+import ringpull.catalog.image.ContentPulls;
 import ringpull.catalog.name.NameRecorder;
 import ringpull.catalog.resolve.Abbreviations;
 import ringpull.catalog.resolve.Catalog;
@@ -66,7 +66,7 @@ public final class TestDaemon implements AutoCloseable {
     public final Journal journal = new Journal(InstantSource.system());
     public final Path socket;
     public final ScriptedHub hub = new ScriptedHub();
-    public final Images images;
+    public final ContentPulls pulls;
     public final NameRecorder names;
     public final Catalog catalog;
     public volatile DaemonStatus status = new DaemonStatus(
@@ -121,11 +121,11 @@ public final class TestDaemon implements AutoCloseable {
         tags = LocalTags.of(origin, store.tags(), Duration.ofHours(1), InstantSource.system());
         fetcher = TestFetchers.of(
                 store, Sources.of(ring, transport, origin), journal, new Meters(new SimpleMeterRegistry()));
-        images = new Images(tags, fetcher, journal, Grant::digest, Timeouts.STRETCHED);
+        pulls = new ContentPulls(tags, fetcher, journal, Grant::digest, Timeouts.STRETCHED);
 
         verifier = new Verifier(store, new Damage(store, fetcher, journal), new Meters(new SimpleMeterRegistry()));
         names = NameRecorder.start(store, InstantSource.system());
-        UrlFiles urls = urls(images);
+        UrlFiles urls = urls(pulls);
         Supplier<TenantPull.Services> noTenants = () -> {
             throw Status.FAILED_PRECONDITION.asRuntimeException();
         };
@@ -133,7 +133,7 @@ public final class TestDaemon implements AutoCloseable {
                 new Catalog.Services(
                         store,
                         ring,
-                        images,
+                        pulls,
                         hub,
                         urls,
                         new Shares(List.of(), noWeb(), InstantSource.system(), Timeouts.STANDARD),
@@ -150,7 +150,7 @@ public final class TestDaemon implements AutoCloseable {
                             ring,
                             store,
                             journal,
-                            images,
+                            pulls,
                             verifier,
                             () -> status,
                             Reputation.inMemory(InstantSource.system()),
@@ -236,7 +236,7 @@ public final class TestDaemon implements AutoCloseable {
                 HttpEnvironment.real().with(Timeouts.STRETCHED));
     }
 
-    private UrlFiles urls(Images images) {
+    private UrlFiles urls(ContentPulls pulls) {
         UrlOrigin web = noWeb();
         return new UrlFiles(
                 web,
@@ -249,6 +249,6 @@ public final class TestDaemon implements AutoCloseable {
                 store,
                 ring,
                 new FirstRead(fetcher, store, new PrivateNames(new byte[PrivateNames.KEY_BYTES]), journal),
-                images);
+                pulls);
     }
 }

@@ -77,7 +77,7 @@ class NodeRolloutTest {
         TaskRunner runner = new TaskRunner(
                 daemon.store,
                 daemon.catalog,
-                daemon.images,
+                daemon.pulls,
                 Optional.empty(),
                 null,
                 null,

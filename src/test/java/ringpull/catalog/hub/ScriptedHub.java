@@ -6,7 +6,7 @@ import java.util.TreeMap;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.Reason;
 import ringpull.core.limits.Retry;
-import ringpull.core.manifest.ImagePart;
+import ringpull.core.manifest.ContentPart;
 import ringpull.origin.hub.CommitFiles;
 import ringpull.origin.hub.HubAnswer;
 import ringpull.origin.hub.HubPath;
@@ -92,7 +92,7 @@ public final class ScriptedHub implements Hub {
         }
 
         @Override
-        public Optional<ImagePart> keep(
+        public Optional<ContentPart> keep(
                 HubRepository repository, String revision, CommitFiles files, Optional<String> authorization) {
             return Optional.empty();
         }

@@ -9,7 +9,7 @@ import java.util.Map;
 import org.junit.jupiter.api.Test;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.Source;
-import ringpull.core.manifest.ImagePart;
+import ringpull.core.manifest.ContentPart;
 import ringpull.fetch.BlobRequest;
 import ringpull.fetch.Blobs;
 import ringpull.fetch.Delivery;
@@ -17,9 +17,9 @@ import ringpull.fetch.Delivery;
 class BatchPullTest {
     @Test
     void batchesAreBoundedAndEndWhenTheyBringNothing() throws Exception {
-        Map<ImagePart, Source> parts = new LinkedHashMap<>();
+        Map<ContentPart, Source> parts = new LinkedHashMap<>();
         for (byte i = 0; i < 100; i++) {
-            parts.put(ImagePart.file(Digest.of(new byte[] {i}), 100_000), Source.RING_ONLY);
+            parts.put(ContentPart.file(Digest.of(new byte[] {i}), 100_000), Source.RING_ONLY);
         }
         List<Integer> batches = new ArrayList<>();
         Blobs nobody = new Blobs() {

@@ -40,7 +40,7 @@ import ringpull.core.blob.Reason;
 import ringpull.core.limits.TestClock;
 import ringpull.core.limits.Timeouts;
 import ringpull.core.limits.Wait;
-import ringpull.core.manifest.ImagePart;
+import ringpull.core.manifest.ContentPart;
 import ringpull.core.manifest.ManifestJson;
 import ringpull.core.manifest.Platform;
 import ringpull.core.trace.Journal;
@@ -70,8 +70,8 @@ class ImagesTest {
 
     private Tags.TagOutcome tag = new Tags.TagOutcome.Unresolved(Reason.NOT_FOUND, "no such tag");
 
-    private Images images() {
-        return new Images(name -> tag, shelf, journal, Grant::digest, TestClock.showing(nanos));
+    private ContentPulls images() {
+        return new ContentPulls(name -> tag, shelf, journal, Grant::digest, TestClock.showing(nanos));
     }
 
     private Digest root(byte[] bytes) throws IOException {
@@ -88,9 +88,12 @@ class ImagesTest {
 
         assertThat(image.root()).isEqualTo(root);
         assertThat(image.parts())
-                .extracting(ImagePart::role)
+                .extracting(ContentPart::role)
                 .containsExactly(
-                        ImagePart.Role.MANIFEST, ImagePart.Role.CONFIG, ImagePart.Role.LAYER, ImagePart.Role.LAYER);
+                        ContentPart.Role.MANIFEST,
+                        ContentPart.Role.CONFIG,
+                        ContentPart.Role.LAYER,
+                        ContentPart.Role.LAYER);
         assertThat(shelf.asked).as("layers are not fetched to describe").containsExactly(root);
     }
 
@@ -116,7 +119,7 @@ class ImagesTest {
 
         assertThatThrownBy(() -> images().describe(NAME, AMD64))
                 .isInstanceOfSatisfying(
-                        ImageFailed.class, e -> assertThat(e.notFound()).isTrue())
+                        PullFailed.class, e -> assertThat(e.notFound()).isTrue())
                 .hasMessageContaining("linux/amd64")
                 .hasMessageContaining("linux/arm64, linux/riscv64");
     }
@@ -206,7 +209,7 @@ class ImagesTest {
 
         assertThatThrownBy(() -> images().describe(NAME, AMD64))
                 .isInstanceOfSatisfying(
-                        ImageFailed.class, e -> assertThat(e.reason()).isEqualTo(Reason.MALFORMED))
+                        PullFailed.class, e -> assertThat(e.reason()).isEqualTo(Reason.MALFORMED))
                 .hasMessageContaining(json.contains("\"size\":2}") ? "sha256:aaaa" : root.toString());
     }
 
@@ -215,7 +218,7 @@ class ImagesTest {
         root(new byte[ManifestJson.BYTES_MAX + 1]);
 
         assertThatThrownBy(() -> images().describe(NAME, AMD64))
-                .isInstanceOf(ImageFailed.class)
+                .isInstanceOf(PullFailed.class)
                 .hasMessageContaining("more than a manifest may have");
     }
 
@@ -229,7 +232,7 @@ class ImagesTest {
         root(inner);
 
         assertThatThrownBy(() -> images().describe(NAME, Optional.empty()))
-                .isInstanceOf(ImageFailed.class)
+                .isInstanceOf(PullFailed.class)
                 .hasMessageContaining("too many indexes");
     }
 
@@ -245,7 +248,7 @@ class ImagesTest {
                         TestImages.descriptor(foreign, otherLayer.length, ",\"urls\":[\"https://far.example/x\"]"))));
         List<PartProgress> reported = new CopyOnWriteArrayList<>();
 
-        Images.Pulled pulled = pull(reported::add);
+        ContentPulls.Pulled pulled = pull(reported::add);
 
         assertThat(pulled.parts())
                 .extracting(PartProgress::state)
@@ -268,7 +271,7 @@ class ImagesTest {
                 TestImages.descriptor(Digest.of(config), config.length, ""),
                 List.of(TestImages.descriptor(shortLayer, layer.length + 1, ""))));
 
-        Images.Pulled pulled = pull(progress -> {});
+        ContentPulls.Pulled pulled = pull(progress -> {});
 
         assertThat(pulled.parts().getLast().state()).isEqualTo(PartProgress.State.FAILED);
         assertThat(pulled.parts().getLast().note()).contains("3001 bytes").contains("3000");
@@ -282,7 +285,7 @@ class ImagesTest {
         shelf.scripted.put(stuck, new Delivery.Arriving(fetch));
         root(TestImages.manifest(config, layer));
 
-        Images.Pulled pulled = pull(progress -> {});
+        ContentPulls.Pulled pulled = pull(progress -> {});
 
         assertThat(pulled.parts().getLast().state()).isEqualTo(PartProgress.State.FAILED);
         assertThat(pulled.parts().getLast().note()).contains("no byte for 16 min");
@@ -297,7 +300,7 @@ class ImagesTest {
         shelf.scripted.put(root, new Delivery.PassThrough(new ArrayStream(manifest)));
         shelf.scripted.put(Digest.of(layer), new Delivery.PassThrough(new ArrayStream(layer)));
 
-        Images.Pulled pulled = pull(progress -> {});
+        ContentPulls.Pulled pulled = pull(progress -> {});
 
         assertThat(pulled.parts().getFirst().state()).isEqualTo(PartProgress.State.DONE);
         assertThat(pulled.parts().getLast().note()).contains("[store] quota");
@@ -313,7 +316,7 @@ class ImagesTest {
 
         assertThatThrownBy(() -> images().describe(NAME, AMD64))
                 .isInstanceOfSatisfying(
-                        ImageFailed.class, e -> assertThat(e.reason()).isEqualTo(Reason.ORIGIN_INCONSISTENT));
+                        PullFailed.class, e -> assertThat(e.reason()).isEqualTo(Reason.ORIGIN_INCONSISTENT));
     }
 
     @Test
@@ -326,8 +329,8 @@ class ImagesTest {
 
     private static List<Digest> layersOf(Image image) {
         return image.parts().stream()
-                .filter(part -> part.role() == ImagePart.Role.LAYER)
-                .map(ImagePart::digest)
+                .filter(part -> part.role() == ContentPart.Role.LAYER)
+                .map(ContentPart::digest)
                 .toList();
     }
 
@@ -489,8 +492,8 @@ class ImagesTest {
         public void close() {}
     }
 
-    private Images.Pulled pull(Consumer<PartProgress> progress) throws ImageFailed, InterruptedException {
-        Images images = images();
-        return images.pullLayers(images.pullManifests(NAME, AMD64, progress), progress);
+    private ContentPulls.Pulled pull(Consumer<PartProgress> progress) throws PullFailed, InterruptedException {
+        ContentPulls pulls = images();
+        return pulls.pullLayers(pulls.pullManifests(NAME, AMD64, progress), progress);
     }
 }

@@ -9,15 +9,15 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import ringpull.core.blob.Digest;
 import ringpull.core.limits.Pools;
-import ringpull.core.manifest.ImagePart;
+import ringpull.core.manifest.ContentPart;
 
 class PullWindowTest {
     private final PullWindow window = new PullWindow();
 
     /** Each download ends only when this many have begun. Returns the most that ran at once. */
     private int peak(int awaited, long sizeBytes) throws InterruptedException {
-        List<ImagePart> parts = IntStream.range(0, 3 * awaited)
-                .mapToObj(i -> ImagePart.file(Digest.of(new byte[i]), sizeBytes))
+        List<ContentPart> parts = IntStream.range(0, 3 * awaited)
+                .mapToObj(i -> ContentPart.file(Digest.of(new byte[i]), sizeBytes))
                 .toList();
         CountDownLatch begun = new CountDownLatch(awaited);
         AtomicInteger running = new AtomicInteger();

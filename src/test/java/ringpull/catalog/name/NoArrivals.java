@@ -4,7 +4,7 @@ import java.util.Map;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.ImageName;
 import ringpull.core.blob.Source;
-import ringpull.core.manifest.ImagePart;
+import ringpull.core.manifest.ContentPart;
 import ringpull.store.NamedContent;
 
 /** Records nothing. */
@@ -19,7 +19,7 @@ public final class NoArrivals implements Arrivals {
     public void served(Source source, Digest digest, long sizeBytes) {}
 
     @Override
-    public void model(String name, String commit, Map<ImagePart, Source> files, boolean isWhole) {}
+    public void model(String name, String commit, Map<ContentPart, Source> files, boolean isWhole) {}
 
     @Override
     public void url(String url, Digest digest, long sizeBytes) {}

@@ -27,7 +27,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import ringpull.core.blob.BlobFile;
-import ringpull.core.manifest.ImagePart;
+import ringpull.core.manifest.ContentPart;
 
 class XorDeltaTest {
     private static final int MIB = 1 << 20;
@@ -41,7 +41,7 @@ class XorDeltaTest {
 
     private BlobFile file(String name, byte[] bytes) throws IOException {
         return new BlobFile(
-                ImagePart.UNKNOWN_DIGEST, bytes.length, FileChannel.open(Files.write(temp.resolve(name), bytes)));
+                ContentPart.UNKNOWN_DIGEST, bytes.length, FileChannel.open(Files.write(temp.resolve(name), bytes)));
     }
 
     private Optional<byte[]> delta(byte[] base, byte[] target) throws IOException {

@@ -8,7 +8,7 @@ import java.util.Map;
 import org.junit.jupiter.api.Test;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.Repository;
-import ringpull.core.manifest.ImagePart;
+import ringpull.core.manifest.ContentPart;
 
 class ContentLabelsTest {
     private static final String REFERENCE = "containerd.io/gc.ref.content.";
@@ -17,9 +17,9 @@ class ContentLabelsTest {
 
     @Test
     void aManifestNamesItsConfigAndLayersAndWhereItCameFrom() {
-        ImagePart config = part(1, ImagePart.Role.CONFIG);
-        ImagePart first = part(2, ImagePart.Role.LAYER);
-        ImagePart second = part(3, ImagePart.Role.LAYER);
+        ContentPart config = part(1, ContentPart.Role.CONFIG);
+        ContentPart first = part(2, ContentPart.Role.LAYER);
+        ContentPart second = part(3, ContentPart.Role.LAYER);
 
         assertThat(ContentLabels.missing(Map.of(), List.of(config, first, second, first), FROM))
                 .containsExactly(
@@ -32,8 +32,8 @@ class ContentLabelsTest {
     /** Another platform's manifest was there before: its label must stay, or containerd collects it. */
     @Test
     void whatIsNamedAlreadyKeepsItsLabel() {
-        ImagePart there = part(1, ImagePart.Role.MANIFEST);
-        ImagePart another = part(2, ImagePart.Role.MANIFEST);
+        ContentPart there = part(1, ContentPart.Role.MANIFEST);
+        ContentPart another = part(2, ContentPart.Role.MANIFEST);
         Map<String, String> present = Map.of(REFERENCE + "m.0", there.digest().toString(), SOURCE, "a/copy,team/app");
 
         assertThat(ContentLabels.missing(present, List.of(another, there), FROM))
@@ -49,7 +49,7 @@ class ContentLabelsTest {
                 .isEmpty();
     }
 
-    private static ImagePart part(int number, ImagePart.Role role) {
-        return new ImagePart(Digest.of(new byte[] {(byte) number}), 1, "", role, "", false);
+    private static ContentPart part(int number, ContentPart.Role role) {
+        return new ContentPart(Digest.of(new byte[] {(byte) number}), 1, "", role, "", false);
     }
 }

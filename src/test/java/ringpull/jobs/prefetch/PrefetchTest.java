@@ -81,7 +81,7 @@ class PrefetchTest {
         daemon.publish(otherLayer);
         daemon.publish("tag", TestImages.manifest(config, layer));
         prefetch = Prefetch.start(
-                settings, daemon.images, daemon.catalog, daemon.store, place, Background.ALWAYS, busy::get, clock);
+                settings, daemon.pulls, daemon.catalog, daemon.store, place, Background.ALWAYS, busy::get, clock);
     }
 
     private static PrefetchConfig often(List<String> images, List<String> models, Optional<Hours> hours) {
@@ -166,7 +166,7 @@ class PrefetchTest {
         prefetch.close();
         prefetch = Prefetch.start(
                 often(List.of(), List.of(), Optional.empty()),
-                daemon.images,
+                daemon.pulls,
                 daemon.catalog,
                 daemon.store,
                 place,

@@ -31,7 +31,7 @@ import ringpull.core.blob.Digest;
 import ringpull.core.blob.DigestMismatch;
 import ringpull.core.blob.FileVersion;
 import ringpull.core.blob.Verification;
-import ringpull.core.manifest.ImagePart;
+import ringpull.core.manifest.ContentPart;
 import ringpull.host.os.Descriptor;
 import ringpull.host.os.FileReads;
 import ringpull.host.os.Mounts;
@@ -43,7 +43,7 @@ import ringpull.volume.folder.PlacedLayer.State;
 /** Copies by the kernel, and the record that spares later pulls the reading. */
 class ArtifactCopyTest implements ArtifactCopy.Progress {
     private static final KnownBlob BLOB = KnownBlob.random(1, (16 << 20) + 3);
-    private static final ImagePart PART = ImagePart.file(BLOB.digest(), BLOB.sizeBytes());
+    private static final ContentPart PART = ContentPart.file(BLOB.digest(), BLOB.sizeBytes());
     private static final Entry WEIGHTS = ArtifactLayers.file("weights", PART);
 
     @TempDir
@@ -61,7 +61,7 @@ class ArtifactCopyTest implements ArtifactCopy.Progress {
     }
 
     @Override
-    public void writes(ImagePart layer, long bytes) {}
+    public void writes(ContentPart layer, long bytes) {}
 
     @Override
     public void ended(PlacedLayer layer) {}
@@ -180,7 +180,7 @@ class ArtifactCopyTest implements ArtifactCopy.Progress {
     void manySmallPrivateFilesAreNotReadAgain() throws Exception {
         byte[] picture = {1};
         List<Entry> files = IntStream.range(0, 1_100)
-                .mapToObj(i -> ArtifactLayers.file(i + ".jpg", ImagePart.file(ImagePart.UNKNOWN_DIGEST, 1), 0600)
+                .mapToObj(i -> ArtifactLayers.file(i + ".jpg", ContentPart.file(ContentPart.UNKNOWN_DIGEST, 1), 0600)
                         .copyOf(Original.UNLISTED.withVersion(Optional.of("v" + i))))
                 .toList();
         ArtifactSource.Content content = new Stored() {
@@ -234,7 +234,7 @@ class ArtifactCopyTest implements ArtifactCopy.Progress {
     @Test
     void filesThatFitOnlyOnceOnTheStoresDiskAreNotWrittenInParallel() throws Exception {
         Entry shard = ArtifactLayers.file(
-                "shard", ImagePart.file(BLOB.digest(), temp.toFile().getUsableSpace() / 9));
+                "shard", ContentPart.file(BLOB.digest(), temp.toFile().getUsableSpace() / 9));
         try (ArtifactCopy beside = new ArtifactCopy(to, temp, this);
                 ArtifactCopy elsewhere = new ArtifactCopy(to, Path.of("/proc"), this)) {
             assertThat(beside.fitsInParallel(List.of(WEIGHTS, WEIGHTS))).isTrue();

@@ -27,7 +27,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import ringpull.core.blob.Digest;
 import ringpull.core.files.PartFiles;
-import ringpull.core.manifest.ImagePart;
+import ringpull.core.manifest.ContentPart;
 import ringpull.e2e.NeedsPrograms;
 import ringpull.host.os.Descriptor;
 import ringpull.volume.folder.PlacedLayer.State;
@@ -51,10 +51,10 @@ class LayerWriterTest {
         Files.createDirectories(temp.resolve("made"));
     }
 
-    private ImagePart part(byte[] bytes, String mediaType) {
+    private ContentPart part(byte[] bytes, String mediaType) {
         Digest digest = Digest.of(bytes);
         blobs.put(digest, bytes);
-        return new ImagePart(digest, bytes.length, mediaType, ImagePart.Role.LAYER, "", false);
+        return new ContentPart(digest, bytes.length, mediaType, ContentPart.Role.LAYER, "", false);
     }
 
     private PlacedLayer write(byte[] bytes, String mediaType, Map<String, String> annotations)
@@ -136,7 +136,7 @@ class LayerWriterTest {
     @Test
     void wrongBytesGetNoName() throws Exception {
         blobs.clear();
-        ImagePart part = part(BYTES, RAW);
+        ContentPart part = part(BYTES, RAW);
         blobs.put(part.digest(), new byte[BYTES.length]);
         try (TargetFolder folder = TargetFolder.open(target)) {
             PlacedLayer placed = new LayerWriter(folder)

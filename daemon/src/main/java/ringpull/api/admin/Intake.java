@@ -15,7 +15,7 @@ import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import ringpull.catalog.image.Images;
+import ringpull.catalog.image.ContentPulls;
 import ringpull.catalog.image.PartProgress;
 import ringpull.catalog.publish.PublishedNames;
 import ringpull.cluster.ring.Restriction;
@@ -24,7 +24,7 @@ import ringpull.cluster.swarm.wire.SwarmDecoder;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.Reference;
 import ringpull.core.blob.Source;
-import ringpull.core.manifest.ImagePart;
+import ringpull.core.manifest.ContentPart;
 import ringpull.core.text.Quantities;
 import ringpull.store.FileBlobStore;
 import ringpull.store.ImportedBlobs;
@@ -42,7 +42,7 @@ public final class Intake {
     private static final int NAME_CHARS_MAX = 4_096;
 
     private final FileBlobStore store;
-    private final Images images;
+    private final ContentPulls pulls;
     private final RingNode ring;
     private final Supplier<PublishedNames> published;
     private final RecordTransfer records;
@@ -52,7 +52,7 @@ public final class Intake {
 
     public Intake(
             FileBlobStore store,
-            Images images,
+            ContentPulls pulls,
             RingNode ring,
             Supplier<PublishedNames> published,
             RecordTransfer records,
@@ -60,7 +60,7 @@ public final class Intake {
         this.cordon = cordon;
         this.space = new IntakeSpace(store, ring);
         this.store = store;
-        this.images = images;
+        this.pulls = pulls;
         this.ring = ring;
         this.published = published;
         this.records = records;
@@ -81,8 +81,8 @@ public final class Intake {
     public void copy(TakeRequest request, String caller, LongConsumer received)
             throws IOException, StoreFull, InterruptedException {
         NamedContent content = store.names().decode(request.getContent());
-        Map<ImagePart, List<String>> blobs = blobs(request, content);
-        Map<ImagePart, Source> missing = new LinkedHashMap<>();
+        Map<ContentPart, List<String>> blobs = blobs(request, content);
+        Map<ContentPart, Source> missing = new LinkedHashMap<>();
         boolean isKept = request.getPin() || request.getKeep() > 0;
         if (request.hasPublished()) {
             published.get().learn(request.getPublished());
@@ -112,7 +112,7 @@ public final class Intake {
                 if (!request.getMayEvict() && !space.reserve(missing.keySet(), request.getReplacesCache())) {
                     throw refusal("its store has no space for "
                             + Quantities.bytes(missing.keySet().stream()
-                                    .mapToLong(ImagePart::sizeBytes)
+                                    .mapToLong(ContentPart::sizeBytes)
                                     .sum())
                             + (request.getReplacesCache()
                                     ? " beside its pins and added files: "
@@ -204,9 +204,9 @@ public final class Intake {
 
     void take(List<HandedRecord> handed) throws IOException, StoreFull {
         refuseIfLeaving();
-        Set<ImagePart> blobs = handed.stream()
+        Set<ContentPart> blobs = handed.stream()
                 .filter(HandedRecord::hasBlob)
-                .map(record -> ImagePart.file(
+                .map(record -> ContentPart.file(
                         SwarmDecoder.digest(record.getDigest()),
                         record.getBlob().getContent().size()))
                 .collect(Collectors.toSet());
@@ -225,7 +225,7 @@ public final class Intake {
     }
 
     /** Checks the request, and returns the blobs with their sources. */
-    private static Map<ImagePart, List<String>> blobs(TakeRequest request, NamedContent content) {
+    private static Map<ContentPart, List<String>> blobs(TakeRequest request, NamedContent content) {
         boolean isValid = content.name().length() + content.version().length() <= NAME_CHARS_MAX
                 && (request.getCordon().isEmpty() || CordonPins.isId(request.getCordon()))
                 && !((request.getPin() || request.getKeep() > 0)
@@ -239,10 +239,10 @@ public final class Intake {
         if (!isValid) {
             throw new IllegalArgumentException("the list of blobs is malformed");
         }
-        Map<ImagePart, List<String>> blobs = new LinkedHashMap<>();
+        Map<ContentPart, List<String>> blobs = new LinkedHashMap<>();
         for (TakeRequest.Blob blob : request.getBlobsList()) {
             NamedContent.Part part = content.parts().get(blob.getPart());
-            blobs.put(ImagePart.file(part.digest(), part.sizeBytes()), blob.getSourcesList());
+            blobs.put(ContentPart.file(part.digest(), part.sizeBytes()), blob.getSourcesList());
         }
         return blobs;
     }
@@ -266,10 +266,11 @@ public final class Intake {
         store.pins().pin(PinOwner.Kind.OPERATOR, key, all);
     }
 
-    private void download(Map<ImagePart, Source> missing, Map<ImagePart, List<String>> sources, LongConsumer received)
+    private void download(
+            Map<ContentPart, Source> missing, Map<ContentPart, List<String>> sources, LongConsumer received)
             throws InterruptedException {
         Map<Digest, Long> reported = new ConcurrentHashMap<>();
-        List<PartProgress> ends = images.pull(missing, progress -> {
+        List<PartProgress> ends = pulls.pull(missing, progress -> {
             Digest digest = progress.part().digest();
             // The sources decide whether an origin can withdraw the blob.
             if (progress.state() == PartProgress.State.DONE) {

@@ -12,7 +12,7 @@ import java.util.stream.Stream;
 import ringpull.cluster.ring.MemberId;
 import ringpull.cluster.ring.wire.RingNode;
 import ringpull.core.blob.Digest;
-import ringpull.core.manifest.ImagePart;
+import ringpull.core.manifest.ContentPart;
 import ringpull.store.BlobStore;
 import ringpull.store.BlobSummary;
 import ringpull.store.FileBlobStore;
@@ -26,7 +26,7 @@ final class IntakeSpace {
     private final RingNode ring;
 
     /** The blobs that running calls will store. Guarded by the monitor. */
-    private final Multiset<ImagePart> promised = HashMultiset.create();
+    private final Multiset<ContentPart> promised = HashMultiset.create();
 
     private record Victim(BlobSummary blob, boolean isLastCopy) {}
 
@@ -40,14 +40,14 @@ final class IntakeSpace {
      *
      * @param replacesCache whether last copies may be evicted too, if they can be downloaded again
      */
-    synchronized boolean reserve(Set<ImagePart> missing, boolean replacesCache) throws IOException {
+    synchronized boolean reserve(Set<ContentPart> missing, boolean replacesCache) throws IOException {
         Set<Digest> begun =
                 store.partials().stream().map(partial -> partial.digest()).collect(Collectors.toSet());
         long neededBytes = Stream.concat(promised.stream(), missing.stream())
                 .distinct()
                 .filter(part -> !begun.contains(part.digest())
                         && store.summary(part.digest()).isEmpty())
-                .mapToLong(ImagePart::sizeBytes)
+                .mapToLong(ContentPart::sizeBytes)
                 .sum();
         BlobStore.Usage usage = store.usage();
         // Without the space that released pins keep for a while.
@@ -76,7 +76,7 @@ final class IntakeSpace {
         return lackingBytes <= 0;
     }
 
-    synchronized void release(Set<ImagePart> parts) {
+    synchronized void release(Set<ContentPart> parts) {
         parts.forEach(promised::remove);
     }
 

@@ -6,7 +6,7 @@ import io.grpc.StatusRuntimeException;
 import java.util.Optional;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import ringpull.catalog.image.ImageFailed;
+import ringpull.catalog.image.PullFailed;
 import ringpull.core.blob.Reason;
 import ringpull.store.StoreFull;
 
@@ -23,7 +23,7 @@ public final class CallFailures {
 
     public static StatusRuntimeException of(Exception failure) {
         Status status = switch (failure) {
-            case ImageFailed e -> status(e).withDescription(e.getMessage());
+            case PullFailed e -> status(e).withDescription(e.getMessage());
             case StoreFull e -> Status.RESOURCE_EXHAUSTED.withDescription(e.getMessage());
             case StatusRuntimeException e -> e.getStatus();
 
@@ -43,7 +43,7 @@ public final class CallFailures {
     }
 
     /** Commands of all releases derive their exit code from this. */
-    private static Status status(ImageFailed failure) {
+    private static Status status(PullFailed failure) {
         return switch (failure.reason()) {
             case UNSIGNED -> Status.PERMISSION_DENIED;
             case NAME_INVALID -> Status.INVALID_ARGUMENT;
@@ -53,7 +53,7 @@ public final class CallFailures {
 
     private static Optional<Reason> reason(Exception failure) {
         return switch (failure) {
-            case ImageFailed e -> Optional.of(e.reason());
+            case PullFailed e -> Optional.of(e.reason());
             case StoreFull _ -> Optional.of(Reason.STORE_FULL);
             case InterruptedException _ -> Optional.of(Reason.STOPPED);
             default -> Optional.empty();

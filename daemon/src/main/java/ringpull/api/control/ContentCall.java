@@ -16,10 +16,10 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 import ringpull.catalog.grant.TenantPull;
+import ringpull.catalog.image.ContentPulls;
 import ringpull.catalog.image.Image;
-import ringpull.catalog.image.ImageFailed;
-import ringpull.catalog.image.Images;
 import ringpull.catalog.image.PartProgress;
+import ringpull.catalog.image.PullFailed;
 import ringpull.catalog.resolve.Caller;
 import ringpull.catalog.resolve.CallerIdentity;
 import ringpull.catalog.resolve.Catalog;
@@ -35,7 +35,7 @@ import ringpull.core.blob.Reason;
 import ringpull.core.blob.Reference;
 import ringpull.core.blob.Source;
 import ringpull.core.files.PathFilter;
-import ringpull.core.manifest.ImagePart;
+import ringpull.core.manifest.ContentPart;
 import ringpull.origin.OriginException;
 import ringpull.origin.url.RemoteFile;
 import ringpull.origin.url.UrlNames;
@@ -69,7 +69,7 @@ final class ContentCall {
     }
 
     /** Grants the content of a name to the connection. */
-    Contents resolve(ResolveRequest request) throws ImageFailed, StoreFull, InterruptedException {
+    Contents resolve(ResolveRequest request) throws PullFailed, StoreFull, InterruptedException {
         if (user.isPresent()) {
             user.get().checkGranted();
         }
@@ -79,7 +79,7 @@ final class ContentCall {
         // With a URL, the name only identifies the file.
         boolean isShared = Reference.parse(request.getName()) instanceof Reference.Shared;
         if (isShared && !request.getDigest().isEmpty()) {
-            throw new ImageFailed(Reason.NAME_INVALID, "a file of a shared file system takes no digest");
+            throw new PullFailed(Reason.NAME_INVALID, "a file of a shared file system takes no digest");
         }
         Reference name = request.getUrl().isEmpty() || isShared
                 ? Reference.parseName(request.getName())
@@ -117,7 +117,7 @@ final class ContentCall {
         }
     }
 
-    private Caller caller(ResolveRequest request, WebFile.Renewal renewal) throws ImageFailed {
+    private Caller caller(ResolveRequest request, WebFile.Renewal renewal) throws PullFailed {
         return new Caller(
                 identity(request),
                 Caller.platform(request.getPlatform()),
@@ -148,17 +148,17 @@ final class ContentCall {
     }
 
     private void grant(Resolved.Artifact artifact, ResolveRequest request, Caller caller, Contents.Builder contents)
-            throws ImageFailed, StoreFull, InterruptedException {
+            throws PullFailed, StoreFull, InterruptedException {
         Image image = artifact.image();
         if (artifact.tenant().isEmpty()
                 && caller.platform().isPresent()
                 && !request.getPlatform().isEmpty()) {
-            sources.images().checkPlatform(image, caller.platform().get(), caller.progress());
+            sources.pulls().checkPlatform(image, caller.platform().get(), caller.progress());
         }
         if (request.getCopy()) {
             recordName(artifact);
         }
-        List<ImagePart> manifests = artifact.blobs().keySet().stream()
+        List<ContentPart> manifests = artifact.blobs().keySet().stream()
                 .filter(ContentCall::isManifest)
                 .toList();
         try {
@@ -180,13 +180,13 @@ final class ContentCall {
     }
 
     /** Lets the connection read a blob of a name that it has resolved, if it gets a permit. */
-    private void allowRead(Resolved resolved, ImagePart stored) {
+    private void allowRead(Resolved resolved, ContentPart stored) {
         CallerIdentity connection = user.isPresent() ? new CallerIdentity.User("") : CallerIdentity.NODE;
         granted.allowRead(stored, Permit.forOne(resolved, stored.digest(), connection));
     }
 
     /** Keeps blobs that no origin has while the fetch waits for its turn. */
-    private void pinStored(Map<ImagePart, Source> blobs) {
+    private void pinStored(Map<ContentPart, Source> blobs) {
         try {
             pin(blobs.keySet().stream()
                     .filter(part -> sources.store().summary(part.digest()).isPresent())
@@ -206,14 +206,14 @@ final class ContentCall {
     }
 
     /** Downloads all blobs of a resolved name, and ends the call. */
-    void fetch(String id) throws ImageFailed, StoreFull, InterruptedException {
+    void fetch(String id) throws PullFailed, StoreFull, InterruptedException {
         Granted.Name name = granted.take(id);
         name.call().set(call);
         isCopy = name.request().getCopy();
         try (Resolved resolved = name.resolved()) {
             switch (resolved) {
                 case Resolved.Web(RemoteFile file) -> finish(url(file, name.request()));
-                case Resolved.Blob(ImagePart part) -> {
+                case Resolved.Blob(ContentPart part) -> {
                     allowRead(resolved, part);
                     finish(file(Source.RING_ONLY, part));
                 }
@@ -227,7 +227,7 @@ final class ContentCall {
     }
 
     /** A file that cannot be downloaded counts as failed. */
-    private void fetchAll(Resolved resolved) throws ImageFailed, StoreFull, InterruptedException {
+    private void fetchAll(Resolved resolved) throws PullFailed, StoreFull, InterruptedException {
         List<PartProgress> ended = download(resolved, call);
         if (resolved instanceof Resolved.Artifact) {
             recordName(resolved); // a manifest may have been missing before
@@ -247,16 +247,16 @@ final class ContentCall {
 
     /** Pins and downloads blobs, and returns how each ended. The blobs of a copy, and an administrator's private ones, become readable as they arrive. */
     private List<PartProgress> download(Resolved resolved, Consumer<PartProgress> progress)
-            throws ImageFailed, StoreFull, InterruptedException {
+            throws PullFailed, StoreFull, InterruptedException {
 
         boolean isOfTenant = resolved instanceof Resolved.Artifact artifact
                 && artifact.tenant().isPresent();
-        Set<ImagePart> pinned = resolved.blobs().keySet();
+        Set<ContentPart> pinned = resolved.blobs().keySet();
         pin(pinned);
         if (isCopy) {
             pinned.forEach(call::privateFile);
         }
-        List<PartProgress> ended = stillStored(resolved.pull(sources.images(), step -> {
+        List<PartProgress> ended = stillStored(resolved.pull(sources.pulls(), step -> {
             if ((isCopy || (isOfTenant && user.isEmpty())) && hasArrived(step)) {
                 allowRead(resolved, step.part());
             }
@@ -275,7 +275,7 @@ final class ContentCall {
     }
 
     /** Downloads one blob of a resolved name, and ends the call. */
-    void fetch(Source repository, Digest digest) throws ImageFailed, StoreFull, InterruptedException {
+    void fetch(Source repository, Digest digest) throws PullFailed, StoreFull, InterruptedException {
         Granted.Blob blob = granted.blob(repository, digest);
         isCopy = true;
         if (isManifest(blob.part()) && call.mayBypassStore()) {
@@ -287,32 +287,32 @@ final class ContentCall {
             allowRead(new Resolved.Blob(blob.part()), blob.part());
             finish(file(
                     blob.source(),
-                    ImagePart.file(blob.part().digest(), blob.part().sizeBytes())));
+                    ContentPart.file(blob.part().digest(), blob.part().sizeBytes())));
         }
     }
 
-    private static boolean isManifest(ImagePart part) {
-        return part.role() == ImagePart.Role.INDEX || part.role() == ImagePart.Role.MANIFEST;
+    private static boolean isManifest(ContentPart part) {
+        return part.role() == ContentPart.Role.INDEX || part.role() == ContentPart.Role.MANIFEST;
     }
 
     /** Sends a manifest for which the store had no space. */
-    private void sendManifest(Granted.Blob blob) throws ImageFailed, InterruptedException {
+    private void sendManifest(Granted.Blob blob) throws PullFailed, InterruptedException {
         Digest digest = blob.part().digest();
         Optional<TenantPull> tenant = blob.ofPod().flatMap(Resolved.Artifact::tenant);
         byte[] bytes = tenant.isPresent()
                 ? tenant.get().manifest(digest)
-                : sources.images().manifest(digest, blob.source());
+                : sources.pulls().manifest(digest, blob.source());
         call.unstored(blob.part());
         call.data(ByteBuffer.wrap(bytes));
         call.finish("", digest.toString(), 0, "");
     }
 
     /** Downloads several blobs of one resolved name into the store, and ends the call. Each is readable when its event is sent. */
-    void fetch(Source repository, List<Digest> digests) throws ImageFailed, StoreFull, InterruptedException {
+    void fetch(Source repository, List<Digest> digests) throws PullFailed, StoreFull, InterruptedException {
         isCopy = true;
         Optional<Resolved.Artifact> ofPod =
                 granted.blob(repository, digests.getFirst()).ofPod();
-        Map<ImagePart, Source> parts = new LinkedHashMap<>();
+        Map<ContentPart, Source> parts = new LinkedHashMap<>();
         for (Digest digest : digests) {
             Granted.Blob blob = granted.blob(repository, digest);
             if (!blob.ofPod().equals(ofPod)) {
@@ -332,7 +332,7 @@ final class ContentCall {
     }
 
     /** Downloads one blob of a tenant's artifact. It becomes readable only when the registry has granted it. */
-    private void fetchGranted(Resolved.Artifact one) throws ImageFailed, StoreFull, InterruptedException {
+    private void fetchGranted(Resolved.Artifact one) throws PullFailed, StoreFull, InterruptedException {
         try {
             List<PartProgress> ended = download(one, call);
             if (!call.mayBypassStore() || ended.stream().noneMatch(PartProgress::isStoreFull)) {
@@ -347,23 +347,23 @@ final class ContentCall {
         sendGranted(one);
     }
 
-    private void sendGranted(Resolved.Artifact one) throws ImageFailed, InterruptedException {
+    private void sendGranted(Resolved.Artifact one) throws PullFailed, InterruptedException {
         AtomicBoolean isAnnounced = new AtomicBoolean();
-        Consumer<ImagePart> announce = part -> {
+        Consumer<ContentPart> announce = part -> {
             call.privateFile(part);
             if (!isAnnounced.getAndSet(true)) {
                 call.unstored(part);
             }
         };
-        Images.Pulled pulled =
+        ContentPulls.Pulled pulled =
                 one.tenant().orElseThrow().stream(one.image().parts().getFirst(), announce, call::data);
         pulled.parts().forEach(call);
         finish(pulled);
     }
 
     /** Sends a stored file, and ends the call. */
-    void read(Digest digest) throws ImageFailed, InterruptedException {
-        ImagePart part = granted.readable(digest).orElseThrow(() -> Granted.forbidden(digest.toString()));
+    void read(Digest digest) throws PullFailed, InterruptedException {
+        ContentPart part = granted.readable(digest).orElseThrow(() -> Granted.forbidden(digest.toString()));
         try (BlobFile file = sources.store()
                 .open(part.digest())
                 .orElseThrow(
@@ -379,7 +379,7 @@ final class ContentCall {
     }
 
     /** Runs the request of an earlier release's command, whose fields select among the calls. */
-    void pull(ImagePullRequest request) throws ImageFailed, StoreFull, InterruptedException {
+    void pull(ImagePullRequest request) throws PullFailed, StoreFull, InterruptedException {
         if (request.hasFolderBytes()) {
             pins.checkSpace(request.getFolderBytes());
             call.available(pins.availableBytes());
@@ -423,7 +423,7 @@ final class ContentCall {
         return request.build();
     }
 
-    private Images.Pulled file(Source source, ImagePart file) throws StoreFull, InterruptedException {
+    private ContentPulls.Pulled file(Source source, ContentPart file) throws StoreFull, InterruptedException {
         try {
             pin(List.of(file));
         } catch (StoreFull e) {
@@ -432,7 +432,7 @@ final class ContentCall {
             }
             return unstored(source, file);
         }
-        Images.Pulled pulled = sources.images().pullFile(source, file.digest(), file.sizeBytes(), call);
+        ContentPulls.Pulled pulled = sources.pulls().pullFile(source, file.digest(), file.sizeBytes(), call);
         if (call.mayBypassStore() && pulled.parts().getFirst().isStoreFull()) {
             pins.unpin(file.digest());
             return unstored(source, file);
@@ -440,19 +440,19 @@ final class ContentCall {
         return pulled;
     }
 
-    private Images.Pulled unstored(Source source, ImagePart file) throws InterruptedException {
+    private ContentPulls.Pulled unstored(Source source, ContentPart file) throws InterruptedException {
         call.unstored(file);
-        return sources.images().stream(source, file, call::data, call);
+        return sources.pulls().stream(source, file, call::data, call);
     }
 
-    private Images.Pulled url(RemoteFile file, ResolveRequest request) throws ImageFailed, InterruptedException {
+    private ContentPulls.Pulled url(RemoteFile file, ResolveRequest request) throws PullFailed, InterruptedException {
         Optional<Digest> digest = request.getDigest().isEmpty()
                 ? Optional.empty()
                 : Optional.of(Catalog.parsed(() -> Digest.parse(request.getDigest())));
         var _ = Catalog.parsed(() -> UrlNames.latest(request.getName()));
         try {
-            Images.Pulled pulled = pullAndName(file, request.getName(), digest);
-            ImagePart part = pulled.parts().getFirst().part();
+            ContentPulls.Pulled pulled = pullAndName(file, request.getName(), digest);
+            ContentPart part = pulled.parts().getFirst().part();
             if (pulled.parts().getFirst().state() != PartProgress.State.FAILED) {
                 allowRead(new Resolved.Web(file), part);
                 call.privateFile(part);
@@ -461,12 +461,12 @@ final class ContentCall {
             return pulled;
         } catch (FileDoesNotFit e) {
             if (!call.mayBypassStore()) {
-                throw new ImageFailed(Reason.STORE_FULL, String.valueOf(e.getMessage()));
+                throw new PullFailed(Reason.STORE_FULL, String.valueOf(e.getMessage()));
             }
             FileInParts parts = new FileInParts(sources, pins, call, file, request.getName(), e.file());
             return parts.isPossible() ? parts.send() : unstored(e.source(), e.file());
         } catch (IOException e) {
-            throw new ImageFailed(
+            throw new PullFailed(
                     e.getCause() instanceof StoreFull ? Reason.STORE_FULL : Reason.STORE_FAILED,
                     String.valueOf(e.getMessage()));
         } catch (OriginException e) {
@@ -474,15 +474,15 @@ final class ContentCall {
         }
     }
 
-    static ImageFailed failed(OriginException e) {
+    static PullFailed failed(OriginException e) {
         String advice =
                 e instanceof OriginException.Denied ? ": check the credentials, and that they have not expired" : "";
-        return new ImageFailed(e.reason(), e.getMessage() + advice);
+        return new PullFailed(e.reason(), e.getMessage() + advice);
     }
 
-    private Images.Pulled pullAndName(RemoteFile file, String name, Optional<Digest> digest)
+    private ContentPulls.Pulled pullAndName(RemoteFile file, String name, Optional<Digest> digest)
             throws FileDoesNotFit, OriginException, IOException, InterruptedException {
-        Images.Pulled pulled;
+        ContentPulls.Pulled pulled;
         try {
             pulled = user.isPresent()
                     ? sources.urls().pullUnlisted(file, name, digest, pins, call)
@@ -492,7 +492,7 @@ final class ContentCall {
             call.lastPart().ifPresent(part -> sources.names().hidden(name, part.digest(), part.sizeBytes()));
             throw e;
         }
-        ImagePart part = pulled.parts().getFirst().part();
+        ContentPart part = pulled.parts().getFirst().part();
         if (user.isPresent()) {
             sources.names().hidden(name, part.digest(), part.sizeBytes());
         } else {
@@ -501,7 +501,7 @@ final class ContentCall {
         return pulled;
     }
 
-    private void pin(Collection<ImagePart> parts) throws StoreFull {
+    private void pin(Collection<ContentPart> parts) throws StoreFull {
         Map<Digest, Long> sizes = new HashMap<>();
         parts.forEach(part -> sizes.put(part.digest(), part.sizeBytes()));
         pins.pin(sizes);
@@ -549,7 +549,7 @@ final class ContentCall {
     }
 
     /** Ends the pull of a single blob. */
-    private void finish(Images.Pulled pulled) {
+    private void finish(ContentPulls.Pulled pulled) {
         countDelivered(pulled.parts());
         call.finish("", PullCall.text(pulled.image().root()), failures(pulled.parts()), "");
     }

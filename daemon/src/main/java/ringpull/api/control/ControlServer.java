@@ -28,7 +28,7 @@ import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import ringpull.catalog.image.Images;
+import ringpull.catalog.image.ContentPulls;
 import ringpull.catalog.name.Arrivals;
 import ringpull.catalog.resolve.Catalog;
 import ringpull.catalog.signature.Signatures;
@@ -64,7 +64,7 @@ public final class ControlServer implements AutoCloseable {
             Rendezvous rendezvous,
             BlobStore store,
             Journal journal,
-            Images images,
+            ContentPulls pulls,
             Verifier verifier,
             Supplier<DaemonStatus> status,
             Reputation reputation,

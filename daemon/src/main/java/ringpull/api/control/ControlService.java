@@ -15,7 +15,7 @@ import java.util.concurrent.Semaphore;
 import java.util.function.BooleanSupplier;
 import ringpull.catalog.hub.ModelFiles;
 import ringpull.catalog.image.Image;
-import ringpull.catalog.image.ImageFailed;
+import ringpull.catalog.image.PullFailed;
 import ringpull.catalog.resolve.Caller;
 import ringpull.catalog.resolve.Catalog;
 import ringpull.catalog.url.ObjectListing;
@@ -23,7 +23,7 @@ import ringpull.core.blob.Digest;
 import ringpull.core.blob.Reason;
 import ringpull.core.blob.Reference;
 import ringpull.core.blob.Source;
-import ringpull.core.manifest.ImagePart;
+import ringpull.core.manifest.ContentPart;
 import ringpull.core.manifest.Platform;
 import ringpull.store.StoreFull;
 import ringpull.v1.CheckPortsReply;
@@ -112,7 +112,7 @@ final class ControlService extends ControlGrpc.ControlImplBase {
 
     /** One call's work. */
     interface Answer<T> {
-        T make() throws ImageFailed, StoreFull, InterruptedException;
+        T make() throws PullFailed, StoreFull, InterruptedException;
     }
 
     @Override
@@ -154,8 +154,8 @@ final class ControlService extends ControlGrpc.ControlImplBase {
             Reference reference = complete(request.getReference());
             if (reference instanceof Reference.Model model) {
                 ModelFiles files = sources.catalog().describe(model, request.getHubToken());
-                return answer.withPrivateCopies(sources.images().withStoredNames(files.parts()).keySet().stream()
-                                .map(ImagePart::digest))
+                return answer.withPrivateCopies(sources.pulls().withStoredNames(files.parts()).keySet().stream()
+                                .map(ContentPart::digest))
                         .of(FileSet.of(files));
             }
             Optional<Digest> digest = blob(reference);
@@ -165,21 +165,21 @@ final class ControlService extends ControlGrpc.ControlImplBase {
             Image image = describe(reference, Caller.platform(request.getPlatform()), request.getDockerConfig());
             return answer.withPrivateCopies(image.parts().stream()
                             .flatMap(part ->
-                                    sources.images().privateName(image.name().source(), part.digest()).stream()))
+                                    sources.pulls().privateName(image.name().source(), part.digest()).stream()))
                     .of(image);
         });
     }
 
     /** Answers from what an origin tells anonymous clients. The digest of a URL or of added files would be the right to read them. */
     private HoldersReply publicHolders(HoldersAnswer answer, HoldersRequest request)
-            throws ImageFailed, InterruptedException {
+            throws PullFailed, InterruptedException {
         return switch (Catalog.ofUser(Reference.parseName(request.getReference()))) {
             case Reference.Model model -> answer.of(FileSet.of(sources.catalog().describe(model, "")));
             case Reference.Blob blob -> answer.of(Catalog.wholeDigest(blob));
             case Reference.Image image ->
                 answer.of(sources.catalog().describePublic(image, Caller.platform(request.getPlatform())));
             default ->
-                throw new ImageFailed(
+                throw new PullFailed(
                         Reason.FORBIDDEN, "only administrators can list the holders of a URL: name the file's digest");
         };
     }
@@ -229,19 +229,19 @@ final class ControlService extends ControlGrpc.ControlImplBase {
             Optional<Platform> platform = Caller.platform(request.getPlatform());
             try {
                 return TraceAnswer.of(sources.journal(), describe(reference, platform, request.getDockerConfig()));
-            } catch (ImageFailed e) {
+            } catch (PullFailed e) {
                 return TraceAnswer.ofUnlisted(sources.journal(), Catalog.imageName(reference.text()), e);
             }
         });
     }
 
     /** Parses the name of a query, which gives out no content. A URL stays one, unless it is the hub's. */
-    private Reference complete(String text) throws ImageFailed, InterruptedException {
+    private Reference complete(String text) throws PullFailed, InterruptedException {
         Reference name = Reference.parseName(text);
         return sources.catalog().complete(name instanceof Reference.Model ? name : Reference.parse(text));
     }
 
-    private Digest digest(String text) throws ImageFailed {
+    private Digest digest(String text) throws PullFailed {
         if (Reference.parse(text) instanceof Reference.Blob blob) {
             return sources.catalog().digest(blob);
         }
@@ -249,7 +249,7 @@ final class ControlService extends ControlGrpc.ControlImplBase {
     }
 
     /** Resolves a digest, or a URL that a member has pulled. */
-    private Optional<Digest> blob(Reference reference) throws ImageFailed, InterruptedException {
+    private Optional<Digest> blob(Reference reference) throws PullFailed, InterruptedException {
         if (reference instanceof Reference.Blob blob) {
             return blob.digest().whole();
         }
@@ -262,7 +262,7 @@ final class ControlService extends ControlGrpc.ControlImplBase {
 
     /** A URL that no node has downloaded may be an image name, copied from a browser's address bar. */
     private Image describe(Reference reference, Optional<Platform> wantedPlatform, String dockerConfig)
-            throws ImageFailed, InterruptedException {
+            throws PullFailed, InterruptedException {
         if (!isFile(reference)) {
             return sources.catalog().describe(Catalog.imageName(reference.text()), wantedPlatform, dockerConfig);
         }
@@ -271,7 +271,7 @@ final class ControlService extends ControlGrpc.ControlImplBase {
                         + " files)";
         try {
             return sources.catalog().describe(Catalog.imageName(reference.text()), wantedPlatform, dockerConfig);
-        } catch (ImageFailed e) {
+        } catch (PullFailed e) {
             if (e.reason() == Reason.NAME_INVALID) {
                 throw Status.NOT_FOUND.withDescription(unknown).asRuntimeException();
             }
@@ -396,7 +396,7 @@ final class ControlService extends ControlGrpc.ControlImplBase {
     }
 
     private interface ContentWork {
-        void run(ContentCall content, PullCall events) throws ImageFailed, StoreFull, InterruptedException;
+        void run(ContentCall content, PullCall events) throws PullFailed, StoreFull, InterruptedException;
     }
 
     /**
@@ -470,7 +470,7 @@ final class ControlService extends ControlGrpc.ControlImplBase {
 
     /** The work of a streaming call. */
     private interface Stream {
-        void run() throws ImageFailed, StoreFull, InterruptedException;
+        void run() throws PullFailed, StoreFull, InterruptedException;
     }
 
     private void streaming(ServerCallStreamObserver<?> call, Semaphore permits, String refusal, Stream stream) {
@@ -487,7 +487,7 @@ final class ControlService extends ControlGrpc.ControlImplBase {
             runner.complete(Thread.currentThread());
             try {
                 stream.run();
-            } catch (ImageFailed | StoreFull | InterruptedException | RuntimeException e) {
+            } catch (PullFailed | StoreFull | InterruptedException | RuntimeException e) {
                 fail(call, e);
             } finally {
                 permits.release();
@@ -508,7 +508,7 @@ final class ControlService extends ControlGrpc.ControlImplBase {
         try {
             observer.onNext(answer.make());
             observer.onCompleted();
-        } catch (ImageFailed | StoreFull | InterruptedException | RuntimeException e) {
+        } catch (PullFailed | StoreFull | InterruptedException | RuntimeException e) {
             fail(observer, e);
         } finally {
             permits.release();

@@ -3,7 +3,7 @@ package ringpull.api.control;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.Optional;
-import ringpull.catalog.image.Images;
+import ringpull.catalog.image.ContentPulls;
 import ringpull.catalog.image.PartProgress;
 import ringpull.catalog.url.FileDoesNotFit;
 import ringpull.catalog.url.UrlFiles;
@@ -12,7 +12,7 @@ import ringpull.core.blob.ByteRange;
 import ringpull.core.blob.Chunk;
 import ringpull.core.blob.Reason;
 import ringpull.core.blob.Verification;
-import ringpull.core.manifest.ImagePart;
+import ringpull.core.manifest.ContentPart;
 import ringpull.origin.OriginException;
 import ringpull.origin.url.RemoteFile;
 import ringpull.store.PinOwner;
@@ -32,7 +32,7 @@ final class FileInParts implements UrlFiles.Progress {
     private final PullCall call;
     private final RemoteFile file;
     private final String name;
-    private final ImagePart whole;
+    private final ContentPart whole;
 
     /** A power of two, so that nodes with similar space choose the same. */
     private final long partBytes;
@@ -45,7 +45,7 @@ final class FileInParts implements UrlFiles.Progress {
             PullCall call,
             RemoteFile file,
             String name,
-            ImagePart whole) {
+            ContentPart whole) {
         this.sources = sources;
         this.pins = pins;
         this.call = call;
@@ -57,7 +57,7 @@ final class FileInParts implements UrlFiles.Progress {
     }
 
     boolean isPossible() {
-        return whole.digest().equals(ImagePart.UNKNOWN_DIGEST) && nextPart().isPresent();
+        return whole.digest().equals(ContentPart.UNKNOWN_DIGEST) && nextPart().isPresent();
     }
 
     private Optional<RemoteFile> nextPart() {
@@ -66,7 +66,7 @@ final class FileInParts implements UrlFiles.Progress {
                 : file.part(new ByteRange(sentBytes, Math.min(partBytes, whole.sizeBytes() - sentBytes)));
     }
 
-    Images.Pulled send() throws InterruptedException {
+    ContentPulls.Pulled send() throws InterruptedException {
         call.unstored(whole);
         PartProgress end;
         try {
@@ -77,7 +77,7 @@ final class FileInParts implements UrlFiles.Progress {
             end = PartProgress.failed(whole, Reason.STORE_FAILED, String.valueOf(e.getMessage()));
         }
         call.accept(end);
-        return Images.pulledFile(end);
+        return ContentPulls.pulledFile(end);
     }
 
     private PartProgress sendAll() throws OriginException, IOException, InterruptedException {
@@ -108,9 +108,9 @@ final class FileInParts implements UrlFiles.Progress {
             end = sources.urls().learn(part, pins, this).parts().getFirst();
         } catch (FileDoesNotFit e) {
             // The caller cannot verify a member's bytes without the whole digest, so these come from the server.
-            ImagePart unknown =
-                    ImagePart.file(ImagePart.UNKNOWN_DIGEST, e.file().sizeBytes());
-            return sources.images().stream(e.source(), unknown, call::data, this)
+            ContentPart unknown =
+                    ContentPart.file(ContentPart.UNKNOWN_DIGEST, e.file().sizeBytes());
+            return sources.pulls().stream(e.source(), unknown, call::data, this)
                     .parts()
                     .getFirst();
         }
@@ -126,7 +126,7 @@ final class FileInParts implements UrlFiles.Progress {
     }
 
     /** Verifies the part, because the caller cannot. */
-    private void sendStored(ImagePart part) throws IOException, InterruptedException {
+    private void sendStored(ContentPart part) throws IOException, InterruptedException {
         Verification verification = Verification.unnamed();
         try (BlobFile blob = sources.store().open(part.digest()).orElseThrow(FileInParts::lost)) {
             for (long offset = 0; offset < part.sizeBytes(); offset += Chunk.SIZE_BYTES) {

@@ -12,7 +12,7 @@ import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import ringpull.catalog.image.ImageFailed;
+import ringpull.catalog.image.PullFailed;
 import ringpull.core.blob.BlobFile;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.FileVersion;
@@ -79,7 +79,7 @@ public final class FileLoans implements AutoCloseable {
     }
 
     /** Lends a blob that the caller may read. Without {@code wantsLadder} it is verified first, and a damaged one is downloaded again. */
-    LendReply lend(Digest blob, boolean wantsLadder) throws ImageFailed, InterruptedException {
+    LendReply lend(Digest blob, boolean wantsLadder) throws PullFailed, InterruptedException {
         Path path = store.fileOf(blob).toAbsolutePath();
         try (BlobFile file = store.open(blob).orElseThrow(() -> new IOException("it is not stored"))) {
             FileVersion version = FileVersion.of(file);
@@ -103,7 +103,7 @@ public final class FileLoans implements AutoCloseable {
                     .setTicket(ticket)
                     .build();
         } catch (IOException e) {
-            throw new ImageFailed(Reason.NOT_HELD, "cannot lend " + blob + ": " + e.getMessage());
+            throw new PullFailed(Reason.NOT_HELD, "cannot lend " + blob + ": " + e.getMessage());
         }
     }
 

@@ -9,8 +9,8 @@ import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.Stream;
-import ringpull.catalog.image.ImageFailed;
 import ringpull.catalog.image.PartProgress;
+import ringpull.catalog.image.PullFailed;
 import ringpull.catalog.resolve.Catalog;
 import ringpull.catalog.resolve.Permit;
 import ringpull.catalog.resolve.Resolved;
@@ -18,7 +18,7 @@ import ringpull.core.blob.Digest;
 import ringpull.core.blob.Reason;
 import ringpull.core.blob.Source;
 import ringpull.core.limits.Caches;
-import ringpull.core.manifest.ImagePart;
+import ringpull.core.manifest.ContentPart;
 import ringpull.v1.ResolveRequest;
 
 /**
@@ -61,9 +61,9 @@ final class Granted implements AutoCloseable {
      * @param part of a listed file, has its name in the store as its digest
      * @param ofPod present if the registry must grant the blob to a Pod first
      */
-    record Blob(ImagePart part, Source source, Optional<Resolved.Artifact> ofPod) {}
+    record Blob(ContentPart part, Source source, Optional<Resolved.Artifact> ofPod) {}
 
-    private record Permitted(ImagePart stored, Permit permit) {}
+    private record Permitted(ContentPart stored, Permit permit) {}
 
     private record Layer(Source repository, Digest digest) {}
 
@@ -80,35 +80,35 @@ final class Granted implements AutoCloseable {
     }
 
     /** The caller closes the name's content. */
-    synchronized Name take(String id) throws ImageFailed {
+    synchronized Name take(String id) throws PullFailed {
         return Optional.ofNullable(names.remove(id)).orElseThrow(() -> forbidden("the request"));
     }
 
     synchronized void addLayers(Resolved.Artifact artifact, ResolveRequest request) {
         artifactBytes += requestBytes(request);
         Source repository = artifact.image().name().source();
-        for (ImagePart part : artifact.image().parts()) {
+        for (ContentPart part : artifact.image().parts()) {
             layers.put(
                     new Layer(repository, part.digest()),
                     new Blob(part, repository, artifact.tenant().map(_ -> artifact)));
         }
     }
 
-    void replaceFiles(Map<ImagePart, Source> parts) {
+    void replaceFiles(Map<ContentPart, Source> parts) {
         Map<Digest, Blob> listed = new HashMap<>();
         parts.forEach((part, source) -> listed.put(part.digest().content(), new Blob(part, source, Optional.empty())));
         files = listed;
     }
 
     /** Does nothing unless the permit has the blob. */
-    void allowRead(ImagePart stored, Permit permit) {
+    void allowRead(ContentPart stored, Permit permit) {
         if (permit.has(stored.digest())) {
             readable.put(stored.digest().content(), new Permitted(stored, permit));
         }
     }
 
     /** Whoever may read a layer may read its restart points. */
-    void allowPoints(String layer, ImagePart points) throws ImageFailed {
+    void allowPoints(String layer, ContentPart points) throws PullFailed {
         var _ = checkReadable(layer);
         readable.put(points.digest().content(), new Permitted(points, Permit.NONE));
     }
@@ -122,14 +122,14 @@ final class Granted implements AutoCloseable {
     }
 
     /** A blob that the connection may read, under its name in the store. */
-    Optional<ImagePart> readable(Digest digest) {
+    Optional<ContentPart> readable(Digest digest) {
         return file(digest)
                 .map(Blob::part)
                 .or(() -> Optional.ofNullable(readable.get(digest)).map(Permitted::stored));
     }
 
     /** As {@link #readable}, for a digest in a request. */
-    ImagePart checkReadable(String digest) throws ImageFailed {
+    ContentPart checkReadable(String digest) throws PullFailed {
         Digest parsed = Catalog.parsed(() -> Digest.parse(digest));
         return readable(parsed).orElseThrow(() -> forbidden(digest));
     }
@@ -154,15 +154,15 @@ final class Granted implements AutoCloseable {
         return Optional.ofNullable(files.get(digest));
     }
 
-    Blob blob(Source repository, Digest digest) throws ImageFailed {
+    Blob blob(Source repository, Digest digest) throws PullFailed {
         return file(digest)
                 .filter(_ -> repository.known().isEmpty())
                 .or(() -> Optional.ofNullable(layers.get(new Layer(repository, digest))))
                 .orElseThrow(() -> forbidden(digest.toString()));
     }
 
-    static ImageFailed forbidden(String what) {
-        return new ImageFailed(
+    static PullFailed forbidden(String what) {
+        return new PullFailed(
                 Reason.FORBIDDEN,
                 what
                         + " belongs to no name that this connection has resolved; if the daemon was restarted, run the"

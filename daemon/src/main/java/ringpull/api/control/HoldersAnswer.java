@@ -16,7 +16,7 @@ import ringpull.cluster.ring.Member;
 import ringpull.cluster.ring.Membership;
 import ringpull.core.blob.Digest;
 import ringpull.core.limits.Tasks;
-import ringpull.core.manifest.ImagePart;
+import ringpull.core.manifest.ContentPart;
 import ringpull.store.BlobStore;
 import ringpull.store.BlobStore.PartialInfo;
 import ringpull.store.BlobSummary;
@@ -65,15 +65,15 @@ final class HoldersAnswer {
     }
 
     HoldersReply of(Image image) throws InterruptedException {
-        search(image.parts().stream().map(ImagePart::digest));
+        search(image.parts().stream().map(ContentPart::digest));
         HoldersReply.Builder reply = HoldersReply.newBuilder()
                 .setImage(image.name().toString())
                 .setRoot(image.root().toString());
         int rows = Math.max(1, ROWS_MAX / Math.max(1, image.parts().size()));
         Coverage coverage = new Coverage();
-        for (ImagePart part : image.parts()) {
+        for (ContentPart part : image.parts()) {
             List<HoldersReply.Holder> holders = holders(part.digest());
-            boolean isContent = part.role() != ImagePart.Role.INDEX && part.role() != ImagePart.Role.MANIFEST;
+            boolean isContent = part.role() != ContentPart.Role.INDEX && part.role() != ContentPart.Role.MANIFEST;
             if (isContent && !part.foreign() && part.sizeBytes() > 0) {
                 coverage.add(part.sizeBytes(), holders);
             }

@@ -6,13 +6,13 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 import ringpull.catalog.resolve.Resolved;
 import ringpull.core.blob.Digest;
-import ringpull.core.manifest.ImagePart;
+import ringpull.core.manifest.ContentPart;
 import ringpull.origin.OriginException;
 import ringpull.origin.url.WebFile;
 
 /** Says whether a queued call would download anything if it began now. Used by one thread. */
 final class MissingBlobs implements BooleanSupplier {
-    private static final List<Digest> UNKNOWN = List.of(ImagePart.UNKNOWN_DIGEST);
+    private static final List<Digest> UNKNOWN = List.of(ContentPart.UNKNOWN_DIGEST);
 
     private final ControlServer.Sources sources;
     private final Optional<Granted.Name> name;
@@ -42,7 +42,7 @@ final class MissingBlobs implements BooleanSupplier {
         }
         return wanted.resolved().blobs().keySet().stream()
                 .filter(part -> part.sizeBytes() > 0)
-                .map(ImagePart::digest)
+                .map(ContentPart::digest)
                 .toList();
     }
 

@@ -10,10 +10,10 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.Semaphore;
 import org.jspecify.annotations.Nullable;
-import ringpull.catalog.image.ImageFailed;
+import ringpull.catalog.image.PullFailed;
 import ringpull.core.blob.Reason;
 import ringpull.core.layer.RestartPoint;
-import ringpull.core.manifest.ImagePart;
+import ringpull.core.manifest.ContentPart;
 import ringpull.fetch.points.SharedPoints;
 import ringpull.host.os.Descriptor;
 import ringpull.store.StoreFull;
@@ -37,22 +37,22 @@ public final class PointsCalls {
         this.folder = folder;
     }
 
-    FindPointsReply find(FindPointsRequest request) throws ImageFailed, StoreFull, InterruptedException {
-        ImagePart layer = ConnectionPins.granted().checkReadable(request.getLayer());
+    FindPointsReply find(FindPointsRequest request) throws PullFailed, StoreFull, InterruptedException {
+        ContentPart layer = ConnectionPins.granted().checkReadable(request.getLayer());
         Optional<StoredBlob> found = current(layer);
         if (found.isEmpty()) {
             return FindPointsReply.getDefaultInstance();
         }
         StoredBlob blob = found.get();
         ConnectionPins.current().pin(Map.of(blob.digest(), blob.sizeBytes()));
-        ConnectionPins.granted().allowPoints(request.getLayer(), ImagePart.file(blob.digest(), blob.sizeBytes()));
+        ConnectionPins.granted().allowPoints(request.getLayer(), ContentPart.file(blob.digest(), blob.sizeBytes()));
         return FindPointsReply.newBuilder()
                 .setDigest(blob.digest().content().toString())
                 .build();
     }
 
     /** Withdrawn points are an empty blob. */
-    private Optional<StoredBlob> current(ImagePart layer) throws InterruptedException {
+    private Optional<StoredBlob> current(ContentPart layer) throws InterruptedException {
         return points.find(layer.digest()).filter(blob -> blob.sizeBytes() > 0);
     }
 
@@ -70,7 +70,7 @@ public final class PointsCalls {
         private final Granted granted = ConnectionPins.granted();
 
         /** Set while this has its permit. */
-        private @Nullable ImagePart layer;
+        private @Nullable ContentPart layer;
 
         private @Nullable Descriptor file;
         private OutputStream out = OutputStream.nullOutputStream();
@@ -88,24 +88,24 @@ public final class PointsCalls {
                 return;
             }
             try {
-                ImagePart part = layer == null ? begin(piece.getLayer()) : layer;
+                ContentPart part = layer == null ? begin(piece.getLayer()) : layer;
                 long bytesMax = RestartPoint.sharedBytesMax(part.sizeBytes());
                 sizeBytes += piece.getData().size();
                 if (sizeBytes > bytesMax) {
-                    throw new ImageFailed(
+                    throw new PullFailed(
                             Reason.TOO_LARGE,
                             "the restart points of this layer may have at most " + bytesMax + " bytes");
                 }
                 piece.getData().writeTo(out);
-            } catch (ImageFailed | IOException e) {
+            } catch (PullFailed | IOException e) {
                 fail(e);
             }
         }
 
-        private ImagePart begin(String digest) throws ImageFailed, IOException {
-            ImagePart part = granted.checkReadable(digest);
+        private ContentPart begin(String digest) throws PullFailed, IOException {
+            ContentPart part = granted.checkReadable(digest);
             if (!ofUser.tryAcquire()) {
-                throw new ImageFailed(Reason.BUSY, "other restart points are arriving: try again later");
+                throw new PullFailed(Reason.BUSY, "other restart points are arriving: try again later");
             }
             layer = part;
             file = Descriptor.createUnnamed(folder, 0600);
@@ -142,7 +142,7 @@ public final class PointsCalls {
             ControlService.fail(
                     replies,
                     failure instanceof IOException
-                            ? new ImageFailed(
+                            ? new PullFailed(
                                     Reason.STORE_FAILED, "cannot store restart points: " + failure.getMessage())
                             : failure);
         }

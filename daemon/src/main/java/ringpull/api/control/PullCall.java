@@ -10,7 +10,7 @@ import ringpull.catalog.hub.ModelFiles;
 import ringpull.catalog.image.PartProgress;
 import ringpull.catalog.url.UrlFiles;
 import ringpull.core.blob.Digest;
-import ringpull.core.manifest.ImagePart;
+import ringpull.core.manifest.ContentPart;
 import ringpull.v1.Contents;
 import ringpull.v1.ImagePullEvent;
 
@@ -28,7 +28,7 @@ final class PullCall implements UrlFiles.Progress {
 
     private boolean completed;
     private int unreadEvents;
-    private volatile Optional<ImagePart> lastPart = Optional.empty();
+    private volatile Optional<ContentPart> lastPart = Optional.empty();
 
     /** Must be created before the service method returns. */
     PullCall(ServerCallStreamObserver<ImagePullEvent> call, boolean mayBypassStore) {
@@ -42,7 +42,7 @@ final class PullCall implements UrlFiles.Progress {
     }
 
     /** The blob whose progress was reported last. */
-    Optional<ImagePart> lastPart() {
+    Optional<ContentPart> lastPart() {
         return lastPart;
     }
 
@@ -81,7 +81,7 @@ final class PullCall implements UrlFiles.Progress {
     }
 
     /** Completes the listed file of a URL. */
-    void downloaded(ImagePart file) {
+    void downloaded(ContentPart file) {
         send(ImagePullEvent.newBuilder()
                 .setFile(file(new ModelFiles.File("", file.sizeBytes(), Optional.of(file.digest()))))
                 .build());
@@ -98,7 +98,7 @@ final class PullCall implements UrlFiles.Progress {
             }
             if (!file.getReason().isEmpty()) {
                 failed++;
-                send(blob.setRole(ImagePart.Role.LAYER.toString())
+                send(blob.setRole(ContentPart.Role.LAYER.toString())
                         .setState(ImagePullEvent.State.FAILED)
                         .setReason(file.getReason())
                         .setNote(file.getPath() + ": " + file.getNote()));
@@ -117,7 +117,7 @@ final class PullCall implements UrlFiles.Progress {
     }
 
     /** Tells the name of a private blob's file, so that root can share its blocks. */
-    void privateFile(ImagePart blob) {
+    void privateFile(ContentPart blob) {
         if (blob.digest().isPrivate()) {
             send(ImagePullEvent.newBuilder()
                     .setPrivateFile(blob.digest().fileName())
@@ -130,7 +130,7 @@ final class PullCall implements UrlFiles.Progress {
     }
 
     /** Announces that the file follows as {@link #data}. */
-    void unstored(ImagePart file) {
+    void unstored(ContentPart file) {
         send(ImagePullEvent.newBuilder()
                 .setUnstored(ImagePullEvent.Unstored.newBuilder()
                         .setDigest(text(file.digest()))
@@ -148,7 +148,7 @@ final class PullCall implements UrlFiles.Progress {
 
     /** Events have an empty digest while it is unknown. */
     static String text(Digest digest) {
-        return digest.equals(ImagePart.UNKNOWN_DIGEST) ? "" : digest.toString();
+        return digest.equals(ContentPart.UNKNOWN_DIGEST) ? "" : digest.toString();
     }
 
     private synchronized void wake() {
@@ -178,7 +178,7 @@ final class PullCall implements UrlFiles.Progress {
 
     @Override
     public void accept(PartProgress step) {
-        ImagePart part = step.part();
+        ContentPart part = step.part();
         PartProgress progress = step.state() == PartProgress.State.HERE
                 ? Objects.requireNonNullElse(unreported.remove(part.digest()), step)
                 : step;

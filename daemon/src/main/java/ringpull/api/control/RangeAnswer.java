@@ -2,7 +2,7 @@ package ringpull.api.control;
 
 import com.google.protobuf.UnsafeByteOperations;
 import java.io.IOException;
-import ringpull.catalog.image.ImageFailed;
+import ringpull.catalog.image.PullFailed;
 import ringpull.core.blob.BlobFile;
 import ringpull.core.blob.ByteRange;
 import ringpull.core.blob.Digest;
@@ -17,13 +17,13 @@ final class RangeAnswer {
 
     private RangeAnswer() {}
 
-    static ReadRangeReply of(BlobStore store, Granted granted, ReadRangeRequest request) throws ImageFailed {
+    static ReadRangeReply of(BlobStore store, Granted granted, ReadRangeRequest request) throws PullFailed {
         Digest name = granted.checkReadable(request.getDigest()).digest();
         if (request.getOffset() < 0 || request.getLength() <= 0) {
             throw ControlService.invalid("a range needs a positive length, and an offset that is not negative");
         }
         try (BlobFile file = store.open(name)
-                .orElseThrow(() -> new ImageFailed(
+                .orElseThrow(() -> new PullFailed(
                         Reason.NOT_HELD, request.getDigest() + " is no longer in the store: run the command again"))) {
             long length = Math.min(Math.min(request.getLength(), BYTES_MAX), file.sizeBytes() - request.getOffset());
             byte[] bytes = length <= 0 ? new byte[0] : file.read(new ByteRange(request.getOffset(), length));
@@ -31,7 +31,7 @@ final class RangeAnswer {
                     .setData(UnsafeByteOperations.unsafeWrap(bytes))
                     .build();
         } catch (IOException e) {
-            throw new ImageFailed(Reason.STORE_FAILED, "cannot read " + request.getDigest() + ": " + e.getMessage());
+            throw new PullFailed(Reason.STORE_FAILED, "cannot read " + request.getDigest() + ": " + e.getMessage());
         }
     }
 }

@@ -7,7 +7,7 @@ import java.util.concurrent.Semaphore;
 import ringpull.catalog.hub.HubFailed;
 import ringpull.catalog.hub.HubToken;
 import ringpull.catalog.hub.ModelName;
-import ringpull.catalog.image.ImageFailed;
+import ringpull.catalog.image.PullFailed;
 import ringpull.catalog.resolve.Caller;
 import ringpull.catalog.resolve.Catalog;
 import ringpull.catalog.signature.SignatureVerdict;
@@ -51,7 +51,7 @@ final class SignatureService extends SignatureCheckGrpc.SignatureCheckImplBase {
     }
 
     private SignatureReply image(ImageName name, SignatureRequest request, Signatures signatures)
-            throws ImageFailed, InterruptedException {
+            throws PullFailed, InterruptedException {
 
         if (!(name.source() instanceof Repository repository)
                 || !signatures.images().covers(repository)) {

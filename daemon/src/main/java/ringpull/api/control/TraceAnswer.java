@@ -10,11 +10,11 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import ringpull.catalog.hub.ModelFiles;
 import ringpull.catalog.image.Image;
-import ringpull.catalog.image.ImageFailed;
+import ringpull.catalog.image.PullFailed;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.ImageName;
 import ringpull.core.blob.NameMark;
-import ringpull.core.manifest.ImagePart;
+import ringpull.core.manifest.ContentPart;
 import ringpull.core.trace.Journal;
 import ringpull.v1.TraceReply;
 
@@ -36,9 +36,9 @@ final class TraceAnswer {
         TraceReply.Builder reply = reply(
                 journal,
                 image.name(),
-                image.parts().stream().map(ImagePart::digest).toList());
+                image.parts().stream().map(ContentPart::digest).toList());
         Set<String> content = image.parts().stream()
-                .filter(part -> part.role() == ImagePart.Role.CONFIG || part.role() == ImagePart.Role.LAYER)
+                .filter(part -> part.role() == ContentPart.Role.CONFIG || part.role() == ContentPart.Role.LAYER)
                 .map(part -> part.digest().toString())
                 .collect(Collectors.toSet());
         boolean isRequested = reply.getEntriesList().stream()
@@ -51,9 +51,9 @@ final class TraceAnswer {
     /**
      * Lists the answers that clients got for an image whose blobs cannot be listed.
      *
-     * @throws ImageFailed if there are none
+     * @throws PullFailed if there are none
      */
-    static TraceReply ofUnlisted(Journal journal, ImageName name, ImageFailed why) throws ImageFailed {
+    static TraceReply ofUnlisted(Journal journal, ImageName name, PullFailed why) throws PullFailed {
         TraceReply.Builder reply = reply(
                 journal, name, ImageName.isTag(name.reference()) ? List.of() : List.of(Digest.parse(name.reference())));
         if (reply.getEntriesCount() == 0) {

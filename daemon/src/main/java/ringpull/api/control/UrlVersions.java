@@ -1,6 +1,6 @@
 package ringpull.api.control;
 
-import ringpull.catalog.image.ImageFailed;
+import ringpull.catalog.image.PullFailed;
 import ringpull.catalog.resolve.Resolved;
 import ringpull.origin.OriginException;
 import ringpull.origin.url.RemoteFile;
@@ -11,7 +11,7 @@ final class UrlVersions {
     private UrlVersions() {}
 
     /** Adds the version if the caller wants it. The download reuses the server's answer. */
-    static Contents addTo(Contents contents, Granted granted) throws ImageFailed, InterruptedException {
+    static Contents addTo(Contents contents, Granted granted) throws PullFailed, InterruptedException {
         Resolved resolved = granted.find(contents.getId())
                 .filter(name -> name.request().getWantsUrlVersion())
                 .map(Granted.Name::resolved)

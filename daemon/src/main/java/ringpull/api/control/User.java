@@ -8,7 +8,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
-import ringpull.catalog.image.ImageFailed;
+import ringpull.catalog.image.PullFailed;
 import ringpull.core.blob.Reason;
 import ringpull.core.limits.ClientShare;
 import ringpull.core.metrics.PublicProblem;
@@ -122,9 +122,9 @@ final class User {
     }
 
     /** Fails if the daemon must not remember another name for this user. */
-    void checkGranted() throws ImageFailed {
+    void checkGranted() throws PullFailed {
         if (own.isFull() || all.isFull()) {
-            throw new ImageFailed(
+            throw new PullFailed(
                     Reason.OVERLOADED,
                     "running commands have resolved too many names and files: try again when some have ended");
         }

@@ -12,7 +12,7 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.FutureTask;
 import org.jspecify.annotations.Nullable;
-import ringpull.catalog.image.ImageFailed;
+import ringpull.catalog.image.PullFailed;
 import ringpull.core.blob.Digest;
 import ringpull.core.limits.Tasks;
 import ringpull.store.FileBlobStore;
@@ -173,7 +173,7 @@ final class Relay implements AutoCloseable {
             this.batch = batch;
         }
 
-        private boolean run() throws TaskFailed, ImageFailed, StoreFull, IOException, InterruptedException {
+        private boolean run() throws TaskFailed, PullFailed, StoreFull, IOException, InterruptedException {
             List<RolloutItem> affected = batch.items;
             try {
                 List<NamedContent> contents =
@@ -187,7 +187,7 @@ final class Relay implements AutoCloseable {
                 }
                 batch.wasLoaded = true;
                 return true;
-            } catch (TaskFailed | ImageFailed | StoreFull | IOException e) {
+            } catch (TaskFailed | PullFailed | StoreFull | IOException e) {
                 if (!isReleased) {
                     affected.forEach(item -> failures.putIfAbsent(item.content().id(), failure(e)));
                 }

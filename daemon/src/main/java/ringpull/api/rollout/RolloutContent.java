@@ -13,7 +13,7 @@ import java.util.TreeSet;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Supplier;
 import ringpull.api.admin.NodeAdmin;
-import ringpull.catalog.image.ImageFailed;
+import ringpull.catalog.image.PullFailed;
 import ringpull.catalog.resolve.Catalog;
 import ringpull.catalog.resolve.Permit;
 import ringpull.catalog.resolve.Resolved;
@@ -91,7 +91,7 @@ final class RolloutContent implements Rollout.Content, AutoCloseable {
                     RolloutItem other = item(resolved, item.content().name());
                     byPlatform.put(platform, other);
                     return other;
-                } catch (ImageFailed e) {
+                } catch (PullFailed e) {
                     failure = TaskFailed.of(e.reason(), String.valueOf(e.getMessage()));
                     failedPlatforms.put(platform, failure);
                 }
@@ -112,7 +112,7 @@ final class RolloutContent implements Rollout.Content, AutoCloseable {
     }
 
     /** Nodes may copy a layer from each other, without a download by this node. So its grant is checked here. */
-    private RolloutItem item(Resolved resolved, String name) throws ImageFailed, InterruptedException {
+    private RolloutItem item(Resolved resolved, String name) throws PullFailed, InterruptedException {
         try {
             return new RolloutItem(
                     resolved.named(
@@ -120,20 +120,20 @@ final class RolloutContent implements Rollout.Content, AutoCloseable {
                             Permit.forAll(resolved, Permit.NONE),
                             runner.clock().instant()),
                     Optional.of(resolved));
-        } catch (ImageFailed | InterruptedException e) {
+        } catch (PullFailed | InterruptedException e) {
             resolved.close();
             throw e;
         }
     }
 
-    void resolve(RolloutRequest.Name name, String hubToken) throws ImageFailed, InterruptedException {
+    void resolve(RolloutRequest.Name name, String hubToken) throws PullFailed, InterruptedException {
         Reference reference = Catalog.parsed(() -> Reference.parseName(name.getName()));
         Optional<String> login = Optional.of(name.getDockerConfig());
         String platform = Platform.host().toString();
         Resolved resolved;
         try {
             resolved = runner.resolve(reference, options, hubToken, login);
-        } catch (ImageFailed e) {
+        } catch (PullFailed e) {
             if (e.reason() != Reason.NO_PLATFORM || !options.getPlatform().isEmpty()) {
                 throw e;
             }
@@ -143,7 +143,7 @@ final class RolloutContent implements Rollout.Content, AutoCloseable {
         Optional<String> lack = resolved.lack();
         if (lack.isPresent()) {
             resolved.close();
-            throw new ImageFailed(Reason.UNREACHABLE, resolved.name() + ": " + lack.get());
+            throw new PullFailed(Reason.UNREACHABLE, resolved.name() + ": " + lack.get());
         }
         entries.add(new Entry(item(resolved, resolved.recordedName()), platform, login));
         addRecords(entries.getLast().item.content(), resolved.name());
@@ -160,21 +160,21 @@ final class RolloutContent implements Rollout.Content, AutoCloseable {
         return entries.stream().anyMatch(entry -> entry.byPlatform.containsKey("all"));
     }
 
-    void lookUp(RolloutRequest.Name name, NodeAdmin node) throws IOException, ImageFailed {
+    void lookUp(RolloutRequest.Name name, NodeAdmin node) throws IOException, PullFailed {
         List<NamedContent> found;
         try {
             found = node.stored(name.getName(), name.getVersion());
         } catch (StatusRuntimeException e) {
-            throw new ImageFailed(Reason.NOT_HELD, String.valueOf(e.getStatus().getDescription()));
+            throw new PullFailed(Reason.NOT_HELD, String.valueOf(e.getStatus().getDescription()));
         }
         for (NamedContent content : found) {
             if (content.parts().stream().anyMatch(store.names()::isMissing)) {
-                throw new ImageFailed(
+                throw new PullFailed(
                         Reason.STORE_FAILED,
                         "a blob of " + content.name() + " was lost before it could be copied: pull it again");
             }
             if (options.getUnpack() && content.kind() == NamedContent.Kind.IMAGE) {
-                throw new ImageFailed(Reason.NAME_INVALID, "--unpack needs the image's name: use " + content.name());
+                throw new PullFailed(Reason.NAME_INVALID, "--unpack needs the image's name: use " + content.name());
             }
             NamedContent stored = store.names().asStored(content);
             entries.add(new Entry(new RolloutItem(stored, Optional.empty()), "", Optional.empty()));

@@ -17,7 +17,7 @@ import ringpull.core.blob.Grant;
 import ringpull.core.blob.ImageName;
 import ringpull.core.blob.Reference;
 import ringpull.core.blob.Source;
-import ringpull.core.manifest.ImagePart;
+import ringpull.core.manifest.ContentPart;
 import ringpull.store.NamedContent;
 
 /**
@@ -35,15 +35,15 @@ record RolloutItem(NamedContent content, Optional<Resolved> resolved) {
                 && artifact.image().isRunnable();
     }
 
-    private Stream<ImagePart> parts() {
+    private Stream<ContentPart> parts() {
         return resolved.stream().flatMap(name -> name.blobs().keySet().stream());
     }
 
     /** The platforms of the images that were selected from an index. */
     List<String> platforms() {
-        return parts().filter(part -> part.role() == ImagePart.Role.MANIFEST
+        return parts().filter(part -> part.role() == ContentPart.Role.MANIFEST
                         && !part.platform().isEmpty())
-                .map(ImagePart::platform)
+                .map(ContentPart::platform)
                 .distinct()
                 .toList();
     }
@@ -73,7 +73,7 @@ record RolloutItem(NamedContent content, Optional<Resolved> resolved) {
                 ? TaskRunner.sum(sizes())
                 : parts().filter(part ->
                                 part.platform().isEmpty() || part.platform().equals(platforms.getFirst()))
-                        .mapToLong(ImagePart::sizeBytes)
+                        .mapToLong(ContentPart::sizeBytes)
                         .sum();
     }
 
@@ -81,7 +81,7 @@ record RolloutItem(NamedContent content, Optional<Resolved> resolved) {
     Map<Digest, Long> irreplaceable() {
         Map<Digest, Long> sizes = sizes();
         (resolved.orElse(null) instanceof Resolved.FileList list ? list.sources().keySet().stream() : parts())
-                .filter(part -> part.role() == ImagePart.Role.LAYER || part.role() == ImagePart.Role.CONFIG)
+                .filter(part -> part.role() == ContentPart.Role.LAYER || part.role() == ContentPart.Role.CONFIG)
                 .forEach(part -> sizes.remove(part.digest()));
         return sizes;
     }
@@ -89,7 +89,7 @@ record RolloutItem(NamedContent content, Optional<Resolved> resolved) {
     /** The same with only these blobs. It shares this item's grants, and is not closed. */
     RolloutItem only(Set<Digest> blobs) {
         Set<Digest> digests = blobs.stream().map(Digest::content).collect(Collectors.toSet());
-        Predicate<ImagePart> isWanted = part -> digests.contains(part.digest().content());
+        Predicate<ContentPart> isWanted = part -> digests.contains(part.digest().content());
         return new RolloutItem(
                 content.with(content.parts().stream()
                         .filter(part -> blobs.contains(part.digest()))
@@ -100,7 +100,7 @@ record RolloutItem(NamedContent content, Optional<Resolved> resolved) {
                                 .filter(isWanted)
                                 .toList());
                     case Resolved.FileList list -> {
-                        Map<ImagePart, Source> some = new LinkedHashMap<>(list.sources());
+                        Map<ContentPart, Source> some = new LinkedHashMap<>(list.sources());
                         some.keySet().removeIf(isWanted.negate());
                         yield new Resolved.FileList(
                                 list.name(), list.version(), List.of(), some, Map.of(), false, List::of);

@@ -13,7 +13,7 @@ import ringpull.api.admin.NodeAdmin;
 import ringpull.api.admin.OtherMembers;
 import ringpull.api.admin.Selection;
 import ringpull.api.control.CallFailures;
-import ringpull.catalog.image.ImageFailed;
+import ringpull.catalog.image.PullFailed;
 import ringpull.catalog.resolve.Caller;
 import ringpull.core.blob.Reason;
 import ringpull.v1.RolloutEvent;
@@ -71,13 +71,13 @@ public final class RolloutService extends RolloutsGrpc.RolloutsImplBase {
             if (request.getNamesCount() == 1
                     && content.lacksOwnPlatform()
                     && rollout.withoutPlatform() == end.getSelected()) {
-                throw new ImageFailed(Reason.NO_PLATFORM, end.getMissed(0).getDetail());
+                throw new PullFailed(Reason.NO_PLATFORM, end.getMissed(0).getDetail());
             }
             return end.toBuilder()
                     .addAllFailed(failed)
                     .setUnpacked(request.getOptions().getUnpack())
                     .build();
-        } catch (ImageFailed e) {
+        } catch (PullFailed e) {
             throw CallFailures.of(e);
         } finally {
             removal.relays.remove(relay);
@@ -95,7 +95,7 @@ public final class RolloutService extends RolloutsGrpc.RolloutsImplBase {
 
     /** Returns the names that are left out. */
     private List<RolloutEvent.Failure> resolve(RolloutRequest request, RolloutContent content)
-            throws ImageFailed, IOException, InterruptedException {
+            throws PullFailed, IOException, InterruptedException {
         List<RolloutEvent.Failure> failed = new ArrayList<>();
         for (RolloutRequest.Name name : request.getNamesList()) {
             try {
@@ -104,7 +104,7 @@ public final class RolloutService extends RolloutsGrpc.RolloutsImplBase {
                 } else {
                     content.resolve(withLogin(name, request), request.getHubToken());
                 }
-            } catch (ImageFailed e) {
+            } catch (PullFailed e) {
                 if (!request.getKeepsGoing()) {
                     throw e;
                 }

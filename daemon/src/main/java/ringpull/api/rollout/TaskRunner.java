@@ -13,9 +13,9 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
 import ringpull.api.admin.Intake;
-import ringpull.catalog.image.ImageFailed;
-import ringpull.catalog.image.Images;
+import ringpull.catalog.image.ContentPulls;
 import ringpull.catalog.image.PartProgress;
+import ringpull.catalog.image.PullFailed;
 import ringpull.catalog.resolve.Caller;
 import ringpull.catalog.resolve.CallerIdentity;
 import ringpull.catalog.resolve.Catalog;
@@ -46,7 +46,7 @@ import ringpull.v1.TaskOptions;
 public record TaskRunner(
         FileBlobStore store,
         Catalog catalog,
-        Images images,
+        ContentPulls pulls,
         Optional<Signatures> signatures,
         Intake intake,
         RingNode ring,
@@ -146,7 +146,7 @@ public record TaskRunner(
     }
 
     private interface NameWork {
-        void run() throws TaskFailed, ImageFailed, StoreFull, IOException, InterruptedException;
+        void run() throws TaskFailed, PullFailed, StoreFull, IOException, InterruptedException;
     }
 
     /** The failure of one name does not stop the others. */
@@ -154,7 +154,7 @@ public record TaskRunner(
             throws TaskFailed, StoreFull, IOException, InterruptedException {
         try {
             work.run();
-        } catch (ImageFailed e) {
+        } catch (PullFailed e) {
             failures.add(TaskFailed.of(e.reason(), String.valueOf(e.getMessage())));
         } catch (TaskFailed e) {
             failures.add(e);
@@ -178,7 +178,7 @@ public record TaskRunner(
 
     /** @param login the caller's Docker configuration, for an image that the registry refuses to this node */
     Resolved resolve(Reference name, TaskOptions options, String hubToken, Optional<String> login)
-            throws ImageFailed, InterruptedException {
+            throws PullFailed, InterruptedException {
         return catalog.resolve(
                 name,
                 new Caller(
@@ -244,8 +244,8 @@ public record TaskRunner(
         return missing;
     }
 
-    void download(Resolved resolved, TaskProgress progress) throws TaskFailed, ImageFailed, InterruptedException {
-        for (PartProgress end : resolved.pull(images, progress)) {
+    void download(Resolved resolved, TaskProgress progress) throws TaskFailed, PullFailed, InterruptedException {
+        for (PartProgress end : resolved.pull(pulls, progress)) {
             if (end.state() == PartProgress.State.FAILED) {
                 throw TaskFailed.of(end.reason(), end.note());
             }

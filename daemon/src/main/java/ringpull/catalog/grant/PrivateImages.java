@@ -5,8 +5,8 @@ import java.util.HashSet;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Stream;
-import ringpull.catalog.image.ImageFailed;
 import ringpull.catalog.image.ManifestReader;
+import ringpull.catalog.image.PullFailed;
 import ringpull.core.blob.ContentKind;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.Grant;
@@ -14,7 +14,7 @@ import ringpull.core.blob.PrivateNames;
 import ringpull.core.blob.Repository;
 import ringpull.core.limits.FoldedLog;
 import ringpull.core.limits.Timeouts;
-import ringpull.core.manifest.ImagePart;
+import ringpull.core.manifest.ContentPart;
 import ringpull.core.manifest.MalformedManifest;
 import ringpull.core.manifest.ManifestJson;
 import ringpull.fetch.Blobs;
@@ -93,21 +93,21 @@ public final class PrivateImages {
         if (!(manifest.from() instanceof Repository repository)) {
             return;
         }
-        for (ImagePart part : parts(manifest).toList()) {
+        for (ContentPart part : parts(manifest).toList()) {
             var _ = grants.ask(
                     repository, ContentKind.BLOB, part.digest().toString(), Optional.of(manifest.authorization()));
         }
     }
 
-    private Stream<ImagePart> parts(Grant manifest) throws InterruptedException {
+    private Stream<ContentPart> parts(Grant manifest) throws InterruptedException {
         Digest digest = manifest.digest();
         try (GrantedBlob granted = open(manifest)) {
             byte[] json = new ManifestReader(granted, timeouts).bytes(digest, manifest.from());
             return ManifestJson.parse(digest, ByteBuffer.wrap(json), "")
-                            instanceof ManifestJson.Parsed.Manifest(ImagePart config, var layers)
+                            instanceof ManifestJson.Parsed.Manifest(ContentPart config, var layers)
                     ? Stream.concat(Stream.of(config), layers.stream())
                     : Stream.empty();
-        } catch (ImageFailed | MalformedManifest e) {
+        } catch (PullFailed | MalformedManifest e) {
             log.info("cannot list the layers of {}: {}", manifest, e.toString());
             return Stream.empty();
         }

@@ -10,10 +10,10 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
+import ringpull.catalog.image.ContentPulls;
 import ringpull.catalog.image.Image;
-import ringpull.catalog.image.ImageFailed;
-import ringpull.catalog.image.Images;
 import ringpull.catalog.image.PartProgress;
+import ringpull.catalog.image.PullFailed;
 import ringpull.catalog.tag.PinnedTags;
 import ringpull.catalog.tag.Tags;
 import ringpull.cluster.attest.Attestations;
@@ -25,7 +25,7 @@ import ringpull.core.blob.Reason;
 import ringpull.core.blob.Repository;
 import ringpull.core.blob.Source;
 import ringpull.core.limits.Tasks;
-import ringpull.core.manifest.ImagePart;
+import ringpull.core.manifest.ContentPart;
 import ringpull.core.manifest.Platform;
 import ringpull.fetch.BlobRequest;
 import ringpull.fetch.Blobs;
@@ -77,7 +77,7 @@ public final class TenantPull implements AutoCloseable {
             Routes routes,
             PrivateImages privateImages,
             PublicBlobs blobs,
-            Images images,
+            ContentPulls pulls,
             PinnedTags pins) {}
 
     public interface Routes {
@@ -93,20 +93,20 @@ public final class TenantPull implements AutoCloseable {
         this.loggedInNanos = System.nanoTime() - TOKEN_LIFETIME_MIN.toNanos();
     }
 
-    /** Like {@link Images#inspect}. Nothing may be pulled afterwards. */
-    public Image inspect(Optional<Platform> platform) throws OriginException, ImageFailed, InterruptedException {
+    /** Like {@link ContentPulls#inspect}. Nothing may be pulled afterwards. */
+    public Image inspect(Optional<Platform> platform) throws OriginException, PullFailed, InterruptedException {
         isQuestion = true;
         return manifests(platform, _ -> {}).image();
     }
 
-    /** Like {@link Images#pullManifests}. */
-    public Images.Pulled manifests(Optional<Platform> platform, Consumer<PartProgress> progress)
-            throws OriginException, ImageFailed, InterruptedException {
+    /** Like {@link ContentPulls#pullManifests}. */
+    public ContentPulls.Pulled manifests(Optional<Platform> platform, Consumer<PartProgress> progress)
+            throws OriginException, PullFailed, InterruptedException {
         Repository repository = name.repository();
         services.registries.checkRegistry(repository);
         // A gateway attests only for a registry that it trusts.
         isPrivate = !services.blobs.isTrusted(repository.registry()) && !services.routes.usesGateway(repository);
-        Walk walk = (root, earlier) -> services.images.pullManifestsFrom(
+        Walk walk = (root, earlier) -> services.pulls.pullManifestsFrom(
                 request -> deliver(request, opened), name, root, earlier, platform, progress);
         boolean mayAskDirectly = !isPrivate && !services.blobs.isTrusted(repository.registry());
         try {
@@ -124,19 +124,19 @@ public final class TenantPull implements AutoCloseable {
         }
     }
 
-    private Images.Pulled manifests(Walk walk) throws OriginException, ImageFailed, InterruptedException {
+    private ContentPulls.Pulled manifests(Walk walk) throws OriginException, PullFailed, InterruptedException {
         try {
             Digest root = isPrivate
                     ? logIn()
                     : services.attestations.current(subject(ContentKind.MANIFEST, name.reference()));
-            Images.Pulled manifests = walk.from(root, Optional.empty());
+            ContentPulls.Pulled manifests = walk.from(root, Optional.empty());
             if (!isPrivate && !dockerConfig.isEmpty()) {
                 var _ = granted(layers(manifests)); // one refused layer makes the whole image private
             }
             return manifests;
         } catch (OriginException e) {
             return recover(e, walk);
-        } catch (ImageFailed e) {
+        } catch (PullFailed e) {
             if (!loginMayHelp(e.reason())) {
                 throw e;
             }
@@ -145,22 +145,22 @@ public final class TenantPull implements AutoCloseable {
     }
 
     private interface Walk {
-        Images.Pulled from(Digest root, Optional<Tags.Earlier> earlier) throws ImageFailed, InterruptedException;
+        ContentPulls.Pulled from(Digest root, Optional<Tags.Earlier> earlier) throws PullFailed, InterruptedException;
     }
 
     private boolean loginMayHelp(Reason reason) {
         return !dockerConfig.isEmpty() && reason.loginMayHelp();
     }
 
-    private Images.Pulled withLogin(Walk walk) throws OriginException, ImageFailed, InterruptedException {
+    private ContentPulls.Pulled withLogin(Walk walk) throws OriginException, PullFailed, InterruptedException {
         usesSecret = true;
         isPrivate = true;
         return walk.from(logIn(), Optional.empty());
     }
 
     /** Tries the login, and then, in an outage, the registry's last anonymous answer. */
-    private Images.Pulled recover(OriginException anonymous, Walk walk)
-            throws OriginException, ImageFailed, InterruptedException {
+    private ContentPulls.Pulled recover(OriginException anonymous, Walk walk)
+            throws OriginException, PullFailed, InterruptedException {
         OriginException failure = anonymous;
         if (loginMayHelp(anonymous.reason())) {
             try {
@@ -227,7 +227,7 @@ public final class TenantPull implements AutoCloseable {
     }
 
     /** Adds advice for the user, or for the Pod's author. */
-    public ImageFailed explain(OriginException failure) {
+    public PullFailed explain(OriginException failure) {
         String credential = isUser
                 ? "your login from docker login or podman login (for a Slurm job, from enroot's .credentials)"
                 : "the pull secret in the volume's nodePublishSecretRef";
@@ -237,7 +237,7 @@ public final class TenantPull implements AutoCloseable {
         String advice = dockerConfig.isEmpty()
                 ? ". If the artifact is private, " + remedy
                 : ". Check the name, and " + credential;
-        return new ImageFailed(failure.reason(), String.valueOf(failure.getMessage()))
+        return new PullFailed(failure.reason(), String.valueOf(failure.getMessage()))
                 .withAdvice(isRefusal(failure) ? advice : "");
     }
 
@@ -266,10 +266,10 @@ public final class TenantPull implements AutoCloseable {
     }
 
     /** Reads one of the image's manifests again. */
-    public byte[] manifest(Digest digest) throws ImageFailed, InterruptedException {
+    public byte[] manifest(Digest digest) throws PullFailed, InterruptedException {
         List<GrantedBlob> own = new ArrayList<>();
         try {
-            return services.images.manifestFrom(request -> deliver(request, own), digest, name.source());
+            return services.pulls.manifestFrom(request -> deliver(request, own), digest, name.source());
         } finally {
             own.forEach(GrantedBlob::close);
         }
@@ -281,7 +281,7 @@ public final class TenantPull implements AutoCloseable {
                 Grant grant = grant(request.kind(), request.digest().toString());
                 toClose.add(services.privateImages.open(grant));
                 grantedNames.add(
-                        withPrivateName(ImagePart.file(request.digest(), 0)).digest());
+                        withPrivateName(ContentPart.file(request.digest(), 0)).digest());
                 return read(toClose.getLast(), request);
             }
             checkPublic(request.kind(), request.digest());
@@ -297,24 +297,24 @@ public final class TenantPull implements AutoCloseable {
     }
 
     /** The image's parts under their names in the store. */
-    public List<ImagePart> stored(Image image) {
+    public List<ContentPart> stored(Image image) {
         return image.parts().stream()
                 .filter(part -> !part.foreign())
                 .map(this::stored)
                 .toList();
     }
 
-    private boolean isPrivate(ImagePart part) {
+    private boolean isPrivate(ContentPart part) {
         return isPrivate || privateLayers.contains(part.digest());
     }
 
-    private ImagePart stored(ImagePart part) {
+    private ContentPart stored(ContentPart part) {
         return isPrivate(part) ? withPrivateName(part) : part;
     }
 
-    private ImagePart withPrivateName(ImagePart part) {
+    private ContentPart withPrivateName(ContentPart part) {
         Grant unverified = new Grant(name.source(), ContentKind.BLOB, part.digest(), "", part.sizeBytes(), "");
-        return new ImagePart(
+        return new ContentPart(
                 services.privateImages.name(unverified),
                 part.sizeBytes(),
                 part.mediaType(),
@@ -329,7 +329,7 @@ public final class TenantPull implements AutoCloseable {
     }
 
     /** Throws unless the registry grants the config and every layer. Downloads nothing. */
-    public void checkLayers(Images.Pulled manifests) throws ImageFailed, InterruptedException {
+    public void checkLayers(ContentPulls.Pulled manifests) throws PullFailed, InterruptedException {
         try {
             var _ = granted(layers(manifests));
         } catch (OriginException e) {
@@ -337,22 +337,22 @@ public final class TenantPull implements AutoCloseable {
         }
     }
 
-    private static List<ImagePart> layers(Images.Pulled manifests) {
+    private static List<ContentPart> layers(ContentPulls.Pulled manifests) {
         return manifests.image().parts().stream()
                 .filter(part -> !part.foreign()
-                        && (part.role() == ImagePart.Role.CONFIG || part.role() == ImagePart.Role.LAYER))
+                        && (part.role() == ContentPart.Role.CONFIG || part.role() == ContentPart.Role.LAYER))
                 .toList();
     }
 
     /**
-     * Like {@link Images#pullLayers}. Downloads nothing unless all are granted. If the download of a public layer needs a user's login,
+     * Like {@link ContentPulls#pullLayers}. Downloads nothing unless all are granted. If the download of a public layer needs a user's login,
      * its failure is not reported as progress, and its {@link #stored} name changes. The caller pins that name, and calls again.
      */
-    public Images.Pulled layers(Images.Pulled manifests, Consumer<PartProgress> progress)
+    public ContentPulls.Pulled layers(ContentPulls.Pulled manifests, Consumer<PartProgress> progress)
             throws OriginException, InterruptedException {
         for (int logins = 1; ; logins++) {
             boolean hadSecret = usesSecret;
-            List<PartProgress> ended = services.images.pull(granted(layers(manifests)), step -> {
+            List<PartProgress> ended = services.pulls.pull(granted(layers(manifests)), step -> {
                 if (!switchesToLogin(step, hadSecret)) {
                     progress.accept(step);
                 }
@@ -360,7 +360,7 @@ public final class TenantPull implements AutoCloseable {
             if (!(isPrivate && (isTokenOld() || usesSecret != hadSecret))
                     || logins == LOGINS_MAX
                     || ended.stream().noneMatch(end -> end.state() == PartProgress.State.FAILED)) {
-                return new Images.Pulled(manifests.image(), ended);
+                return new ContentPulls.Pulled(manifests.image(), ended);
             }
         }
     }
@@ -377,24 +377,24 @@ public final class TenantPull implements AutoCloseable {
     }
 
     /**
-     * Like {@link Images#stream}. Tries the login if the download is refused before its first byte.
+     * Like {@link ContentPulls#stream}. Tries the login if the download is refused before its first byte.
      *
      * @param granted receives the blob's {@link #stored} name before each attempt
      */
-    public Images.Pulled stream(ImagePart layer, Consumer<ImagePart> granted, Images.Data sink)
-            throws ImageFailed, InterruptedException {
+    public ContentPulls.Pulled stream(ContentPart layer, Consumer<ContentPart> granted, ContentPulls.Data sink)
+            throws PullFailed, InterruptedException {
         AtomicBoolean hasBegun = new AtomicBoolean();
-        Images.Data watched = bytes -> {
+        ContentPulls.Data watched = bytes -> {
             hasBegun.set(true);
             sink.accept(bytes);
         };
         try {
             while (true) {
                 boolean hadSecret = usesSecret;
-                Map.Entry<ImagePart, Source> blob =
+                Map.Entry<ContentPart, Source> blob =
                         granted(List.of(layer)).entrySet().iterator().next();
                 granted.accept(blob.getKey());
-                Images.Pulled pulled = services.images.stream(blob.getValue(), blob.getKey(), watched, _ -> {});
+                ContentPulls.Pulled pulled = services.pulls.stream(blob.getValue(), blob.getKey(), watched, _ -> {});
                 if (hasBegun.get() || !switchesToLogin(pulled.parts().getFirst(), hadSecret)) {
                     return pulled;
                 }
@@ -408,13 +408,13 @@ public final class TenantPull implements AutoCloseable {
         return System.nanoTime() - loggedInNanos >= TOKEN_LIFETIME_MIN.toNanos();
     }
 
-    private Map<ImagePart, Source> granted(List<ImagePart> layers) throws OriginException, InterruptedException {
+    private Map<ContentPart, Source> granted(List<ContentPart> layers) throws OriginException, InterruptedException {
         List<Source> granted = Tasks.results(
                 Tasks.inParallel("tenant", QUESTIONS_AT_ONCE, layers, part -> () -> source(part)), e -> switch (e) {
                     case OriginException refusal -> refusal;
                     default -> throw new IllegalStateException("internal error during a pull", e);
                 });
-        Map<ImagePart, Source> sources = new LinkedHashMap<>();
+        Map<ContentPart, Source> sources = new LinkedHashMap<>();
         for (int i = 0; i < layers.size(); i++) {
             sources.put(
                     granted.get(i) instanceof Grant ? withPrivateName(layers.get(i)) : layers.get(i), granted.get(i));
@@ -423,7 +423,7 @@ public final class TenantPull implements AutoCloseable {
         return sources;
     }
 
-    private Source source(ImagePart layer) throws OriginException, InterruptedException {
+    private Source source(ContentPart layer) throws OriginException, InterruptedException {
         if (!isPrivate(layer)) {
             checkPublic(ContentKind.BLOB, layer.digest());
             return name.source();

@@ -2,8 +2,8 @@ package ringpull.catalog.hub;
 
 import java.util.Optional;
 import java.util.concurrent.Future;
-import ringpull.catalog.image.ImageFailed;
 import ringpull.catalog.image.ManifestReader;
+import ringpull.catalog.image.PullFailed;
 import ringpull.cluster.home.HomeAnswers;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.ImageName;
@@ -48,17 +48,17 @@ final class AnswerReader {
                     .filter(bytes -> Digest.of(bytes).equals(digest));
             return Optional.of(HubAnswer.parse(fromHome.isPresent() ? fromHome.get() : download(tag, digest, limit)))
                     .filter(answer -> !mistakesFileForPage(tag, answer));
-        } catch (ImageFailed | IllegalArgumentException e) {
+        } catch (PullFailed | IllegalArgumentException e) {
             log.debug("no answer for {}: {}", tag, e.toString());
             return Optional.empty();
         }
     }
 
-    private byte[] download(ImageName tag, Digest digest, Wait limit) throws ImageFailed, InterruptedException {
+    private byte[] download(ImageName tag, Digest digest, Wait limit) throws PullFailed, InterruptedException {
         Future<byte[]> read = Tasks.startForClient("hub-answer", () -> documents.bytes(digest, tag.source()), _ -> {});
         try {
-            return Tasks.within(timeouts.of(limit), read, Tasks.only(ImageFailed.class))
-                    .orElseThrow(() -> new ImageFailed(Reason.STALLED, "its holders are slow"));
+            return Tasks.within(timeouts.of(limit), read, Tasks.only(PullFailed.class))
+                    .orElseThrow(() -> new PullFailed(Reason.STALLED, "its holders are slow"));
         } finally {
             read.cancel(true);
         }

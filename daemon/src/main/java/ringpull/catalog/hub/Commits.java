@@ -2,7 +2,7 @@ package ringpull.catalog.hub;
 
 import java.time.Duration;
 import java.util.Optional;
-import ringpull.core.manifest.ImagePart;
+import ringpull.core.manifest.ContentPart;
 import ringpull.origin.hub.CommitFiles;
 import ringpull.origin.hub.HubRepository;
 
@@ -24,7 +24,7 @@ public interface Commits {
      * @param revision has just resolved to this commit, or is the commit
      * @return the blob that holds the list; empty if it is kept only in memory
      */
-    Optional<ImagePart> keep(
+    Optional<ContentPart> keep(
             HubRepository repository, String revision, CommitFiles files, Optional<String> authorization);
 
     /** @param age the time since the hub confirmed the list */

@@ -9,8 +9,8 @@ import java.util.Optional;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
-import ringpull.catalog.image.ImageFailed;
 import ringpull.catalog.image.ManifestReader;
+import ringpull.catalog.image.PullFailed;
 import ringpull.catalog.tag.PinRecords;
 import ringpull.catalog.tag.PinnedNames;
 import ringpull.cluster.records.SharedRecords;
@@ -19,7 +19,7 @@ import ringpull.core.blob.Digest;
 import ringpull.core.blob.ImageName;
 import ringpull.core.limits.Caches;
 import ringpull.core.limits.FoldedLog;
-import ringpull.core.manifest.ImagePart;
+import ringpull.core.manifest.ContentPart;
 import ringpull.origin.hub.CommitFiles;
 import ringpull.origin.hub.HubOrigin;
 import ringpull.origin.hub.HubPath;
@@ -193,7 +193,7 @@ public final class HubRecords implements Commits {
                 lists.put(digest, files);
             }
             return Optional.of(files);
-        } catch (ImageFailed | IllegalArgumentException e) {
+        } catch (PullFailed | IllegalArgumentException e) {
             log.debug("cannot read the file list {}: {}", digest, e.toString());
             return Optional.empty();
         } finally {
@@ -212,7 +212,7 @@ public final class HubRecords implements Commits {
     }
 
     @Override
-    public Optional<ImagePart> keep(
+    public Optional<ContentPart> keep(
             HubRepository repository, String revision, CommitFiles files, Optional<String> authorization) {
         if (authorization.isPresent()) {
             privateCommits.keep(repository, revision, files, authorization.get());
@@ -237,6 +237,6 @@ public final class HubRecords implements Commits {
                     .ifPresent(branch ->
                             shared.put(PinRecords.resolvedKey(branch, files.commit()), digest, "", sizeBytes));
         }
-        return store.find(digest).map(_ -> ImagePart.file(digest, sizeBytes));
+        return store.find(digest).map(_ -> ContentPart.file(digest, sizeBytes));
     }
 }

@@ -11,7 +11,7 @@ import ringpull.core.blob.Digest;
 import ringpull.core.blob.Grant;
 import ringpull.core.blob.Reason;
 import ringpull.core.blob.Source;
-import ringpull.core.manifest.ImagePart;
+import ringpull.core.manifest.ContentPart;
 import ringpull.origin.hub.HubPath;
 
 /**
@@ -27,7 +27,7 @@ public record ModelFiles(
         String commit,
         Optional<Duration> age,
         List<File> files,
-        Optional<ImagePart> record,
+        Optional<ContentPart> record,
         Optional<String> authorization) {
     public ModelFiles {
         files = List.copyOf(files);
@@ -79,12 +79,12 @@ public record ModelFiles(
     }
 
     /** The files that can be fetched, each with its source. */
-    public Map<ImagePart, Source> parts() {
-        Map<ImagePart, Source> parts = new LinkedHashMap<>();
+    public Map<ContentPart, Source> parts() {
+        Map<ContentPart, Source> parts = new LinkedHashMap<>();
         for (File file : files) {
             source(file).ifPresent(source -> {
                 Digest digest = file.digest().orElseThrow();
-                parts.put(ImagePart.file(digest, file.sizeBytes()), source);
+                parts.put(ContentPart.file(digest, file.sizeBytes()), source);
             });
         }
         return parts;

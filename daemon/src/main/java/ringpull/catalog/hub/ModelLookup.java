@@ -19,7 +19,7 @@ import ringpull.core.blob.Digest;
 import ringpull.core.blob.Reason;
 import ringpull.core.blob.Source;
 import ringpull.core.limits.Tasks;
-import ringpull.core.manifest.ImagePart;
+import ringpull.core.manifest.ContentPart;
 import ringpull.core.manifest.ManifestJson;
 import ringpull.origin.hub.CommitFiles;
 import ringpull.origin.hub.HubAnswer;
@@ -97,7 +97,7 @@ final class ModelLookup {
                     commit,
                     name.filter().selectsAll() ? "there is no file " + name : "the patterns select no file of " + name);
         }
-        Optional<ImagePart> record = Optional.empty();
+        Optional<ContentPart> record = Optional.empty();
         Optional<HubFailed> refusal = refusal(commit, list);
         if (refusal.isPresent()) {
             files.replaceAll(file -> file.unknown(refusal.get()));

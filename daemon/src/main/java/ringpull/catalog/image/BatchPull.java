@@ -8,7 +8,7 @@ import java.util.Objects;
 import java.util.function.Consumer;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.Source;
-import ringpull.core.manifest.ImagePart;
+import ringpull.core.manifest.ContentPart;
 import ringpull.fetch.BlobRequest;
 import ringpull.fetch.Blobs;
 
@@ -22,21 +22,21 @@ final class BatchPull {
     /** Each batch that brings nothing delays the ordinary downloads, so this many in a row end the attempt. */
     private static final int FUTILE_MAX = 3;
 
-    private final Map<ImagePart, Source> parts;
+    private final Map<ContentPart, Source> parts;
     private final Blobs blobs;
     private final Consumer<PartProgress> progress;
-    private final Map<ImagePart, PartProgress> done = new HashMap<>();
+    private final Map<ContentPart, PartProgress> done = new HashMap<>();
     private int futile;
 
-    BatchPull(Map<ImagePart, Source> parts, Blobs blobs, Consumer<PartProgress> progress) {
+    BatchPull(Map<ContentPart, Source> parts, Blobs blobs, Consumer<PartProgress> progress) {
         this.parts = parts;
         this.blobs = blobs;
         this.progress = progress;
     }
 
     /** Returns the final state of each blob that was downloaded. */
-    Map<ImagePart, PartProgress> run() throws InterruptedException {
-        List<ImagePart> small = parts.keySet().stream()
+    Map<ContentPart, PartProgress> run() throws InterruptedException {
+        List<ContentPart> small = parts.keySet().stream()
                 .filter(part -> !part.foreign() && part.sizeBytes() > 0 && part.sizeBytes() <= BLOB_BYTES_MAX)
                 .toList();
         if (small.size() < BLOBS_MIN) {
@@ -56,19 +56,19 @@ final class BatchPull {
         return done;
     }
 
-    private void download(List<ImagePart> batch) throws InterruptedException {
+    private void download(List<ContentPart> batch) throws InterruptedException {
         if (futile == FUTILE_MAX || batch.stream().allMatch(part -> blobs.isStored(part.digest()))) {
             return;
         }
         Map<BlobRequest, Long> sizes = new LinkedHashMap<>();
-        for (ImagePart part : batch) {
+        for (ContentPart part : batch) {
             try (SourceInUse used = new SourceInUse(Objects.requireNonNull(parts.get(part)))) { // holders need no token
                 sizes.put(used.request(part.digest()), part.sizeBytes());
             }
         }
         Map<Digest, String> holders = blobs.downloadBatch(sizes);
         futile = holders.isEmpty() ? futile + 1 : 0;
-        for (ImagePart part : batch) {
+        for (ContentPart part : batch) {
             String holder = holders.get(part.digest());
             if (holder != null) {
                 PartProgress end = new PartProgress(

@@ -22,11 +22,11 @@ final class FetchWait {
 
     /** Called five times a second while the fetch runs, and once when it has ended. */
     interface Observer {
-        void at(Fetch fetch) throws ImageFailed;
+        void at(Fetch fetch) throws PullFailed;
     }
 
     /** Returns when the blob is verified and stored. Throws if the fetch fails or stalls, or if the observer throws. */
-    void await(Fetch fetch, Observer observer) throws ImageFailed, InterruptedException {
+    void await(Fetch fetch, Observer observer) throws PullFailed, InterruptedException {
         CountDownLatch ended = new CountDownLatch(1);
         try (Fetch.Subscription _ = fetch.onChange(() -> countDownIfEnded(fetch, ended))) {
             countDownIfEnded(fetch, ended);
@@ -41,7 +41,7 @@ final class FetchWait {
                     received = fetch.receivedBytes();
                     movedAt = now;
                 } else if (!over && now - movedAt > timeouts.nanos(Wait.FETCH_STALL)) {
-                    throw ImageFailed.of(
+                    throw PullFailed.of(
                             fetch.digest().toString(),
                             Reason.STALLED,
                             "no byte for " + timeouts.of(Wait.FETCH_STALL).toMinutes() + " min");
@@ -50,14 +50,14 @@ final class FetchWait {
         }
         observer.at(fetch);
         if (fetch.state() == Fetch.State.FAILED) {
-            throw ImageFailed.of(fetch.digest().toString(), fetch.failureReason(), fetch.failureDetail());
+            throw PullFailed.of(fetch.digest().toString(), fetch.failureReason(), fetch.failureDetail());
         }
     }
 
     /** Throws if the actual size is known and differs from the descriptor's. */
-    static void checkSize(Digest digest, long promised, OptionalLong actual) throws ImageFailed {
+    static void checkSize(Digest digest, long promised, OptionalLong actual) throws PullFailed {
         if (actual.isPresent() && actual.getAsLong() != promised) {
-            throw ImageFailed.of(
+            throw PullFailed.of(
                     digest.toString(),
                     Reason.MALFORMED,
                     "the manifest says " + promised + " bytes, but the blob has " + actual.getAsLong());

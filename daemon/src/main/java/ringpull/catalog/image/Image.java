@@ -5,7 +5,7 @@ import java.util.Optional;
 import ringpull.catalog.tag.Tags;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.ImageName;
-import ringpull.core.manifest.ImagePart;
+import ringpull.core.manifest.ContentPart;
 
 /**
  * The blobs of an image, for the requested platforms.
@@ -14,14 +14,14 @@ import ringpull.core.manifest.ImagePart;
  * @param earlier present if the registry was unavailable and its previous response was used
  * @param parts each blob once: index, manifests, configs, layers
  */
-public record Image(ImageName name, Digest root, Optional<Tags.Earlier> earlier, List<ImagePart> parts) {
+public record Image(ImageName name, Digest root, Optional<Tags.Earlier> earlier, List<ContentPart> parts) {
     public Image {
         parts = List.copyOf(parts);
     }
 
     /** Whether a container runtime would unpack layers of it. */
     public boolean isRunnable() {
-        return parts.stream().anyMatch(ImagePart::isImageConfig)
-                && parts.stream().anyMatch(part -> part.role() == ImagePart.Role.LAYER);
+        return parts.stream().anyMatch(ContentPart::isImageConfig)
+                && parts.stream().anyMatch(part -> part.role() == ContentPart.Role.LAYER);
     }
 }

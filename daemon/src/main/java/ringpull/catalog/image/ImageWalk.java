@@ -17,7 +17,7 @@ import ringpull.catalog.tag.Tags;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.ImageName;
 import ringpull.core.blob.Reason;
-import ringpull.core.manifest.ImagePart;
+import ringpull.core.manifest.ContentPart;
 import ringpull.core.manifest.MalformedManifest;
 import ringpull.core.manifest.ManifestJson;
 import ringpull.core.manifest.Platform;
@@ -38,7 +38,7 @@ final class ImageWalk {
     private final Consumer<PartProgress> progress;
     private final ManifestReader reader;
     private final Journal journal;
-    private final Map<Digest, ImagePart> parts = new LinkedHashMap<>();
+    private final Map<Digest, ContentPart> parts = new LinkedHashMap<>();
     private final List<PartProgress> manifests = new ArrayList<>();
     private @Nullable Image image;
     private int partsMax = PARTS_MAX;
@@ -65,22 +65,22 @@ final class ImageWalk {
         return Objects.requireNonNull(image, "the walk has not begun");
     }
 
-    void begin(Digest root, Optional<Tags.Earlier> earlier) throws ImageFailed, InterruptedException {
+    void begin(Digest root, Optional<Tags.Earlier> earlier) throws PullFailed, InterruptedException {
         visit(root, OptionalLong.empty(), "", 0);
         image = new Image(name, root, earlier, List.copyOf(parts.values()));
     }
 
     private void visit(Digest digest, OptionalLong promisedBytes, String platform, int depth)
-            throws ImageFailed, InterruptedException {
+            throws PullFailed, InterruptedException {
         List<Journal.Entry> before = journal.of(digest);
         ManifestReader.Manifest manifest = reader.read(digest, name.source());
         long sizeBytes = manifest.sizeBytes();
         FetchWait.checkSize(digest, promisedBytes.orElse(sizeBytes), OptionalLong.of(sizeBytes));
         switch (parse(digest, manifest.bytes(), platform)) {
             case ManifestJson.Parsed.Index index -> {
-                read(digest, ImagePart.Role.INDEX, platform, manifest, before);
+                read(digest, ContentPart.Role.INDEX, platform, manifest, before);
                 if (depth == INDEX_DEPTH_MAX) {
-                    throw ImageFailed.of(digest.toString(), Reason.MALFORMED, "too many indexes inside indexes");
+                    throw PullFailed.of(digest.toString(), Reason.MALFORMED, "too many indexes inside indexes");
                 }
                 if (index.isPaged() && name.source().known().isEmpty()) {
                     partsMax = PARTS_MAX + ManifestJson.FILES_MAX;
@@ -94,34 +94,34 @@ final class ImageWalk {
                     }
                 }
             }
-            case ManifestJson.Parsed.Manifest(ImagePart config, List<ImagePart> layers) -> {
-                read(digest, ImagePart.Role.MANIFEST, platform, manifest, before);
+            case ManifestJson.Parsed.Manifest(ContentPart config, List<ContentPart> layers) -> {
+                read(digest, ContentPart.Role.MANIFEST, platform, manifest, before);
                 add(config);
                 add(layers);
             }
-            case ManifestJson.Parsed.Artifact(List<ImagePart> blobs) -> {
-                read(digest, ImagePart.Role.MANIFEST, platform, manifest, before);
+            case ManifestJson.Parsed.Artifact(List<ContentPart> blobs) -> {
+                read(digest, ContentPart.Role.MANIFEST, platform, manifest, before);
                 add(blobs);
             }
         }
     }
 
-    private static ManifestJson.Parsed parse(Digest digest, ByteBuffer bytes, String platform) throws ImageFailed {
+    private static ManifestJson.Parsed parse(Digest digest, ByteBuffer bytes, String platform) throws PullFailed {
         try {
             return ManifestJson.parse(digest, bytes, platform);
         } catch (MalformedManifest e) {
-            throw new ImageFailed(Reason.MALFORMED, String.valueOf(e.getMessage()));
+            throw new PullFailed(Reason.MALFORMED, String.valueOf(e.getMessage()));
         }
     }
 
     private void read(
             Digest digest,
-            ImagePart.Role role,
+            ContentPart.Role role,
             String platform,
             ManifestReader.Manifest manifest,
             List<Journal.Entry> before)
-            throws ImageFailed {
-        ImagePart part = new ImagePart(digest, manifest.sizeBytes(), "", role, platform, false);
+            throws PullFailed {
+        ContentPart part = new ContentPart(digest, manifest.sizeBytes(), "", role, platform, false);
         add(part);
         PartProgress end;
         if (manifest.here()) {
@@ -135,26 +135,26 @@ final class ImageWalk {
         progress.accept(end);
     }
 
-    private void add(List<ImagePart> layers) throws ImageFailed {
-        for (ImagePart layer : layers) {
+    private void add(List<ContentPart> layers) throws PullFailed {
+        for (ContentPart layer : layers) {
             add(layer);
         }
     }
 
-    private void add(ImagePart part) throws ImageFailed {
-        ImagePart known = parts.putIfAbsent(part.digest(), part);
+    private void add(ContentPart part) throws PullFailed {
+        ContentPart known = parts.putIfAbsent(part.digest(), part);
         if (known != null && known.sizeBytes() != part.sizeBytes()) {
-            throw ImageFailed.of(
+            throw PullFailed.of(
                     part.digest().toString(),
                     Reason.MALFORMED,
                     "the image lists two sizes: " + known.sizeBytes() + " and " + part.sizeBytes() + " bytes");
         }
         if (parts.size() > partsMax) {
-            throw ImageFailed.of(name.toString(), Reason.MALFORMED, "more than " + partsMax + " blobs");
+            throw PullFailed.of(name.toString(), Reason.MALFORMED, "more than " + partsMax + " blobs");
         }
     }
 
-    private List<ManifestJson.Child> choose(List<ManifestJson.Child> children) throws ImageFailed {
+    private List<ManifestJson.Child> choose(List<ManifestJson.Child> children) throws PullFailed {
         if (wanted.isEmpty()) {
             return children;
         }
@@ -171,7 +171,7 @@ final class ImageWalk {
                     .limit(PLATFORMS_NAMED_MAX)
                     .collect(Collectors.joining(", "));
             String what = children.isEmpty() ? "nothing" : offered;
-            throw ImageFailed.of(
+            throw PullFailed.of(
                     name.toString(), Reason.NO_PLATFORM, "it is not made for " + wanted.get() + "; it has: " + what);
         }
         return List.of(fit.get());

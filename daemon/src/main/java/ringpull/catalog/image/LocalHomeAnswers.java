@@ -80,7 +80,7 @@ public final class LocalHomeAnswers implements HomeAnswers {
             }
             return throttled(new Inline(
                     bytes, store.find(digest).map(StoredBlob::mediaType).orElse("")));
-        } catch (ImageFailed e) {
+        } catch (PullFailed e) {
             log.debug("cannot serve the manifest {} to other nodes: {}", digest, e.toString());
             return Optional.empty();
         }

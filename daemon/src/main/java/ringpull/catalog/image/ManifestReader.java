@@ -39,12 +39,12 @@ public final class ManifestReader {
     }
 
     /** Reads another kind of document, with its own size limit, from the members that have it. */
-    public byte[] document(Digest digest, int limitBytes) throws ImageFailed, InterruptedException {
+    public byte[] document(Digest digest, int limitBytes) throws PullFailed, InterruptedException {
         return document(digest, Source.RING_ONLY, limitBytes);
     }
 
     /** The same for a blob that an origin has. */
-    public byte[] document(Digest digest, Source source, int limitBytes) throws ImageFailed, InterruptedException {
+    public byte[] document(Digest digest, Source source, int limitBytes) throws PullFailed, InterruptedException {
         return new ManifestReader(blobs, wait, limitBytes).config(digest, source);
     }
 
@@ -60,12 +60,12 @@ public final class ManifestReader {
     }
 
     /** A copy of its bytes. */
-    public byte[] bytes(Digest digest, Source source) throws ImageFailed, InterruptedException {
+    public byte[] bytes(Digest digest, Source source) throws PullFailed, InterruptedException {
         return copy(read(digest, source).bytes());
     }
 
     /** The bytes of an image's config. The size limit of manifests applies. */
-    byte[] config(Digest digest, Source source) throws ImageFailed, InterruptedException {
+    byte[] config(Digest digest, Source source) throws PullFailed, InterruptedException {
         return copy(read(digest, ContentKind.BLOB, source).bytes());
     }
 
@@ -75,14 +75,14 @@ public final class ManifestReader {
         return copy;
     }
 
-    Manifest read(Digest digest, Source source) throws ImageFailed, InterruptedException {
+    Manifest read(Digest digest, Source source) throws PullFailed, InterruptedException {
         return read(digest, ContentKind.MANIFEST, source);
     }
 
-    private Manifest read(Digest digest, ContentKind kind, Source source) throws ImageFailed, InterruptedException {
+    private Manifest read(Digest digest, ContentKind kind, Source source) throws PullFailed, InterruptedException {
         try {
             return attempt(digest, kind, source);
-        } catch (ImageFailed e) {
+        } catch (PullFailed e) {
             if (e.reason() != Reason.STORE_FULL) {
                 throw e;
             }
@@ -90,9 +90,9 @@ public final class ManifestReader {
         }
     }
 
-    private Manifest attempt(Digest digest, ContentKind kind, Source source) throws ImageFailed, InterruptedException {
+    private Manifest attempt(Digest digest, ContentKind kind, Source source) throws PullFailed, InterruptedException {
         BlobRequest request = new BlobRequest(digest, kind, source.known());
-        String what = ImageFailed.blob(kind == ContentKind.MANIFEST ? "manifest" : "config", digest, source);
+        String what = PullFailed.blob(kind == ContentKind.MANIFEST ? "manifest" : "config", digest, source);
         try {
             return switch (blobs.deliver(request)) {
                 case Delivery.Complete(BlobFile file, String mediaType) ->
@@ -105,30 +105,30 @@ public final class ManifestReader {
                 }
                 case Delivery.PassThrough(OriginStream stream) ->
                     new Manifest(verifyAndClose(digest, stream), false, stream.endpoint());
-                case Delivery.Nowhere(Reason reason, String detail) -> throw ImageFailed.of(what, reason, detail);
+                case Delivery.Nowhere(Reason reason, String detail) -> throw PullFailed.of(what, reason, detail);
             };
         } catch (IOException e) {
-            throw ImageFailed.of(what, Reason.STORE_FAILED, FileProblem.describe(e));
+            throw PullFailed.of(what, Reason.STORE_FAILED, FileProblem.describe(e));
         } catch (DigestMismatch e) {
-            throw ImageFailed.of(what, Reason.ORIGIN_INCONSISTENT, String.valueOf(e.getMessage()));
+            throw PullFailed.of(what, Reason.ORIGIN_INCONSISTENT, String.valueOf(e.getMessage()));
         }
     }
 
-    private ByteBuffer readAndClose(Digest digest, BlobFile file) throws IOException, ImageFailed {
+    private ByteBuffer readAndClose(Digest digest, BlobFile file) throws IOException, PullFailed {
         try (file) {
             checkSize(file.digest(), file.sizeBytes());
             ByteBuffer bytes = ByteBuffer.wrap(file.read());
             Verification.of(digest, bytes);
             return bytes;
         } catch (DigestMismatch e) {
-            throw new ImageFailed(
+            throw new PullFailed(
                     Reason.DAMAGED,
                     digest + " is damaged on this node's disk: run ringpull verify --all, which downloads it again");
         }
     }
 
     private ByteBuffer verifyAndClose(Digest digest, OriginStream stream)
-            throws IOException, ImageFailed, DigestMismatch {
+            throws IOException, PullFailed, DigestMismatch {
         try (stream) {
             checkSize(digest, stream.sizeBytes());
             ByteBuffer bytes = ByteBuffer.allocate((int) stream.sizeBytes());
@@ -140,9 +140,9 @@ public final class ManifestReader {
         }
     }
 
-    private void checkSize(Digest digest, long sizeBytes) throws ImageFailed {
+    private void checkSize(Digest digest, long sizeBytes) throws PullFailed {
         if (sizeBytes < 0 || sizeBytes > bytesMax) {
-            throw ImageFailed.of(
+            throw PullFailed.of(
                     digest.toString(),
                     Reason.MALFORMED,
                     sizeBytes + " bytes are more than a manifest may have (" + bytesMax + ")");

@@ -5,7 +5,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
 import ringpull.core.blob.Reason;
-import ringpull.core.manifest.ImagePart;
+import ringpull.core.manifest.ContentPart;
 import ringpull.core.trace.Journal;
 
 /**
@@ -19,7 +19,7 @@ import ringpull.core.trace.Journal;
  * @param reason why it failed; otherwise {@code OK}
  */
 public record PartProgress(
-        ImagePart part,
+        ContentPart part,
         long receivedBytes,
         State state,
         String source,
@@ -31,7 +31,7 @@ public record PartProgress(
     private static final int SOURCES_MAX = 8;
 
     public PartProgress(
-            ImagePart part,
+            ContentPart part,
             long receivedBytes,
             State state,
             String source,
@@ -51,11 +51,11 @@ public record PartProgress(
         FAILED;
     }
 
-    static PartProgress of(ImagePart part, long receivedBytes, State state, String note) {
+    static PartProgress of(ContentPart part, long receivedBytes, State state, String note) {
         return new PartProgress(part, receivedBytes, state, "", 0, 0, note);
     }
 
-    public static PartProgress failed(ImagePart part, Reason reason, String why) {
+    public static PartProgress failed(ContentPart part, Reason reason, String why) {
         return new PartProgress(part, 0, State.FAILED, "", 0, 0, 0, why, reason);
     }
 
@@ -65,7 +65,7 @@ public record PartProgress(
     }
 
     /** A blob that was read from an origin outside a download, so that the journal does not have it. */
-    public static PartProgress passed(ImagePart part, String endpoint) {
+    public static PartProgress passed(ContentPart part, String endpoint) {
         return new PartProgress(part, part.sizeBytes(), State.DONE, endpoint, 0, part.sizeBytes(), "");
     }
 
@@ -73,7 +73,7 @@ public record PartProgress(
      * A downloaded blob, with its sources taken from the journal's new entries. The latest entries count, because earlier
      * bytes may have been corrupt and downloaded again.
      */
-    static PartProgress done(ImagePart part, List<Journal.Entry> before, List<Journal.Entry> after, String note) {
+    static PartProgress done(ContentPart part, List<Journal.Entry> before, List<Journal.Entry> after, String note) {
         Set<Journal.Entry> old = new HashSet<>(before);
         Set<String> sources = new LinkedHashSet<>();
         long peerBytes = 0;

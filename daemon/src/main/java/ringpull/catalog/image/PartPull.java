@@ -10,7 +10,7 @@ import ringpull.core.blob.Grant;
 import ringpull.core.blob.Reason;
 import ringpull.core.blob.Source;
 import ringpull.core.files.FileProblem;
-import ringpull.core.manifest.ImagePart;
+import ringpull.core.manifest.ContentPart;
 import ringpull.core.trace.Journal;
 import ringpull.fetch.BlobRequest;
 import ringpull.fetch.Blobs;
@@ -23,7 +23,7 @@ final class PartPull {
     /** A retry may succeed after these failures: it excludes members that gave a wrong size, or knows the repository. */
     private static final Set<Reason> RETRYABLE = Set.of(Reason.SIZE_DIFFERS, Reason.NOT_HELD);
 
-    private final ImagePart part;
+    private final ContentPart part;
     private final Source source;
     private final Blobs blobs;
     private final Journal journal;
@@ -31,7 +31,7 @@ final class PartPull {
     private final Consumer<PartProgress> progress;
 
     PartPull(
-            ImagePart part,
+            ContentPart part,
             Source source,
             Blobs blobs,
             Journal journal,
@@ -52,20 +52,20 @@ final class PartPull {
             end = part.foreign()
                     ? ended(PartProgress.State.SKIPPED, "foreign: available only from its own URLs")
                     : download();
-        } catch (ImageFailed e) {
+        } catch (PullFailed e) {
             end = PartProgress.failed(part, e.reason(), e.about(source));
         }
         progress.accept(end);
         return end;
     }
 
-    private PartProgress download() throws ImageFailed, InterruptedException {
+    private PartProgress download() throws PullFailed, InterruptedException {
         List<Journal.Entry> before = journal.of(part.digest().content());
         try (SourceInUse used = new SourceInUse(source)) {
             BlobRequest request = used.request(part.digest());
             try {
                 return attempt(request, before);
-            } catch (ImageFailed e) {
+            } catch (PullFailed e) {
                 if (!RETRYABLE.contains(e.reason())) {
                     throw e;
                 }
@@ -75,9 +75,9 @@ final class PartPull {
     }
 
     private PartProgress attempt(BlobRequest request, List<Journal.Entry> before)
-            throws ImageFailed, InterruptedException {
+            throws PullFailed, InterruptedException {
 
-        String what = ImageFailed.blob(
+        String what = PullFailed.blob(
                 Grant.origin(source) instanceof Source.Hub
                         ? "file"
                         : part.role().toString(),
@@ -95,14 +95,14 @@ final class PartPull {
             }
             case Delivery.PassThrough(OriginStream stream) -> {
                 stream.close();
-                throw ImageFailed.of(
+                throw PullFailed.of(
                         what, Reason.STORE_FULL, "the store has no space for its " + part.sizeBytes() + " bytes");
             }
-            case Delivery.Nowhere(Reason reason, String detail) -> throw ImageFailed.of(what, reason, detail);
+            case Delivery.Nowhere(Reason reason, String detail) -> throw PullFailed.of(what, reason, detail);
         };
     }
 
-    private void report(Fetch fetch) throws ImageFailed {
+    private void report(Fetch fetch) throws PullFailed {
         FetchWait.checkSize(part.digest(), part.sizeBytes(), fetch.sizeBytes());
         progress.accept(PartProgress.of(part, fetch.receivedBytes(), PartProgress.State.RUNNING, ""));
     }
@@ -111,11 +111,11 @@ final class PartPull {
         return PartProgress.of(part, state == PartProgress.State.HERE ? part.sizeBytes() : 0, state, note);
     }
 
-    private static void close(BlobFile file) throws ImageFailed {
+    private static void close(BlobFile file) throws PullFailed {
         try {
             file.close();
         } catch (IOException e) {
-            throw ImageFailed.of(file.digest().toString(), Reason.STORE_FAILED, FileProblem.describe(e));
+            throw PullFailed.of(file.digest().toString(), Reason.STORE_FAILED, FileProblem.describe(e));
         }
     }
 }

@@ -10,7 +10,7 @@ import java.util.concurrent.Semaphore;
 import ringpull.core.limits.ClientShare;
 import ringpull.core.limits.Pools;
 import ringpull.core.limits.Tasks;
-import ringpull.core.manifest.ImagePart;
+import ringpull.core.manifest.ContentPart;
 
 /** Runs the downloads of a list in its order, and limits the bytes in flight: a few large blobs, or many small ones. Thread-safe. */
 final class PullWindow {
@@ -25,11 +25,11 @@ final class PullWindow {
     private final Semaphore extra = new Semaphore(ClientShare.DOWNLOADS_MAX / 4);
 
     interface Download {
-        PartProgress run(ImagePart part) throws InterruptedException;
+        PartProgress run(ContentPart part) throws InterruptedException;
     }
 
     /** Returns how each download ended. If the caller is interrupted, so are the downloads. */
-    List<PartProgress> run(Collection<ImagePart> parts, Download download) throws InterruptedException {
+    List<PartProgress> run(Collection<ContentPart> parts, Download download) throws InterruptedException {
         int threads = BLOBS_MIN;
         while (threads < Math.min(BLOBS_MAX, parts.size()) && extra.tryAcquire()) {
             threads++;
@@ -39,7 +39,7 @@ final class PullWindow {
         try (ExecutorService pool = Executors.newFixedThreadPool(
                 threads, Thread.ofVirtual().name("pull-", 0).factory())) {
             try {
-                for (ImagePart part : parts) {
+                for (ContentPart part : parts) {
                     int bytes = Math.clamp(part.sizeBytes(), BYTES_MAX / BLOBS_MAX, BYTES_MAX / BLOBS_MIN);
                     freeBytes.acquire(bytes);
                     ends.add(pool.submit(() -> {

@@ -11,7 +11,7 @@ import java.util.Set;
 import ringpull.core.blob.BlobFile;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.Source;
-import ringpull.core.manifest.ImagePart;
+import ringpull.core.manifest.ContentPart;
 import ringpull.core.manifest.MalformedManifest;
 import ringpull.core.manifest.ManifestJson;
 import ringpull.store.BlobSummary;
@@ -78,7 +78,7 @@ final class StoredImage {
                     }
                 }
             }
-            case ManifestJson.Parsed.Manifest(ImagePart config, var layers) -> {
+            case ManifestJson.Parsed.Manifest(ContentPart config, var layers) -> {
                 add(List.of(config));
                 add(layers);
             }
@@ -86,7 +86,7 @@ final class StoredImage {
         }
     }
 
-    private void add(List<ImagePart> blobs) {
+    private void add(List<ContentPart> blobs) {
         hasLayers = true;
         blobs.stream()
                 .filter(part -> !part.foreign())

@@ -6,7 +6,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
-import ringpull.catalog.image.Images;
+import ringpull.catalog.image.ContentPulls;
 import ringpull.catalog.image.PartProgress;
 import ringpull.core.blob.BlobFile;
 import ringpull.core.blob.Digest;
@@ -14,7 +14,7 @@ import ringpull.core.blob.Source;
 import ringpull.core.delta.XorDelta;
 import ringpull.core.hash.HashThreads;
 import ringpull.core.limits.Caches;
-import ringpull.core.manifest.ImagePart;
+import ringpull.core.manifest.ContentPart;
 import ringpull.core.trace.BlobTrace;
 import ringpull.fetch.BlobRequest;
 import ringpull.fetch.Recipe;
@@ -29,7 +29,7 @@ final class DeltaRecipes implements Recipes {
     private static final int OFFERS_MAX = 8 * NameRecords.DELTAS_MAX;
 
     private final BlobStore store;
-    private final Images images;
+    private final ContentPulls pulls;
     private final Predicate<Digest> isWithheld;
     private final HashThreads threads;
     private final Map<Digest, Offer> offers = Caches.map(OFFERS_MAX);
@@ -39,7 +39,7 @@ final class DeltaRecipes implements Recipes {
     /** Reads the list of a version once for all its deltas. */
     private final class Version {
         private final PublishedVersion record;
-        private Optional<Set<ImagePart>> listed = Optional.empty();
+        private Optional<Set<ContentPart>> listed = Optional.empty();
 
         Version(PublishedVersion record) {
             this.record = record;
@@ -47,25 +47,25 @@ final class DeltaRecipes implements Recipes {
 
         synchronized boolean lists(PublishedVersion.Delta delta) throws IOException {
             if (listed.isEmpty()) {
-                Set<ImagePart> offered =
+                Set<ContentPart> offered =
                         record.getDeltasList().stream().map(Version::file).collect(Collectors.toSet());
                 listed = ManifestContents.of(store, Digest.parse(record.getRoot()))
                         .map(listing -> listing.parts().stream()
-                                .map(part -> ImagePart.file(part.digest(), part.sizeBytes()))
+                                .map(part -> ContentPart.file(part.digest(), part.sizeBytes()))
                                 .filter(offered::contains)
                                 .collect(Collectors.toSet()));
             }
             return listed.orElse(Set.of()).contains(file(delta));
         }
 
-        private static ImagePart file(PublishedVersion.Delta delta) {
-            return ImagePart.file(Digest.parse(delta.getFileDigest()), delta.getFileBytes());
+        private static ContentPart file(PublishedVersion.Delta delta) {
+            return ContentPart.file(Digest.parse(delta.getFileDigest()), delta.getFileBytes());
         }
     }
 
-    DeltaRecipes(BlobStore store, Images images, Predicate<Digest> isWithheld, HashThreads threads) {
+    DeltaRecipes(BlobStore store, ContentPulls pulls, Predicate<Digest> isWithheld, HashThreads threads) {
         this.store = store;
-        this.images = images;
+        this.pulls = pulls;
         this.isWithheld = isWithheld;
         this.threads = threads;
     }
@@ -121,7 +121,7 @@ final class DeltaRecipes implements Recipes {
             Digest digest = Digest.parse(delta.getDeltaDigest());
             try (PinOwner pins = store.pinOwner()) {
                 pins.pin(Map.of(digest, delta.getDeltaBytes()));
-                PartProgress end = images.pull(ImagePart.file(digest, delta.getDeltaBytes()), Source.RING_ONLY);
+                PartProgress end = pulls.pull(ContentPart.file(digest, delta.getDeltaBytes()), Source.RING_ONLY);
                 if (end.state() == PartProgress.State.FAILED) {
                     throw new IOException("the delta did not arrive: " + end.note());
                 }

@@ -9,7 +9,7 @@ import java.util.Map;
 import java.util.Optional;
 import ringpull.core.blob.BlobFile;
 import ringpull.core.blob.Digest;
-import ringpull.core.manifest.ImagePart;
+import ringpull.core.manifest.ContentPart;
 import ringpull.core.manifest.LayerAnnotations;
 import ringpull.core.manifest.MalformedManifest;
 import ringpull.core.manifest.ManifestJson;
@@ -21,14 +21,14 @@ import ringpull.store.BlobStore;
  * @param parts all blobs, including the manifest
  * @param files the parts that have a path
  */
-record ManifestContents(List<ImagePart> parts, Map<String, ImagePart> files) {
+record ManifestContents(List<ContentPart> parts, Map<String, ContentPart> files) {
     private static final String TITLE = "org.opencontainers.image.title";
 
     /** Those of all parts; empty like {@link #of}. */
     static List<Digest> digests(BlobStore store, Digest root) throws IOException {
         return of(store, root, false).stream()
                 .flatMap(listing -> listing.parts.stream())
-                .map(ImagePart::digest)
+                .map(ContentPart::digest)
                 .toList();
     }
 
@@ -55,8 +55,8 @@ record ManifestContents(List<ImagePart> parts, Map<String, ImagePart> files) {
             json = file.read();
         }
         boolean isRoot = parts.isEmpty();
-        parts.add(ImagePart.file(digest, json.length));
-        List<ImagePart> layers;
+        parts.add(ContentPart.file(digest, json.length));
+        List<ContentPart> layers;
         switch (ManifestJson.parse(digest, ByteBuffer.wrap(json), "")) {
             case ManifestJson.Parsed.Index index -> {
                 boolean isWhole = isRoot && index.isPaged();

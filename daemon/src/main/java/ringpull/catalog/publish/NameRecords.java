@@ -28,7 +28,7 @@ import ringpull.core.blob.ImageName;
 import ringpull.core.files.WholeFile;
 import ringpull.core.limits.Caches;
 import ringpull.core.limits.FoldedLog;
-import ringpull.core.manifest.ImagePart;
+import ringpull.core.manifest.ContentPart;
 import ringpull.core.manifest.ManifestJson;
 import ringpull.core.text.Problem;
 import ringpull.v1.PublishedVersion;
@@ -237,7 +237,7 @@ final class NameRecords {
     }
 
     /** Adds to the files that were written to folders under this name, and returns them all. */
-    synchronized WrittenFiles written(String name, Map<String, ImagePart> files) throws IOException {
+    synchronized WrittenFiles written(String name, Map<String, ContentPart> files) throws IOException {
         Path file = file(name + " written");
         WrittenFiles before;
         try {

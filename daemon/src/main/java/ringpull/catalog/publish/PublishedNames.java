@@ -15,8 +15,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
-import ringpull.catalog.image.ImageFailed;
-import ringpull.catalog.image.Images;
+import ringpull.catalog.image.ContentPulls;
+import ringpull.catalog.image.PullFailed;
 import ringpull.catalog.name.NameRecorder;
 import ringpull.catalog.tag.Tags;
 import ringpull.cluster.records.SharedRecords;
@@ -82,7 +82,7 @@ public final class PublishedNames implements Tags, AutoCloseable {
             Solitude solitude,
             SharedRecords shared,
             FileBlobStore store,
-            Images images,
+            ContentPulls pulls,
             NameRecorder names,
             Predicate<Digest> isWithheld,
             InstantSource clock) {}
@@ -91,7 +91,7 @@ public final class PublishedNames implements Tags, AutoCloseable {
         this.parts = parts;
         records = new NameRecords(parts.folder, parts.clock);
         members = new NameExchange(parts, records);
-        recipes = new DeltaRecipes(parts.store, parts.images, parts.isWithheld, threads);
+        recipes = new DeltaRecipes(parts.store, parts.pulls, parts.isWithheld, threads);
         copies = new CopiedVersions(parts, records);
         publisher = new Publisher(parts, records, members, threads);
     }
@@ -330,10 +330,10 @@ public final class PublishedNames implements Tags, AutoCloseable {
             throws IOException, InterruptedException {
         if (replaced.isPresent() && !replaced.get().equals(root)) {
             try {
-                var _ = parts.images.describe(
+                var _ = parts.pulls.describe(
                         new ImageName(Source.RING_ONLY, replaced.get().toString()), Optional.empty());
                 var _ = written(name, replaced.get(), Optional.empty());
-            } catch (ImageFailed e) {
+            } catch (PullFailed e) {
                 // No node has the list any more, so the folder's files count as the user's.
             }
         }

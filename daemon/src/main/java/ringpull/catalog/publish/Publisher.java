@@ -30,7 +30,7 @@ import ringpull.core.blob.ImageName;
 import ringpull.core.blob.Source;
 import ringpull.core.delta.XorDelta;
 import ringpull.core.hash.HashThreads;
-import ringpull.core.manifest.ImagePart;
+import ringpull.core.manifest.ContentPart;
 import ringpull.store.FileBlobStore;
 import ringpull.store.NamedContent;
 import ringpull.store.PinOwner;
@@ -55,7 +55,7 @@ public final class Publisher {
     private final HashThreads threads;
     private final KeptVersions kept;
 
-    private record Base(String version, Map<String, ImagePart> files) {}
+    private record Base(String version, Map<String, ContentPart> files) {}
 
     Publisher(PublishedNames.Parts parts, NameRecords records, NameExchange members, HashThreads threads) {
         this.parts = parts;
@@ -103,7 +103,7 @@ public final class Publisher {
             store.sync(Stream.concat(
                             listing.parts().stream()
                                     .filter(part -> part.sizeBytes() > 0)
-                                    .map(ImagePart::digest),
+                                    .map(ContentPart::digest),
                             deltas.pinned().keySet().stream())
                     .toList());
             version = kept.publish(content(name, root, listing), request, () -> records.publish(next));
@@ -156,11 +156,11 @@ public final class Publisher {
         while (versions.hasNext()) {
             Holdings.Entry entry = versions.next();
             NamedContent content = entry.content();
-            Map<String, ImagePart> files = new HashMap<>();
+            Map<String, ContentPart> files = new HashMap<>();
             if (content.kind() == NamedContent.Kind.MODEL || content.kind() == NamedContent.Kind.URL) {
                 content.parts().stream()
                         .filter(part -> !part.equals(WholeModels.MARK))
-                        .forEach(part -> files.put(part.path(), ImagePart.file(part.digest(), part.sizeBytes())));
+                        .forEach(part -> files.put(part.path(), ContentPart.file(part.digest(), part.sizeBytes())));
             } else {
                 ManifestContents.of(store, Digest.parse(content.version()))
                         .ifPresent(listing -> files.putAll(listing.files()));
@@ -185,17 +185,17 @@ public final class Publisher {
 
     /** Files are matched by path. Two single files are matched whatever their names. */
     private List<PublishedVersion.Delta> deltas(
-            Base base, Map<String, ImagePart> files, PinOwner pins, PublishReply.Builder reply)
+            Base base, Map<String, ContentPart> files, PinOwner pins, PublishReply.Builder reply)
             throws InterruptedException {
         Set<Digest> covered = new HashSet<>();
         base.files.values().forEach(file -> covered.add(file.digest()));
         Set<String> failures = ConcurrentHashMap.newKeySet();
         List<Callable<Optional<PublishedVersion.Delta>>> work = new ArrayList<>();
-        for (Map.Entry<String, ImagePart> entry : files.entrySet().stream()
+        for (Map.Entry<String, ContentPart> entry : files.entrySet().stream()
                 .sorted(Comparator.comparingLong(file -> -file.getValue().sizeBytes()))
                 .toList()) {
-            ImagePart file = entry.getValue();
-            ImagePart old = files.size() == 1 && base.files.size() == 1
+            ContentPart file = entry.getValue();
+            ContentPart old = files.size() == 1 && base.files.size() == 1
                     ? base.files.values().iterator().next()
                     : base.files.get(entry.getKey());
             if (old != null

@@ -5,7 +5,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
 import ringpull.catalog.hub.ModelName;
-import ringpull.catalog.image.ImageFailed;
+import ringpull.catalog.image.PullFailed;
 import ringpull.catalog.name.NamePattern;
 import ringpull.catalog.name.NameRecorder;
 import ringpull.core.blob.Digest;
@@ -38,17 +38,17 @@ public final class Abbreviations {
     /**
      * Returns a reference that means the same on every node.
      *
-     * @throws ImageFailed if this node does not know what it stands for
+     * @throws PullFailed if this node does not know what it stands for
      * @throws IllegalArgumentException if it is malformed or ambiguous
      */
-    public Reference complete(Reference reference) throws ImageFailed, InterruptedException {
+    public Reference complete(Reference reference) throws PullFailed, InterruptedException {
         Optional<Reference.Versioned> versioned = reference.versioned().filter(Reference.Versioned::isAbbreviated);
         return switch (reference) {
             case Reference.Blob blob -> new Reference.Blob(digest(blob).toString());
             case Reference.Added path ->
                 new Reference.Blob(recorded(path.text())
                         .findFirst()
-                        .orElseThrow(() -> new ImageFailed(
+                        .orElseThrow(() -> new PullFailed(
                                 Reason.NOT_FOUND,
                                 "no files were added from " + path.text() + " on this node: see ringpull ls")));
             case Reference.Model model when versioned.isPresent() && !model.isPage() -> model(model, versioned.get());
@@ -59,18 +59,18 @@ public final class Abbreviations {
     }
 
     /** The whole digest. An abbreviated one is looked up among the blobs that this node has or has recently seen. */
-    public Digest digest(Reference.Blob blob) throws ImageFailed {
+    public Digest digest(Reference.Blob blob) throws PullFailed {
         TypedDigest typed = blob.digest();
         return typed.whole()
                 .or(() ->
                         typed.among(Stream.concat(store.blobs().map(BlobSummary::digest), journal.digests().stream())))
-                .orElseThrow(() -> new ImageFailed(
+                .orElseThrow(() -> new PullFailed(
                         Reason.NOT_FOUND,
                         "this node knows no blob that begins with " + typed + ": give all 64 hex digits"));
     }
 
     private Reference manifest(Reference reference, Reference.Versioned versioned)
-            throws ImageFailed, InterruptedException {
+            throws PullFailed, InterruptedException {
         String name = versioned.name().text();
         Stream<String> known = recorded(reference.text());
         if (reference instanceof Reference.Published) {
@@ -78,7 +78,7 @@ public final class Abbreviations {
         }
         String version = known.filter(versioned::selects)
                 .findFirst()
-                .orElseThrow(() -> new ImageFailed(
+                .orElseThrow(() -> new PullFailed(
                         Reason.NOT_FOUND,
                         "this node knows no version " + versioned.version() + " of " + name
                                 + ": give all 64 hex digits"));
@@ -86,7 +86,7 @@ public final class Abbreviations {
     }
 
     /** Digits that begin no recorded commit may name a branch, so the hub gets them as they are. */
-    private Reference model(Reference.Model reference, Reference.Versioned versioned) throws ImageFailed {
+    private Reference model(Reference.Model reference, Reference.Versioned versioned) throws PullFailed {
         Optional<String> commit = recorded(versioned.name().text() + "@" + versioned.version())
                 .filter(versioned::selects)
                 .findFirst();
@@ -99,13 +99,13 @@ public final class Abbreviations {
     }
 
     /** The versions that a name selects, the newest first. */
-    Stream<String> recorded(String name) throws ImageFailed {
+    Stream<String> recorded(String name) throws PullFailed {
         try {
             return names.holdings()
                     .select(NamePattern.parse(name))
                     .map(entry -> entry.content().version());
         } catch (IOException e) {
-            throw new ImageFailed(
+            throw new PullFailed(
                     Reason.STORE_FAILED,
                     "cannot read the names on this node (" + e.getMessage() + "): check the disk of [node] state");
         }

@@ -2,14 +2,14 @@ package ringpull.catalog.resolve;
 
 import java.util.Comparator;
 import java.util.Optional;
-import ringpull.catalog.image.ImageFailed;
+import ringpull.catalog.image.PullFailed;
 import ringpull.cluster.ring.Holders;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.ImageName;
 import ringpull.core.blob.Reason;
 import ringpull.core.blob.Reference;
 import ringpull.core.blob.Source;
-import ringpull.core.manifest.ImagePart;
+import ringpull.core.manifest.ContentPart;
 import ringpull.store.BlobStore;
 import ringpull.store.StoredBlob;
 
@@ -23,7 +23,7 @@ final class BlobResolver {
         this.images = images;
     }
 
-    Resolved resolve(Reference.Blob reference, Caller caller) throws ImageFailed, InterruptedException {
+    Resolved resolve(Reference.Blob reference, Caller caller) throws PullFailed, InterruptedException {
         Digest digest = Catalog.wholeDigest(reference);
         Optional<StoredBlob> stored = services.store().find(digest);
         long sizeBytes = stored.map(StoredBlob::sizeBytes)
@@ -34,7 +34,7 @@ final class BlobResolver {
                 .or(() -> services.ring().find(digest, false).stream()
                         .min(Comparator.comparing(holder -> holder.member().name()))
                         .map(Holders.Holder::sizeBytes))
-                .orElseThrow(() -> new ImageFailed(
+                .orElseThrow(() -> new PullFailed(
                         Reason.NOT_HELD,
                         "no member of the ring has " + digest
                                 + ": add it with ringpull add, or pull it from a registry as"
@@ -42,8 +42,8 @@ final class BlobResolver {
         if (services.signatures().isPresent() && stored.isPresent()) {
             services.signatures().get().admitDigest(stored.get());
         }
-        return services.images().isManifest(digest, sizeBytes, caller.progress())
+        return services.pulls().isManifest(digest, sizeBytes, caller.progress())
                 ? images.resolve(new ImageName(Source.RING_ONLY, digest.toString()), caller)
-                : new Resolved.Blob(ImagePart.file(digest, sizeBytes));
+                : new Resolved.Blob(ContentPart.file(digest, sizeBytes));
     }
 }

@@ -2,8 +2,8 @@ package ringpull.catalog.resolve;
 
 import java.util.Optional;
 import java.util.function.Consumer;
-import ringpull.catalog.image.ImageFailed;
 import ringpull.catalog.image.PartProgress;
+import ringpull.catalog.image.PullFailed;
 import ringpull.core.files.PathFilter;
 import ringpull.core.manifest.Platform;
 import ringpull.origin.url.WebFile;
@@ -32,7 +32,7 @@ public record Caller(
     public record Link(String url, Optional<WebFile.Renewal> renewal) {}
 
     /** Parses the value of {@code --platform}. The result is empty for all platforms. */
-    public static Optional<Platform> platform(String text) throws ImageFailed {
+    public static Optional<Platform> platform(String text) throws PullFailed {
         return switch (text) {
             case "" -> Optional.of(Platform.host());
             case "all" -> Optional.empty();

@@ -7,9 +7,9 @@ import org.slf4j.LoggerFactory;
 import ringpull.catalog.grant.TenantPull;
 import ringpull.catalog.hub.Hub;
 import ringpull.catalog.hub.ModelFiles;
+import ringpull.catalog.image.ContentPulls;
 import ringpull.catalog.image.Image;
-import ringpull.catalog.image.ImageFailed;
-import ringpull.catalog.image.Images;
+import ringpull.catalog.image.PullFailed;
 import ringpull.catalog.signature.Signatures;
 import ringpull.catalog.url.UrlFiles;
 import ringpull.cluster.ring.Holders;
@@ -41,7 +41,7 @@ public final class Catalog {
     public record Services(
             BlobStore store,
             Holders ring,
-            Images images,
+            ContentPulls pulls,
             Hub hub,
             UrlFiles urls,
             Shares shares,
@@ -59,7 +59,7 @@ public final class Catalog {
     }
 
     /** Downloads manifests, file lists and signatures, but no layer or file. The caller closes the result. */
-    public Resolved resolve(Reference reference, Caller caller) throws ImageFailed, InterruptedException {
+    public Resolved resolve(Reference reference, Caller caller) throws PullFailed, InterruptedException {
         // Abbreviations would tell a tenant what else is on this node.
         Reference whole = switch (caller.identity()) {
             case CallerIdentity.User _ -> ofUser(reference);
@@ -73,14 +73,13 @@ public final class Catalog {
             case Reference.Url _, Reference.Bucket _ -> urls.resolve(whole, caller);
             case Reference.Shared shared -> shares.resolve(shared, caller);
             case Reference.Blob blob -> blobs.resolve(blob, caller);
-            case Reference.Added _ ->
-                throw new ImageFailed(Reason.NAME_INVALID, "a Pod cannot name a path on the node");
+            case Reference.Added _ -> throw new PullFailed(Reason.NAME_INVALID, "a Pod cannot name a path on the node");
             case Reference.Other other -> throw unsupported(other.scheme());
         });
     }
 
     /** Refuses the names that only the ring resolves. They would tell an ordinary user a digest, which is the right to read. */
-    public static Reference ofUser(Reference reference) throws ImageFailed {
+    public static Reference ofUser(Reference reference) throws PullFailed {
         boolean isOpen = switch (reference) {
             case Reference.Image image -> imageName(image.text()).source() instanceof Repository;
             case Reference.Model _, Reference.Url _, Reference.Bucket _, Reference.Shared _, Reference.Blob _ -> true;
@@ -88,7 +87,7 @@ public final class Catalog {
             case Reference.Other other -> throw unsupported(other.scheme());
         };
         if (!isOpen) {
-            throw new ImageFailed(
+            throw new PullFailed(
                     Reason.FORBIDDEN,
                     "only administrators can use this kind of name: write an image's name, hf://org/model,"
                             + " s3://bucket/key or a URL, or ask an administrator for the digest");
@@ -97,39 +96,39 @@ public final class Catalog {
     }
 
     /** Refuses an abbreviated digest. */
-    public static Digest wholeDigest(Reference.Blob blob) throws ImageFailed {
+    public static Digest wholeDigest(Reference.Blob blob) throws PullFailed {
         return parsed(() -> blob.digest()
                 .whole()
-                .orElseThrow(() -> new ImageFailed(Reason.NAME_INVALID, "give all 64 hex digits of " + blob.digest())));
+                .orElseThrow(() -> new PullFailed(Reason.NAME_INVALID, "give all 64 hex digits of " + blob.digest())));
     }
 
     /** Uses what the caller has written, and throws {@link IllegalArgumentException} if that is malformed. */
     public interface Step<T, E extends Exception> {
-        T run() throws ImageFailed, E;
+        T run() throws PullFailed, E;
     }
 
     /** Runs a step, and reports a malformed name as such. */
-    public static <T, E extends Exception> T parsed(Step<T, E> step) throws ImageFailed, E {
+    public static <T, E extends Exception> T parsed(Step<T, E> step) throws PullFailed, E {
         return parsed("", step);
     }
 
-    private static <T, E extends Exception> T parsed(String prefix, Step<T, E> step) throws ImageFailed, E {
+    private static <T, E extends Exception> T parsed(String prefix, Step<T, E> step) throws PullFailed, E {
         try {
             return step.run();
         } catch (IllegalArgumentException e) {
             log.debug("a name is refused as malformed", e);
-            throw new ImageFailed(Reason.NAME_INVALID, prefix + e.getMessage());
+            throw new PullFailed(Reason.NAME_INVALID, prefix + e.getMessage());
         }
     }
 
-    private static ImageFailed unsupported(String scheme) {
+    private static PullFailed unsupported(String scheme) {
         String fix = switch (scheme) {
             case "gs", "az" ->
                 "use s3:// for Google, or a SAS URL for Azure; see"
                         + " docs/reference/other-sources.md#google-cloud-and-azure";
             default -> "write an image's name, hf://org/model, s3://bucket/key, a URL, ring://NAME or a digest";
         };
-        return new ImageFailed(Reason.NAME_INVALID, "names with " + scheme + ":// are not supported: " + fix);
+        return new PullFailed(Reason.NAME_INVALID, "names with " + scheme + ":// are not supported: " + fix);
     }
 
     /** Downloads what {@link Resolved.Web} names. */
@@ -138,12 +137,12 @@ public final class Catalog {
     }
 
     /** See {@link Abbreviations#complete}. */
-    public Reference complete(Reference reference) throws ImageFailed, InterruptedException {
+    public Reference complete(Reference reference) throws PullFailed, InterruptedException {
         return parsed(() -> abbreviations.complete(reference));
     }
 
     /** See {@link Abbreviations#digest}. */
-    public Digest digest(Reference.Blob blob) throws ImageFailed {
+    public Digest digest(Reference.Blob blob) throws PullFailed {
         return parsed(() -> abbreviations.digest(blob));
     }
 
@@ -152,7 +151,7 @@ public final class Catalog {
      *
      * @param hubToken may be empty
      */
-    public ModelFiles describe(Reference.Model model, String hubToken) throws ImageFailed, InterruptedException {
+    public ModelFiles describe(Reference.Model model, String hubToken) throws PullFailed, InterruptedException {
         return parsed(() -> models.describe(model, hubToken));
     }
 
@@ -163,10 +162,10 @@ public final class Catalog {
      * @param dockerConfig may be empty
      */
     public Image describe(ImageName name, Optional<Platform> platform, String dockerConfig)
-            throws ImageFailed, InterruptedException {
+            throws PullFailed, InterruptedException {
         try {
             return images.describe(name, platform, dockerConfig);
-        } catch (ImageFailed e) {
+        } catch (PullFailed e) {
             if (!ImageResolver.mayBePrivate(name, e) || !ImageName.isTag(name.reference())) {
                 throw e;
             }
@@ -174,7 +173,7 @@ public final class Catalog {
             try {
                 Image pulled = images.describe(new ImageName(name.source(), version), platform, "");
                 return new Image(name, pulled.root(), Optional.empty(), pulled.parts());
-            } catch (ImageFailed _) {
+            } catch (PullFailed _) {
                 throw e;
             }
         }
@@ -190,18 +189,18 @@ public final class Catalog {
 
     /** Resolves a name for an administrator's check of its signature, so no policy applies. The login may be empty. */
     public Root root(ImageName name, Optional<Platform> platform, String dockerConfig)
-            throws ImageFailed, InterruptedException {
+            throws PullFailed, InterruptedException {
         return images.root(name, platform, dockerConfig);
     }
 
     /** Lists an image as its registry shows it to anonymous clients. No policy applies, as for a model. */
     public Image describePublic(Reference.Image image, Optional<Platform> platform)
-            throws ImageFailed, InterruptedException {
+            throws PullFailed, InterruptedException {
         return images.describePublic(imageName(image.text()), platform);
     }
 
-    /** @throws ImageFailed if the text, which has no other form, is not an image's name either */
-    public static ImageName imageName(String text) throws ImageFailed {
+    /** @throws PullFailed if the text, which has no other form, is not an image's name either */
+    public static ImageName imageName(String text) throws PullFailed {
         return parsed(
                 "neither a digest (sha256:<64 hex digits>) nor an image reference: ", () -> ImageName.parse(text));
     }

@@ -4,9 +4,9 @@ import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
 import ringpull.catalog.grant.TenantPull;
+import ringpull.catalog.image.ContentPulls;
 import ringpull.catalog.image.Image;
-import ringpull.catalog.image.ImageFailed;
-import ringpull.catalog.image.Images;
+import ringpull.catalog.image.PullFailed;
 import ringpull.core.blob.ImageName;
 import ringpull.core.blob.Reason;
 import ringpull.core.blob.Reference;
@@ -23,12 +23,12 @@ final class ImageResolver {
     }
 
     /** Nothing verifies the tag in {@code NAME:TAG@DIGEST}, so a tenant cannot record a version under it. */
-    Resolved resolve(Reference.Image reference, Caller caller) throws ImageFailed, InterruptedException {
+    Resolved resolve(Reference.Image reference, Caller caller) throws PullFailed, InterruptedException {
         Resolved.Artifact image = resolve(Catalog.imageName(reference.text()), caller);
         return caller.identity().isTenant() ? image : image.listedAs(reference.listedName());
     }
 
-    Resolved.Artifact resolve(ImageName name, Caller caller) throws ImageFailed, InterruptedException {
+    Resolved.Artifact resolve(ImageName name, Caller caller) throws PullFailed, InterruptedException {
         CallerIdentity identity = caller.identity();
         if (identity.isTenant() && name.source() instanceof Repository) {
             return resolve(
@@ -43,7 +43,7 @@ final class ImageResolver {
                 name,
                 identity.dockerConfig(),
                 () -> admit(
-                        services.images().pullManifests(name, caller.platform(), caller.progress()),
+                        services.pulls().pullManifests(name, caller.platform(), caller.progress()),
                         Optional.empty(),
                         caller),
                 pull -> resolve(pull, caller));
@@ -51,16 +51,16 @@ final class ImageResolver {
 
     /** Closes the pull, or passes it on in its result. */
     private interface WithLogin<T> {
-        T run(TenantPull pull) throws ImageFailed, InterruptedException;
+        T run(TenantPull pull) throws PullFailed, InterruptedException;
     }
 
     /** Tries with this node's rights, and after a refusal with the login, which may be empty. */
     private <T> T withFallback(
             ImageName name, String login, Catalog.Step<T, InterruptedException> asNode, WithLogin<T> withLogin)
-            throws ImageFailed, InterruptedException {
+            throws PullFailed, InterruptedException {
         try {
             return asNode.run();
-        } catch (ImageFailed refusal) {
+        } catch (PullFailed refusal) {
             if (login.isEmpty()
                     || !(name.source() instanceof Repository)
                     || !refusal.reason().loginMayHelp()) {
@@ -68,7 +68,7 @@ final class ImageResolver {
             }
             try {
                 return withLogin.run(new TenantPull(services.tenants().get(), name, login, true));
-            } catch (ImageFailed e) {
+            } catch (PullFailed e) {
                 // An unusable login must not hide that a public image is missing.
                 boolean hides = refusal.reason() != Reason.DENIED
                         && (e.reason() == Reason.DENIED || e.reason() == Reason.UNREACHABLE);
@@ -80,7 +80,7 @@ final class ImageResolver {
         }
     }
 
-    private Resolved.Artifact resolve(TenantPull pull, Caller caller) throws ImageFailed, InterruptedException {
+    private Resolved.Artifact resolve(TenantPull pull, Caller caller) throws PullFailed, InterruptedException {
         Resolved.Artifact admitted = null;
         try {
             admitted = admit(pull.manifests(caller.platform(), caller.progress()), Optional.of(pull), caller);
@@ -94,33 +94,31 @@ final class ImageResolver {
         }
     }
 
-    Image describePublic(ImageName name, Optional<Platform> platform) throws ImageFailed, InterruptedException {
+    Image describePublic(ImageName name, Optional<Platform> platform) throws PullFailed, InterruptedException {
         try (TenantPull pull = new TenantPull(services.tenants().get(), name, "", true)) {
             return pull.inspect(platform);
         } catch (OriginException e) {
-            throw new ImageFailed(e.reason(), e.getMessage() + " (ordinary users can list only public images)");
+            throw new PullFailed(e.reason(), e.getMessage() + " (ordinary users can list only public images)");
         }
     }
 
     /** @param dockerConfig the administrator's login; may be empty */
     Image describe(ImageName name, Optional<Platform> platform, String dockerConfig)
-            throws ImageFailed, InterruptedException {
+            throws PullFailed, InterruptedException {
         return withFallback(
-                name, dockerConfig, () -> services.images().inspect(name, platform), pull -> inspect(pull, platform));
+                name, dockerConfig, () -> services.pulls().inspect(name, platform), pull -> inspect(pull, platform));
     }
 
     Catalog.Root root(ImageName name, Optional<Platform> platform, String dockerConfig)
-            throws ImageFailed, InterruptedException {
+            throws PullFailed, InterruptedException {
         return withFallback(
                 name,
                 dockerConfig,
-                () -> new Catalog.Root(
-                        services.images().describe(name, platform).root(), Optional.empty()),
+                () -> new Catalog.Root(services.pulls().describe(name, platform).root(), Optional.empty()),
                 pull -> new Catalog.Root(inspect(pull, platform).root(), pull.authorization()));
     }
 
-    private static Image inspect(TenantPull pull, Optional<Platform> platform)
-            throws ImageFailed, InterruptedException {
+    private static Image inspect(TenantPull pull, Optional<Platform> platform) throws PullFailed, InterruptedException {
         try (pull) {
             return pull.inspect(platform);
         } catch (OriginException e) {
@@ -129,13 +127,13 @@ final class ImageResolver {
     }
 
     /** Some registries hide private content with 404. */
-    static boolean mayBePrivate(ImageName name, ImageFailed failure) {
+    static boolean mayBePrivate(ImageName name, PullFailed failure) {
         return name.source() instanceof Repository
                 && (failure.reason() == Reason.DENIED || failure.reason() == Reason.NOT_FOUND);
     }
 
-    private Resolved.Artifact admit(Images.Pulled manifests, Optional<TenantPull> tenant, Caller caller)
-            throws ImageFailed, InterruptedException {
+    private Resolved.Artifact admit(ContentPulls.Pulled manifests, Optional<TenantPull> tenant, Caller caller)
+            throws PullFailed, InterruptedException {
         Image image = manifests.image();
         if (services.signatures().isPresent()) {
             services.signatures()

@@ -8,12 +8,12 @@ import ringpull.catalog.hub.HubFailed;
 import ringpull.catalog.hub.HubToken;
 import ringpull.catalog.hub.ModelFiles;
 import ringpull.catalog.hub.ModelName;
-import ringpull.catalog.image.ImageFailed;
 import ringpull.catalog.image.PartProgress;
+import ringpull.catalog.image.PullFailed;
 import ringpull.core.blob.Reason;
 import ringpull.core.blob.Reference;
 import ringpull.core.blob.Source;
-import ringpull.core.manifest.ImagePart;
+import ringpull.core.manifest.ContentPart;
 
 /** Resolves a model to the files of one commit. */
 final class ModelResolver {
@@ -23,11 +23,11 @@ final class ModelResolver {
         this.services = services;
     }
 
-    Resolved resolve(Reference.Model reference, Caller caller) throws ImageFailed, InterruptedException {
+    Resolved resolve(Reference.Model reference, Caller caller) throws PullFailed, InterruptedException {
         long startNanos = System.nanoTime();
         ModelFiles model = admit(ModelName.of(reference).only(caller.filter()), caller.hubToken());
-        Map<ImagePart, Source> parts = services.images().withStoredNames(model.parts());
-        for (ImagePart file : parts.keySet()) {
+        Map<ContentPart, Source> parts = services.pulls().withStoredNames(model.parts());
+        for (ContentPart file : parts.keySet()) {
             services.hub()
                     .hashedSince(file.digest(), startNanos)
                     .ifPresent(hub -> caller.progress().accept(PartProgress.passed(file, hub)));
@@ -42,7 +42,7 @@ final class ModelResolver {
                 () -> notes(model));
     }
 
-    private ModelFiles admit(ModelName name, String token) throws ImageFailed, InterruptedException {
+    private ModelFiles admit(ModelName name, String token) throws PullFailed, InterruptedException {
         Optional<String> authorization = authorization(token);
         try {
             ModelFiles listed = services.hub().withRetries(() -> ModelFiles.of(name, services.hub(), authorization));
@@ -54,7 +54,7 @@ final class ModelResolver {
         }
     }
 
-    ModelFiles describe(Reference.Model reference, String token) throws ImageFailed, InterruptedException {
+    ModelFiles describe(Reference.Model reference, String token) throws PullFailed, InterruptedException {
         try {
             return ModelFiles.of(ModelName.of(reference), services.hub(), authorization(token));
         } catch (HubFailed e) {
@@ -66,12 +66,12 @@ final class ModelResolver {
         return token.isEmpty() ? Optional.empty() : Optional.of(HubToken.authorization(token));
     }
 
-    private static ImageFailed explain(HubFailed failure) {
+    private static PullFailed explain(HubFailed failure) {
         String message = String.valueOf(failure.getMessage());
         if (failure instanceof HubFailed.NeedsToken) {
-            return ImageFailed.hidden(message);
+            return PullFailed.hidden(message);
         }
-        return new ImageFailed(
+        return new PullFailed(
                 failure.reason(),
                 failure.isNotFound() || failure.reason() == Reason.UNSIGNED
                         ? message

@@ -3,9 +3,9 @@ package ringpull.catalog.resolve;
 import java.util.Collection;
 import java.util.Set;
 import java.util.stream.Collectors;
-import ringpull.catalog.image.ImageFailed;
+import ringpull.catalog.image.PullFailed;
 import ringpull.core.blob.Digest;
-import ringpull.core.manifest.ImagePart;
+import ringpull.core.manifest.ContentPart;
 import ringpull.store.NamedContent;
 
 /**
@@ -28,9 +28,9 @@ public final class Permit {
      *
      * @param earlier spares the registry those requests if it has all blobs
      */
-    public static Permit forAll(Resolved resolved, Permit earlier) throws ImageFailed, InterruptedException {
+    public static Permit forAll(Resolved resolved, Permit earlier) throws PullFailed, InterruptedException {
         Set<Digest> blobs =
-                resolved.blobs().keySet().stream().map(ImagePart::digest).collect(Collectors.toSet());
+                resolved.blobs().keySet().stream().map(ContentPart::digest).collect(Collectors.toSet());
         if (resolved instanceof Resolved.Artifact image
                 && image.tenant().isPresent()
                 && !earlier.blobs.containsAll(blobs)) {

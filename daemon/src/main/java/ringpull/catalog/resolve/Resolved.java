@@ -13,16 +13,16 @@ import java.util.stream.Stream;
 import ringpull.catalog.grant.TenantPull;
 import ringpull.catalog.hub.ModelFiles;
 import ringpull.catalog.hub.WholeModels;
+import ringpull.catalog.image.ContentPulls;
 import ringpull.catalog.image.Image;
-import ringpull.catalog.image.ImageFailed;
-import ringpull.catalog.image.Images;
 import ringpull.catalog.image.PartProgress;
+import ringpull.catalog.image.PullFailed;
 import ringpull.catalog.name.NamePattern;
 import ringpull.catalog.name.NameRecorder;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.ImageName;
 import ringpull.core.blob.Source;
-import ringpull.core.manifest.ImagePart;
+import ringpull.core.manifest.ContentPart;
 import ringpull.origin.OriginException;
 import ringpull.origin.url.RemoteFile;
 import ringpull.store.NamedContent;
@@ -38,7 +38,7 @@ public sealed interface Resolved extends AutoCloseable {
     String version();
 
     /** The blobs under their names in the store, each with its source. */
-    Map<ImagePart, Source> blobs();
+    Map<ContentPart, Source> blobs();
 
     /** Empty if manifests name the files. A single file has an empty path. */
     List<ModelFiles.File> files();
@@ -89,9 +89,9 @@ public sealed interface Resolved extends AutoCloseable {
     }
 
     /** Downloads the missing blobs, and returns how each ended. */
-    default List<PartProgress> pull(Images images, Consumer<PartProgress> progress)
-            throws ImageFailed, InterruptedException {
-        return images.pull(blobs(), progress);
+    default List<PartProgress> pull(ContentPulls pulls, Consumer<PartProgress> progress)
+            throws PullFailed, InterruptedException {
+        return pulls.pull(blobs(), progress);
     }
 
     @Override
@@ -104,7 +104,10 @@ public sealed interface Resolved extends AutoCloseable {
      * @param listedName the name of its record
      */
     record Artifact(
-            Images.Pulled manifests, Optional<TenantPull> tenant, Supplier<List<String>> notes, ImageName listedName)
+            ContentPulls.Pulled manifests,
+            Optional<TenantPull> tenant,
+            Supplier<List<String>> notes,
+            ImageName listedName)
             implements Resolved {
         Artifact listedAs(ImageName name) {
             return new Artifact(manifests, tenant, notes, name);
@@ -126,8 +129,8 @@ public sealed interface Resolved extends AutoCloseable {
         }
 
         @Override
-        public Map<ImagePart, Source> blobs() {
-            Map<ImagePart, Source> blobs = new LinkedHashMap<>();
+        public Map<ContentPart, Source> blobs() {
+            Map<ContentPart, Source> blobs = new LinkedHashMap<>();
             tenant.map(pull -> pull.stored(image())).orElse(image().parts()).stream()
                     .filter(part -> !part.foreign())
                     .forEach(part -> blobs.put(part, image().name().source()));
@@ -150,19 +153,19 @@ public sealed interface Resolved extends AutoCloseable {
         }
 
         /** The same grant for some of its blobs. */
-        public Artifact only(List<ImagePart> parts) {
+        public Artifact only(List<ContentPart> parts) {
             Image some = new Image(image().name(), image().root(), image().earlier(), parts);
-            return new Artifact(new Images.Pulled(some, List.of()), tenant, List::of, listedName);
+            return new Artifact(new ContentPulls.Pulled(some, List.of()), tenant, List::of, listedName);
         }
 
         @Override
-        public List<PartProgress> pull(Images images, Consumer<PartProgress> progress)
-                throws ImageFailed, InterruptedException {
-            restoreManifests(images);
+        public List<PartProgress> pull(ContentPulls pulls, Consumer<PartProgress> progress)
+                throws PullFailed, InterruptedException {
+            restoreManifests(pulls);
             try {
                 return (tenant.isPresent()
                                 ? tenant.get().layers(manifests, progress)
-                                : images.pullLayers(manifests, progress))
+                                : pulls.pullLayers(manifests, progress))
                         .parts();
             } catch (OriginException e) {
                 throw tenant.orElseThrow().explain(e);
@@ -170,16 +173,16 @@ public sealed interface Resolved extends AutoCloseable {
         }
 
         /** The manifests were read before the caller could pin them, so a full store may have evicted or refused one. */
-        private void restoreManifests(Images images) throws ImageFailed, InterruptedException {
+        private void restoreManifests(ContentPulls pulls) throws PullFailed, InterruptedException {
             Set<Digest> read = manifests.parts().stream()
                     .map(end -> end.part().digest().content())
                     .collect(Collectors.toSet());
-            for (ImagePart part : blobs().keySet()) {
+            for (ContentPart part : blobs().keySet()) {
                 Digest digest = part.digest().content();
-                if (read.contains(digest) && !images.isStored(part.digest())) {
+                if (read.contains(digest) && !pulls.isStored(part.digest())) {
                     var _ = tenant.isPresent()
                             ? tenant.get().manifest(digest)
-                            : images.manifest(digest, image().name().source());
+                            : pulls.manifest(digest, image().name().source());
                 }
             }
         }
@@ -200,19 +203,19 @@ public sealed interface Resolved extends AutoCloseable {
             String name,
             String version,
             List<ModelFiles.File> files,
-            Map<ImagePart, Source> sources,
-            Map<ImagePart, Source> extras,
+            Map<ContentPart, Source> sources,
+            Map<ContentPart, Source> extras,
             boolean isWhole,
             Supplier<List<String>> notes)
             implements Resolved {
         /** Some blobs of a name, to be downloaded. */
-        public static FileList of(Map<ImagePart, Source> sources) {
+        public static FileList of(Map<ContentPart, Source> sources) {
             return new FileList("", "", List.of(), sources, Map.of(), false, List::of);
         }
 
         @Override
-        public Map<ImagePart, Source> blobs() {
-            Map<ImagePart, Source> all = new LinkedHashMap<>(sources);
+        public Map<ContentPart, Source> blobs() {
+            Map<ContentPart, Source> all = new LinkedHashMap<>(sources);
             all.putAll(extras);
             return all;
         }
@@ -228,20 +231,21 @@ public sealed interface Resolved extends AutoCloseable {
         }
 
         @Override
-        public List<PartProgress> pull(Images images, Consumer<PartProgress> progress) throws InterruptedException {
-            return images.pull(sources, progress);
+        public List<PartProgress> pull(ContentPulls pulls, Consumer<PartProgress> progress)
+                throws InterruptedException {
+            return pulls.pull(sources, progress);
         }
     }
 
     /** A single blob that members have. */
-    record Blob(ImagePart part) implements Resolved {
+    record Blob(ContentPart part) implements Resolved {
         @Override
         public String version() {
             return part.digest().toString();
         }
 
         @Override
-        public Map<ImagePart, Source> blobs() {
+        public Map<ContentPart, Source> blobs() {
             return Map.of(part, Source.RING_ONLY);
         }
 
@@ -259,13 +263,13 @@ public sealed interface Resolved extends AutoCloseable {
         }
 
         @Override
-        public Map<ImagePart, Source> blobs() {
+        public Map<ContentPart, Source> blobs() {
             return Map.of();
         }
 
         @Override
         public List<ModelFiles.File> files() {
-            return List.of(new ModelFiles.File("", 0, Optional.of(ImagePart.UNKNOWN_DIGEST)));
+            return List.of(new ModelFiles.File("", 0, Optional.of(ContentPart.UNKNOWN_DIGEST)));
         }
 
         @Override

@@ -1,6 +1,6 @@
 package ringpull.catalog.resolve;
 
-import ringpull.catalog.image.ImageFailed;
+import ringpull.catalog.image.PullFailed;
 import ringpull.core.blob.Reason;
 import ringpull.core.blob.Reference;
 import ringpull.origin.share.Shares;
@@ -13,14 +13,14 @@ final class ShareResolver {
         this.shares = shares;
     }
 
-    Resolved resolve(Reference.Shared reference, Caller caller) throws ImageFailed {
+    Resolved resolve(Reference.Shared reference, Caller caller) throws PullFailed {
         Caller.Link ticket = caller.link()
                 .filter(_ -> !(caller.identity() instanceof CallerIdentity.Pod))
-                .orElseThrow(() -> new ImageFailed(
+                .orElseThrow(() -> new PullFailed(
                         Reason.NAME_INVALID,
                         "only ringpull pull and mount read a shared file system, and only for their own node"));
         return new Resolved.Web(shares.take(ticket.url())
-                .orElseThrow(() -> new ImageFailed(
+                .orElseThrow(() -> new PullFailed(
                         Reason.FORBIDDEN,
                         "the file was not passed to this daemon; if it was restarted, run the command again")));
     }

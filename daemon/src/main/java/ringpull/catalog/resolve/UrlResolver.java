@@ -1,6 +1,6 @@
 package ringpull.catalog.resolve;
 
-import ringpull.catalog.image.ImageFailed;
+import ringpull.catalog.image.PullFailed;
 import ringpull.core.blob.Reason;
 import ringpull.core.blob.Reference;
 import ringpull.origin.OriginException;
@@ -16,12 +16,12 @@ final class UrlResolver {
     }
 
     /** The checks apply to the URL that is requested. The reference only names the file. */
-    Resolved resolve(Reference reference, Caller caller) throws ImageFailed, InterruptedException {
+    Resolved resolve(Reference reference, Caller caller) throws PullFailed, InterruptedException {
         Caller.Link link = caller.link()
-                .orElseThrow(() -> new ImageFailed(
+                .orElseThrow(() -> new PullFailed(
                         Reason.NAME_INVALID, "only ringpull pull and mount download from a URL or from S3"));
         if (link.url().length() > URL_CHARS_MAX) {
-            throw new ImageFailed(Reason.NAME_INVALID, "a URL has at most " + URL_CHARS_MAX + " characters");
+            throw new PullFailed(Reason.NAME_INVALID, "a URL has at most " + URL_CHARS_MAX + " characters");
         }
         if (services.signatures().isPresent()) {
             services.signatures().get().admitUrl(link.url());
@@ -32,7 +32,7 @@ final class UrlResolver {
             }
             return new Resolved.Web(services.urls().file(link.url(), link.renewal()));
         } catch (OriginException e) {
-            throw new ImageFailed(e.reason(), String.valueOf(e.getMessage()));
+            throw new PullFailed(e.reason(), String.valueOf(e.getMessage()));
         }
     }
 }

@@ -8,7 +8,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
-import ringpull.catalog.image.ImageFailed;
+import ringpull.catalog.image.PullFailed;
 import ringpull.catalog.signature.SignatureVerdict.State;
 import ringpull.core.blob.ContentKind;
 import ringpull.core.blob.Digest;
@@ -67,7 +67,7 @@ final class ImageCheck {
             }
         } catch (SignatureInvalid e) {
             rejected.add(String.valueOf(e.getMessage()));
-        } catch (ImageFailed e) {
+        } catch (PullFailed e) {
             unread.add(String.valueOf(e.getMessage()));
         }
         if (signer.isPresent()) {
@@ -119,7 +119,7 @@ final class ImageCheck {
             }
         } catch (SignatureInvalid e) {
             rejected.add(String.valueOf(e.getMessage()));
-        } catch (ImageFailed e) {
+        } catch (PullFailed e) {
             unread.add(String.valueOf(e.getMessage()));
         }
         return new Found(manifest.isPresent(), Optional.empty());
@@ -145,14 +145,14 @@ final class ImageCheck {
                 }
             } catch (SignatureInvalid e) {
                 rejected.add(String.valueOf(e.getMessage()));
-            } catch (ImageFailed e) {
+            } catch (PullFailed e) {
                 unread.add(String.valueOf(e.getMessage()));
             }
         }
         return Optional.empty();
     }
 
-    private Optional<Envelope> envelope(JsonNode layer) throws SignatureInvalid, ImageFailed, InterruptedException {
+    private Optional<Envelope> envelope(JsonNode layer) throws SignatureInvalid, PullFailed, InterruptedException {
         String type = layer.path("mediaType").asText();
         boolean isBundle = type.startsWith(Envelope.BUNDLE_TYPE);
         Optional<Digest> digest = Digest.tryParse(layer.path("digest").asText());

@@ -8,7 +8,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
 import org.jspecify.annotations.Nullable;
-import ringpull.catalog.image.ImageFailed;
+import ringpull.catalog.image.PullFailed;
 import ringpull.catalog.signature.SignatureVerdict.State;
 import ringpull.core.blob.ContentKind;
 import ringpull.core.blob.Digest;
@@ -173,7 +173,7 @@ public final class ImageSignatures {
      * @param authorization the caller's credentials, if the registry requires them
      */
     public void admit(ImageName name, Digest root, Optional<Platform> platform, Optional<String> authorization)
-            throws ImageFailed, InterruptedException {
+            throws PullFailed, InterruptedException {
         Optional<SignatureVerdict> verdict = Optional.empty();
         if (Grant.origin(name.source()) instanceof Repository repository) {
             Optional<Key> key = key(repository, root, platform);
@@ -188,11 +188,11 @@ public final class ImageSignatures {
             verdict = unclear("a digest alone does not show which policy applies: write registry/repository@" + root);
         }
         if (verdict.filter(SignatureVerdict::refuses).isPresent()) {
-            throw new ImageFailed(Reason.UNSIGNED, verdict.get().refusal(name));
+            throw new PullFailed(Reason.UNSIGNED, verdict.get().refusal(name));
         }
     }
 
-    private boolean isAdded(Digest root) throws ImageFailed, InterruptedException {
+    private boolean isAdded(Digest root) throws PullFailed, InterruptedException {
         try {
             return StrictJson.object(sources.manifest(root), "the manifest")
                     .path("artifactType")

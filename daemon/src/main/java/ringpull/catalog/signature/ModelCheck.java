@@ -13,7 +13,7 @@ import ringpull.catalog.hub.HubFailed;
 import ringpull.catalog.hub.ModelFiles;
 import ringpull.catalog.hub.ModelListing;
 import ringpull.catalog.hub.ModelName;
-import ringpull.catalog.image.Images;
+import ringpull.catalog.image.ContentPulls;
 import ringpull.catalog.image.PartProgress;
 import ringpull.catalog.signature.SignatureVerdict.State;
 import ringpull.core.blob.BlobFile;
@@ -22,7 +22,7 @@ import ringpull.core.blob.Reason;
 import ringpull.core.blob.Source;
 import ringpull.core.config.Policy;
 import ringpull.core.files.PathFilter;
-import ringpull.core.manifest.ImagePart;
+import ringpull.core.manifest.ContentPart;
 import ringpull.core.signature.Envelope;
 import ringpull.core.signature.SignatureInvalid;
 import ringpull.core.signature.SignedPayloads;
@@ -41,16 +41,16 @@ public final class ModelCheck {
     private static final Pattern GIT_FILE = Pattern.compile("\\.git(?:attributes|ignore|hub/.*)");
 
     private final Hub hub;
-    private final Images images;
+    private final ContentPulls pulls;
     private final BlobStore store;
     private final InstantSource clock;
 
     /** A signature takes several times its size in memory, so one is parsed at a time. */
     private final Object parsing = new Object();
 
-    public ModelCheck(Hub hub, Images images, BlobStore store, InstantSource clock) {
+    public ModelCheck(Hub hub, ContentPulls pulls, BlobStore store, InstantSource clock) {
         this.hub = hub;
-        this.images = images;
+        this.pulls = pulls;
         this.store = store;
         this.clock = clock;
     }
@@ -119,12 +119,12 @@ public final class ModelCheck {
     /** Returns the file's name in the store. */
     private Digest download(ModelFiles found, ModelFiles.File file) throws HubFailed, InterruptedException {
         String why = "cannot read " + file.path() + ": " + file.note();
-        Map.Entry<ImagePart, Source> part = images.withStoredNames(found.parts()).entrySet().stream()
+        Map.Entry<ContentPart, Source> part = pulls.withStoredNames(found.parts()).entrySet().stream()
                 .findFirst()
                 .orElseThrow(() -> file.reason() == Reason.DENIED
                         ? new HubFailed.NeedsToken(why)
                         : new HubFailed(Reason.NOT_FOUND, why));
-        PartProgress end = images.pull(part.getKey(), part.getValue());
+        PartProgress end = pulls.pull(part.getKey(), part.getValue());
         if (end.state() == PartProgress.State.FAILED) {
             throw new HubFailed(Reason.UNREACHABLE, "cannot read " + file.path() + ": " + end.note());
         }

@@ -7,8 +7,8 @@ import ringpull.catalog.grant.AccessGrants;
 import ringpull.catalog.grant.GrantedBlob;
 import ringpull.catalog.grant.PrivateImages;
 import ringpull.catalog.grant.PublicBlobs;
-import ringpull.catalog.image.ImageFailed;
 import ringpull.catalog.image.ManifestReader;
+import ringpull.catalog.image.PullFailed;
 import ringpull.catalog.tag.SharedTags;
 import ringpull.catalog.tag.Tags;
 import ringpull.catalog.tag.Tags.TagOutcome;
@@ -104,12 +104,12 @@ public final class SignatureSources {
     private SignatureSource source(Repository repository, Resolver resolver) {
         return new SignatureSource() {
             @Override
-            public Optional<Digest> resolve(String tag) throws ImageFailed, InterruptedException {
+            public Optional<Digest> resolve(String tag) throws PullFailed, InterruptedException {
                 return switch (resolver.resolve(new ImageName(repository, tag))) {
                     case TagOutcome.Resolved resolved -> Optional.of(resolved.digest());
                     case TagOutcome.Unresolved missing when missing.reason() == Reason.NOT_FOUND -> Optional.empty();
                     case TagOutcome.Unresolved(Reason reason, String detail, var _) ->
-                        throw new ImageFailed(
+                        throw new PullFailed(
                                 reason,
                                 reason == Reason.DENIED
                                         ? detail
@@ -120,7 +120,7 @@ public final class SignatureSources {
             }
 
             @Override
-            public byte[] read(ContentKind kind, Digest digest) throws ImageFailed, InterruptedException {
+            public byte[] read(ContentKind kind, Digest digest) throws PullFailed, InterruptedException {
                 return bytes(reader, kind, digest, repository);
             }
         };
@@ -130,42 +130,42 @@ public final class SignatureSources {
     SignatureSource granted(Repository repository, String authorization) {
         return new SignatureSource() {
             @Override
-            public Optional<Digest> resolve(String tag) throws ImageFailed, InterruptedException {
+            public Optional<Digest> resolve(String tag) throws PullFailed, InterruptedException {
                 return grant(ContentKind.MANIFEST, tag).map(Grant::digest);
             }
 
             @Override
-            public byte[] read(ContentKind kind, Digest digest) throws ImageFailed, InterruptedException {
+            public byte[] read(ContentKind kind, Digest digest) throws PullFailed, InterruptedException {
                 Grant grant = grant(kind, digest.toString())
-                        .orElseThrow(() -> new ImageFailed(Reason.NOT_FOUND, "the registry does not have " + digest));
+                        .orElseThrow(() -> new PullFailed(Reason.NOT_FOUND, "the registry does not have " + digest));
                 try (GrantedBlob blob = privateImages.open(grant)) {
                     return bytes(new ManifestReader(blob, timeouts), kind, digest, repository);
                 }
             }
 
-            private Optional<Grant> grant(ContentKind kind, String reference) throws ImageFailed, InterruptedException {
+            private Optional<Grant> grant(ContentKind kind, String reference) throws PullFailed, InterruptedException {
                 return switch (privateImages.grants().ask(repository, kind, reference, Optional.of(authorization))) {
                     case AccessGrants.Answer.Granted(Grant grant) -> Optional.of(grant);
                     case AccessGrants.Answer.Refused refused
                     when refused.reason() == Reason.NOT_FOUND -> Optional.empty();
                     case AccessGrants.Answer.Refused(Reason reason, String detail) ->
-                        throw new ImageFailed(reason, detail);
+                        throw new PullFailed(reason, detail);
                     case AccessGrants.Answer.Challenge _ ->
-                        throw new ImageFailed(Reason.DENIED, "the client's token has expired");
+                        throw new PullFailed(Reason.DENIED, "the client's token has expired");
                 };
             }
         };
     }
 
     private static byte[] bytes(ManifestReader reader, ContentKind kind, Digest digest, Repository repository)
-            throws ImageFailed, InterruptedException {
+            throws PullFailed, InterruptedException {
         return kind == ContentKind.MANIFEST
                 ? reader.bytes(digest, repository)
                 : reader.document(digest, repository, BYTES_MAX);
     }
 
     /** Reads a manifest that is named by its digest alone. */
-    byte[] manifest(Digest digest) throws ImageFailed, InterruptedException {
+    byte[] manifest(Digest digest) throws PullFailed, InterruptedException {
         return reader.bytes(digest, Source.RING_ONLY);
     }
 }

@@ -9,7 +9,7 @@ import java.util.function.Supplier;
 import ringpull.catalog.hub.Hub;
 import ringpull.catalog.hub.HubFailed;
 import ringpull.catalog.hub.ModelName;
-import ringpull.catalog.image.ImageFailed;
+import ringpull.catalog.image.PullFailed;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.ImageName;
 import ringpull.core.blob.Reason;
@@ -79,20 +79,20 @@ public final class Signatures {
     }
 
     /** Fails for the hub's own URL of a file that a policy enforces. */
-    public void admitUrl(String url) throws ImageFailed, InterruptedException {
+    public void admitUrl(String url) throws PullFailed, InterruptedException {
         if (!rules.any(policy -> !policy.models().isEmpty())) {
             return;
         }
         for (String path : new Reference.Url(url).hubPaths(hubEndpoints.get())) {
             try {
                 if (models.isEnforced(new HubPath(path), Optional.empty())) {
-                    throw new ImageFailed(
+                    throw new PullFailed(
                             Reason.UNSIGNED,
                             "the signature policy refuses a model's file by its URL: write hf://org/model/file");
                 }
             } catch (HubFailed | IllegalArgumentException e) {
                 if (models.enforcesAny()) {
-                    throw new ImageFailed(
+                    throw new PullFailed(
                             Reason.UNSIGNED,
                             "cannot tell whether a signature policy covers this URL: " + e.getMessage());
                 }
@@ -101,7 +101,7 @@ public final class Signatures {
     }
 
     /** Fails for a blob that is named by its digest alone, if this node has it from a repository that a policy enforces. */
-    public void admitDigest(StoredBlob blob) throws ImageFailed {
+    public void admitDigest(StoredBlob blob) throws PullFailed {
         if (blob.sources().contains(StoredBlob.ADDED)) {
             return;
         }
@@ -113,7 +113,7 @@ public final class Signatures {
                     : rules.of(HubPath.of(source).flatMap(HubQuestion::of).map(HubQuestion::repository).stream()
                             .toList());
             if (Rule.enforce(covering)) {
-                throw new ImageFailed(
+                throw new PullFailed(
                         Reason.UNSIGNED,
                         "the signature policy refuses " + blob.digest() + " by its digest alone: pull it by its name, "
                                 + source);

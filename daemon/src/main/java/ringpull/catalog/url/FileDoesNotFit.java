@@ -1,15 +1,15 @@
 package ringpull.catalog.url;
 
 import ringpull.core.blob.Source;
-import ringpull.core.manifest.ImagePart;
+import ringpull.core.manifest.ContentPart;
 import ringpull.store.StoreFull;
 
 /** The store has no space for the file behind a URL. The file can still be read from {@link #source} without storing it. */
 public final class FileDoesNotFit extends Exception {
     private final Source source;
-    private final ImagePart file;
+    private final ContentPart file;
 
-    FileDoesNotFit(Source source, ImagePart file, StoreFull cause) {
+    FileDoesNotFit(Source source, ContentPart file, StoreFull cause) {
         super(cause.getMessage(), cause);
         this.source = source;
         this.file = file;
@@ -19,8 +19,8 @@ public final class FileDoesNotFit extends Exception {
         return source;
     }
 
-    /** Its digest may be {@link ImagePart#UNKNOWN_DIGEST}. */
-    public ImagePart file() {
+    /** Its digest may be {@link ContentPart#UNKNOWN_DIGEST}. */
+    public ContentPart file() {
         return file;
     }
 }

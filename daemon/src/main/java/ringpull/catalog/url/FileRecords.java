@@ -1,7 +1,7 @@
 package ringpull.catalog.url;
 
 import java.util.Optional;
-import ringpull.catalog.image.Images;
+import ringpull.catalog.image.ContentPulls;
 import ringpull.catalog.image.PartProgress;
 import ringpull.cluster.records.SharedRecords;
 import ringpull.cluster.ring.Holders;
@@ -30,7 +30,7 @@ record FileRecords(SharedRecords records, BlobStore store, Holders ring) {
         return find(version).filter(found -> heldBytes(found).isPresent());
     }
 
-    Images.Pulled recorded(ImageName name, Images.Pulled pulled) {
+    ContentPulls.Pulled recorded(ImageName name, ContentPulls.Pulled pulled) {
         PartProgress end = pulled.parts().getFirst();
         if (end.state() != PartProgress.State.FAILED) {
             records.put(name, end.part().digest().content(), "", end.part().sizeBytes());

@@ -12,7 +12,7 @@ import ringpull.core.blob.ImageName;
 import ringpull.core.blob.PrivateNames;
 import ringpull.core.blob.Source;
 import ringpull.core.blob.VerifiedBlob;
-import ringpull.core.manifest.ImagePart;
+import ringpull.core.manifest.ContentPart;
 import ringpull.core.trace.Journal;
 import ringpull.fetch.Fetcher;
 import ringpull.fetch.ProvisionalDownload;
@@ -62,7 +62,7 @@ public final class FirstRead {
         }
 
         FileDoesNotFit doesNotFit(StoreFull cause) {
-            return new FileDoesNotFit(source, ImagePart.file(ImagePart.UNKNOWN_DIGEST, sizeBytes), cause);
+            return new FileDoesNotFit(source, ContentPart.file(ContentPart.UNKNOWN_DIGEST, sizeBytes), cause);
         }
     }
 
@@ -182,7 +182,7 @@ public final class FirstRead {
                 .sum();
         long fromPeers = Math.min(peerBytes, file.sizeBytes);
         return new PartProgress(
-                ImagePart.file(digest, file.sizeBytes),
+                ContentPart.file(digest, file.sizeBytes),
                 file.sizeBytes,
                 PartProgress.State.DONE,
                 reads.stream()

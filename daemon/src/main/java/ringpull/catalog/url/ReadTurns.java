@@ -12,7 +12,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
-import ringpull.catalog.image.Images;
+import ringpull.catalog.image.ContentPulls;
 import ringpull.catalog.image.PartProgress;
 import ringpull.catalog.url.UrlFiles.Progress;
 import ringpull.cluster.records.BuildTurn;
@@ -51,7 +51,7 @@ final class ReadTurns {
 
     /** Downloads a file whose digest another pull has recorded. */
     interface Known {
-        Images.Pulled download(Digest digest) throws FileDoesNotFit, InterruptedException;
+        ContentPulls.Pulled download(Digest digest) throws FileDoesNotFit, InterruptedException;
     }
 
     ReadTurns(FileRecords digests, FirstRead firstRead) {
@@ -60,14 +60,14 @@ final class ReadTurns {
         this.firstRead = firstRead;
     }
 
-    Images.Pulled pull(FirstRead.Wanted file, Progress progress, Known known)
+    ContentPulls.Pulled pull(FirstRead.Wanted file, Progress progress, Known known)
             throws FileDoesNotFit, OriginException, IOException, InterruptedException {
         checkSpace(file); // before other nodes begin to wait for this one
         Waiter waiter = new Waiter(file, progress);
         boolean isForRing = records.areFound() && file.sizeBytes() > 0;
         long stallTimes = 1;
         while (true) {
-            Optional<Images.Pulled> pulled;
+            Optional<ContentPulls.Pulled> pulled;
             Runnable answered = () -> {};
             try (BuildTurn turn =
                     records.buildOnce(file.name(), isForRing, waiter).orElse(null)) {
@@ -174,7 +174,7 @@ final class ReadTurns {
      *
      * @return empty if the digest is known by now, or if the server has stalled, so that a node with a working mount can lead
      */
-    private Optional<Images.Pulled> lead(FirstRead.Wanted file, long stallTimes, Progress progress)
+    private Optional<ContentPulls.Pulled> lead(FirstRead.Wanted file, long stallTimes, Progress progress)
             throws FileDoesNotFit, OriginException, IOException, InterruptedException {
         if (records.own(file.name()).isPresent() && digests.known(file.name()).isPresent()) {
             return Optional.empty(); // the previous turn on this node has just ended
@@ -218,7 +218,7 @@ final class ReadTurns {
     }
 
     /** Joins another member's attempt. Returns empty unless that member records the digest that this node gets. */
-    private Optional<Images.Pulled> follow(FirstRead.Wanted file, long number, Progress progress)
+    private Optional<ContentPulls.Pulled> follow(FirstRead.Wanted file, long number, Progress progress)
             throws InterruptedException {
         CountDownLatch ended = new CountDownLatch(1);
         if (deferred.putIfAbsent(file.name(), ended) != null) {
@@ -266,10 +266,10 @@ final class ReadTurns {
         return digest;
     }
 
-    private Images.Pulled adopt(FirstRead.Wanted file, FirstRead.Attempt attempt, Progress progress)
+    private ContentPulls.Pulled adopt(FirstRead.Wanted file, FirstRead.Attempt attempt, Progress progress)
             throws OriginException, IOException, StoreFull, InterruptedException {
         PartProgress end = attempt.store();
         progress.accept(end);
-        return digests.recorded(file.name(), Images.pulledFile(end));
+        return digests.recorded(file.name(), ContentPulls.pulledFile(end));
     }
 }

@@ -6,7 +6,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Consumer;
-import ringpull.catalog.image.Images;
+import ringpull.catalog.image.ContentPulls;
 import ringpull.catalog.image.PartProgress;
 import ringpull.cluster.records.SharedRecords;
 import ringpull.cluster.ring.Holders;
@@ -15,7 +15,7 @@ import ringpull.core.blob.ImageName;
 import ringpull.core.blob.Reason;
 import ringpull.core.blob.Reference;
 import ringpull.core.blob.Source;
-import ringpull.core.manifest.ImagePart;
+import ringpull.core.manifest.ContentPart;
 import ringpull.origin.OriginException;
 import ringpull.origin.url.RemoteFile;
 import ringpull.origin.url.UrlNames;
@@ -37,7 +37,7 @@ public final class UrlFiles {
     private final BlobStore store;
     private final FileRecords digests;
     private final ReadTurns turns;
-    private final Images images;
+    private final ContentPulls pulls;
 
     /** Receives the progress of a file. */
     public interface Progress extends Consumer<PartProgress> {
@@ -65,13 +65,13 @@ public final class UrlFiles {
             BlobStore store,
             Holders ring,
             FirstRead firstRead,
-            Images images) {
+            ContentPulls pulls) {
         this.origin = origin;
         this.records = records;
         this.store = store;
         this.digests = new FileRecords(records, store, ring);
         this.turns = new ReadTurns(digests, firstRead);
-        this.images = images;
+        this.pulls = pulls;
     }
 
     /** The digest that the ring last pulled from a URL. The server is not asked. */
@@ -110,15 +110,16 @@ public final class UrlFiles {
      * @param owner pins the file
      * @throws IllegalArgumentException if that name is not a URL
      */
-    public Images.Pulled pull(RemoteFile file, String typed, Optional<Digest> given, PinOwner owner, Progress progress)
+    public ContentPulls.Pulled pull(
+            RemoteFile file, String typed, Optional<Digest> given, PinOwner owner, Progress progress)
             throws FileDoesNotFit, OriginException, IOException, InterruptedException {
         ImageName latest = UrlNames.latest(typed);
-        Images.Pulled pulled = pullUnlisted(file, typed, given, owner, progress);
+        ContentPulls.Pulled pulled = pullUnlisted(file, typed, given, owner, progress);
         return file.isPrivate() ? pulled : digests.recorded(latest, pulled);
     }
 
     /** Like {@link #pull}, but the ring records the digest only for those to whom the server shows this version of the file. */
-    public Images.Pulled pullUnlisted(
+    public ContentPulls.Pulled pullUnlisted(
             RemoteFile file, String typed, Optional<Digest> given, PinOwner owner, Progress progress)
             throws FileDoesNotFit, OriginException, IOException, InterruptedException {
         file.onStall(share -> progress.waitsFor("the server of " + share + ", which does not answer,"));
@@ -132,12 +133,12 @@ public final class UrlFiles {
         }
         Optional<Long> held = digests.heldBytes(blob);
         long sizeBytes = held.isPresent() ? held.get() : file.version().sizeBytes();
-        Images.Pulled pulled = download(file.name(), ImagePart.file(blob, sizeBytes), owner, progress);
+        ContentPulls.Pulled pulled = download(file.name(), ContentPart.file(blob, sizeBytes), owner, progress);
         return file.isPrivate() ? digests.recorded(file.versionName(), pulled) : pulled;
     }
 
     /** Pulls a file by the digest that its server states. That digest is stale if the file was replaced and its checksum was not. */
-    private Images.Pulled stated(RemoteFile file, String typed, Digest digest, PinOwner owner, Progress progress)
+    private ContentPulls.Pulled stated(RemoteFile file, String typed, Digest digest, PinOwner owner, Progress progress)
             throws FileDoesNotFit, OriginException, IOException, InterruptedException {
         RemoteFile.Version version = file.version();
         Optional<Long> heldBytes = digests.heldBytes(digest);
@@ -153,9 +154,9 @@ public final class UrlFiles {
         if (isSuspect) {
             requireSpace(typed, version, owner);
         }
-        Images.Pulled pulled = isSuspect
+        ContentPulls.Pulled pulled = isSuspect
                 ? learn(file, owner, progress)
-                : download(file.name(), ImagePart.file(digest, version.sizeBytes()), owner, progress);
+                : download(file.name(), ContentPart.file(digest, version.sizeBytes()), owner, progress);
         PartProgress end = pulled.parts().getFirst();
         boolean isRefuted = end.reason() == Reason.ORIGIN_INCONSISTENT || end.reason() == Reason.UNPROVEN;
         if (isRefuted || !end.part().digest().equals(digest)) {
@@ -187,7 +188,7 @@ public final class UrlFiles {
                         + ".sha256 (" + difference + "): correct that checksum, or use ringpull pull --sha256");
     }
 
-    private Images.Pulled download(Source source, ImagePart file, PinOwner owner, Progress progress)
+    private ContentPulls.Pulled download(Source source, ContentPart file, PinOwner owner, Progress progress)
             throws FileDoesNotFit, InterruptedException {
         try {
             owner.pin(Map.of(file.digest(), file.sizeBytes()));
@@ -196,7 +197,7 @@ public final class UrlFiles {
             boolean hasNoSource = store.find(file.digest())
                     .filter(blob -> blob.sources().stream().allMatch(Source.RING_ONLY.wireName()::equals))
                     .isPresent();
-            Images.Pulled pulled = images.pullFile(
+            ContentPulls.Pulled pulled = pulls.pullFile(
                     owner.isOfUser() && hasNoSource ? Source.RING_ONLY : source,
                     file.digest(),
                     file.sizeBytes(),
@@ -212,7 +213,7 @@ public final class UrlFiles {
     }
 
     /** Pulls a file by its version alone. */
-    public Images.Pulled learn(RemoteFile web, PinOwner owner, Progress progress)
+    public ContentPulls.Pulled learn(RemoteFile web, PinOwner owner, Progress progress)
             throws FileDoesNotFit, OriginException, IOException, InterruptedException {
         FirstRead.Wanted file = FirstRead.Wanted.of(web, owner);
         return turns.pull(
@@ -220,6 +221,6 @@ public final class UrlFiles {
                 progress,
                 digest -> digests.recorded(
                         file.name(),
-                        download(file.source(), ImagePart.file(digest, file.sizeBytes()), owner, progress)));
+                        download(file.source(), ContentPart.file(digest, file.sizeBytes()), owner, progress)));
     }
 }

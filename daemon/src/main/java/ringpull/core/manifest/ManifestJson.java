@@ -77,10 +77,10 @@ public final class ManifestJson {
             }
         }
 
-        record Manifest(ImagePart config, List<ImagePart> layers) implements Parsed {}
+        record Manifest(ContentPart config, List<ContentPart> layers) implements Parsed {}
 
         /** An OCI artifact manifest or a page of files. Neither has a config. */
-        record Artifact(List<ImagePart> blobs) implements Parsed {}
+        record Artifact(List<ContentPart> blobs) implements Parsed {}
     }
 
     /** @param platform null if the index specifies none */
@@ -164,11 +164,11 @@ public final class ManifestJson {
             return index(digest, orEmpty(document.manifests));
         }
         if (document.config != null) {
-            List<ImagePart> layers = layers(digest, orEmpty(document.layers), platform);
+            List<ContentPart> layers = layers(digest, orEmpty(document.layers), platform);
             if (document.annotations != null && document.annotations.index != null) {
-                layers = layers.stream().map(ImagePart::withTocDigest).toList();
+                layers = layers.stream().map(ContentPart::withTocDigest).toList();
             }
-            return new Parsed.Manifest(part(digest, document.config, ImagePart.Role.CONFIG, platform), layers);
+            return new Parsed.Manifest(part(digest, document.config, ContentPart.Role.CONFIG, platform), layers);
         }
         if (PAGE_TYPE.equals(document.mediaType) && document.layers == null && document.blobs == null) {
             return new Parsed.Artifact(layers(digest, orEmpty(document.files), platform));
@@ -189,7 +189,7 @@ public final class ManifestJson {
         }
         List<Child> children = new ArrayList<>();
         for (Descriptor descriptor : manifests) {
-            ImagePart part = part(digest, descriptor, ImagePart.Role.MANIFEST, "");
+            ContentPart part = part(digest, descriptor, ContentPart.Role.MANIFEST, "");
             PlatformJson platform = descriptor == null ? null : descriptor.platform;
             if (part.sizeBytes() > BYTES_MAX) {
                 throw new MalformedManifest(
@@ -227,19 +227,20 @@ public final class ManifestJson {
         }
     }
 
-    private static List<ImagePart> layers(Digest digest, List<@Nullable Descriptor> layers, String platform)
+    private static List<ContentPart> layers(Digest digest, List<@Nullable Descriptor> layers, String platform)
             throws MalformedManifest {
         if (layers.size() > LAYERS_MAX) {
             throw new MalformedManifest(digest, layers.size() + " layers exceed the limit of " + LAYERS_MAX);
         }
-        List<ImagePart> parts = new ArrayList<>();
+        List<ContentPart> parts = new ArrayList<>();
         for (Descriptor layer : layers) {
-            parts.add(part(digest, layer, ImagePart.Role.LAYER, platform));
+            parts.add(part(digest, layer, ContentPart.Role.LAYER, platform));
         }
         return parts;
     }
 
-    private static ImagePart part(Digest parent, @Nullable Descriptor descriptor, ImagePart.Role role, String platform)
+    private static ContentPart part(
+            Digest parent, @Nullable Descriptor descriptor, ContentPart.Role role, String platform)
             throws MalformedManifest {
         if (descriptor == null || descriptor.digest == null || descriptor.size == null) {
             throw new MalformedManifest(parent, "a " + role + " lacks its digest or size");
@@ -258,6 +259,6 @@ public final class ManifestJson {
         }
         boolean foreign = descriptor.urls != null && !descriptor.urls.isEmpty();
         boolean hasTocDigest = descriptor.annotations != null && descriptor.annotations.any();
-        return new ImagePart(digest, size, mediaType.intern(), role, platform, foreign, hasTocDigest);
+        return new ContentPart(digest, size, mediaType.intern(), role, platform, foreign, hasTocDigest);
     }
 }

@@ -6,7 +6,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeSet;
 import ringpull.core.blob.Repository;
-import ringpull.core.manifest.ImagePart;
+import ringpull.core.manifest.ContentPart;
 
 /** The labels that containerd expects on content: references for garbage collection, and source repositories. */
 final class ContentLabels {
@@ -26,13 +26,13 @@ final class ContentLabels {
      * @param present its current labels
      * @param children the blobs that it references, in order, if it is a manifest or index
      */
-    static Map<String, String> missing(Map<String, String> present, List<ImagePart> children, Repository from) {
+    static Map<String, String> missing(Map<String, String> present, List<ContentPart> children, Repository from) {
         Map<String, String> missing = new LinkedHashMap<>();
         List<String> named = new ArrayList<>(present.entrySet().stream()
                 .filter(label -> label.getKey().startsWith(REFERENCE))
                 .map(Map.Entry::getValue)
                 .toList());
-        for (ImagePart child : children) {
+        for (ContentPart child : children) {
             String digest = child.digest().toString();
             if (!named.contains(digest)) {
                 named.add(digest);
@@ -52,7 +52,7 @@ final class ContentLabels {
         return missing;
     }
 
-    private static String free(ImagePart.Role role, Map<String, String> present, Map<String, String> missing) {
+    private static String free(ContentPart.Role role, Map<String, String> present, Map<String, String> missing) {
         String kind = switch (role) {
             case CONFIG -> "config";
             case LAYER -> "l.";

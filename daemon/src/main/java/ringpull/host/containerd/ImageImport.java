@@ -16,7 +16,7 @@ import java.util.Set;
 import java.util.stream.Stream;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.ImageName;
-import ringpull.core.manifest.ImagePart;
+import ringpull.core.manifest.ContentPart;
 import ringpull.core.manifest.MalformedManifest;
 import ringpull.core.manifest.ManifestJson;
 import ringpull.core.manifest.ManifestType;
@@ -151,25 +151,25 @@ public final class ImageImport implements AutoCloseable {
         Descriptor manifest(Digest digest) throws IOException, InterruptedException {
             MirrorClient.Manifest manifest = read(digest);
             ByteString json = manifest.json();
-            List<ImagePart> children = new ArrayList<>();
-            ImagePart.Role role = ImagePart.Role.MANIFEST;
+            List<ContentPart> children = new ArrayList<>();
+            ContentPart.Role role = ContentPart.Role.MANIFEST;
             switch (parse(digest, json)) {
                 case ManifestJson.Parsed.Index(var manifests) -> {
-                    role = ImagePart.Role.INDEX;
+                    role = ContentPart.Role.INDEX;
                     for (ManifestJson.Child child : manifests) {
                         if (downloaded.contains(child.digest().toString())) {
                             manifest(child.digest());
-                            children.add(new ImagePart(
+                            children.add(new ContentPart(
                                     child.digest(),
                                     child.sizeBytes(),
                                     child.mediaType(),
-                                    ImagePart.Role.MANIFEST,
+                                    ContentPart.Role.MANIFEST,
                                     "",
                                     false));
                         }
                     }
                 }
-                case ManifestJson.Parsed.Manifest(ImagePart config, var layers) -> {
+                case ManifestJson.Parsed.Manifest(ContentPart config, var layers) -> {
                     configs.add(config.digest());
                     children.add(config);
                     children.addAll(layers);
@@ -180,7 +180,7 @@ public final class ImageImport implements AutoCloseable {
                     blobs(children);
                 }
             }
-            ImagePart self = new ImagePart(digest, json.size(), manifest.mediaType(), role, "", false);
+            ContentPart self = new ContentPart(digest, json.size(), manifest.mediaType(), role, "", false);
             put(self, json::newInput, children);
             return Descriptor.newBuilder()
                     .setMediaType(manifest.mediaType())
@@ -209,15 +209,15 @@ public final class ImageImport implements AutoCloseable {
             }
         }
 
-        private void blobs(List<ImagePart> parts) throws IOException, InterruptedException {
-            for (ImagePart part : parts) {
+        private void blobs(List<ContentPart> parts) throws IOException, InterruptedException {
+            for (ContentPart part : parts) {
                 if (!downloaded.contains(part.digest().toString())) {
                     throw new IOException("the daemon does not fetch " + part.digest()
                             + ", which is a foreign layer with URLs of its own: have containerd pull " + image
                             + " itself");
                 }
             }
-            for (ImagePart part : parts) {
+            for (ContentPart part : parts) {
                 put(
                         part,
                         () -> privateBlobs.isPresent()
@@ -227,7 +227,7 @@ public final class ImageImport implements AutoCloseable {
             }
         }
 
-        private void put(ImagePart part, LeasedContent.Source source, List<ImagePart> children)
+        private void put(ContentPart part, LeasedContent.Source source, List<ContentPart> children)
                 throws IOException, InterruptedException {
             if (!done.add(part.digest())) {
                 return;

@@ -13,15 +13,15 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import ringpull.catalog.image.ImageFailed;
-import ringpull.catalog.image.Images;
+import ringpull.catalog.image.ContentPulls;
 import ringpull.catalog.image.PartProgress;
+import ringpull.catalog.image.PullFailed;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.Repository;
 import ringpull.core.blob.Source;
 import ringpull.core.limits.Background;
 import ringpull.core.limits.Periodic;
-import ringpull.core.manifest.ImagePart;
+import ringpull.core.manifest.ContentPart;
 import ringpull.core.manifest.ManifestJson;
 import ringpull.core.text.Problem;
 import ringpull.core.text.Quantities;
@@ -48,7 +48,7 @@ public final class PinKeeper implements AutoCloseable {
     private static final double FULL = 0.9;
 
     private final FileBlobStore store;
-    private final Images images;
+    private final ContentPulls pulls;
     private final Background background;
     private final Periodic timer = Periodic.virtual("pins");
 
@@ -61,18 +61,18 @@ public final class PinKeeper implements AutoCloseable {
     /** The pins that were found complete since the last loss, so that {@code status} does not look up all their blobs. */
     private volatile Set<Pins.Pin> complete = weakIdentitySet();
 
-    private PinKeeper(FileBlobStore store, Images images, Background background) {
+    private PinKeeper(FileBlobStore store, ContentPulls pulls, Background background) {
         this.store = store;
-        this.images = images;
+        this.pulls = pulls;
         this.background = background;
     }
 
-    public static PinKeeper start(FileBlobStore store, Images images, Background background) {
-        return start(store, images, background, PERIOD);
+    public static PinKeeper start(FileBlobStore store, ContentPulls pulls, Background background) {
+        return start(store, pulls, background, PERIOD);
     }
 
-    static PinKeeper start(FileBlobStore store, Images images, Background background, Duration period) {
-        PinKeeper keeper = new PinKeeper(store, images, background);
+    static PinKeeper start(FileBlobStore store, ContentPulls pulls, Background background, Duration period) {
+        PinKeeper keeper = new PinKeeper(store, pulls, background);
         store.listen(keeper.new Losses());
         keeper.timer.start(period, keeper::restoreAll);
         return keeper;
@@ -141,7 +141,7 @@ public final class PinKeeper implements AutoCloseable {
                 return Optional.of("only a client has the credentials for it: pull it again, or unpin it");
             }
             Source source = Source.ofWire(part.source()).orElse(Source.RING_ONLY);
-            PartProgress end = images.pull(ImagePart.file(part.digest(), part.sizeBytes()), source);
+            PartProgress end = pulls.pull(ContentPart.file(part.digest(), part.sizeBytes()), source);
             if (end.state() == PartProgress.State.FAILED && !restoresManifest(part, source)) {
                 return Optional.of(end.note() + ". Pull or add it again, or unpin it");
             }
@@ -159,10 +159,10 @@ public final class PinKeeper implements AutoCloseable {
     private boolean restoresManifest(NamedContent.Part part, Source source) throws InterruptedException {
         try {
             if (source instanceof Repository && part.sizeBytes() <= ManifestJson.BYTES_MAX) {
-                var _ = images.manifest(part.digest(), source);
+                var _ = pulls.manifest(part.digest(), source);
             }
             return !store.names().isMissing(part);
-        } catch (ImageFailed e) {
+        } catch (PullFailed e) {
             return false;
         }
     }

@@ -7,8 +7,8 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import ringpull.catalog.image.ImageFailed;
 import ringpull.catalog.image.PartProgress;
+import ringpull.catalog.image.PullFailed;
 import ringpull.catalog.resolve.Caller;
 import ringpull.catalog.resolve.CallerIdentity;
 import ringpull.catalog.resolve.Catalog;
@@ -98,7 +98,7 @@ final class BucketFolder {
             pace.await(file.sizeBytes());
             try {
                 parts.add(download(file, owner));
-            } catch (ImageFailed | OriginException | FileDoesNotFit | IOException e) {
+            } catch (PullFailed | OriginException | FileDoesNotFit | IOException e) {
                 throw new IOException(file.fileName() + ": " + e.getMessage(), e);
             }
         }
@@ -108,7 +108,7 @@ final class BucketFolder {
     }
 
     private NamedContent.Part download(BucketObject file, PinOwner owner)
-            throws ImageFailed, OriginException, FileDoesNotFit, IOException, InterruptedException {
+            throws PullFailed, OriginException, FileDoesNotFit, IOException, InterruptedException {
         Caller.Link link = new Caller.Link(file.url(), Optional.of(file::renewedUrl));
         Caller caller =
                 new Caller(CallerIdentity.NODE, Optional.empty(), listing.filter(), "", Optional.of(link), _ -> {});

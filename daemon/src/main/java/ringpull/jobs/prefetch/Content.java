@@ -9,9 +9,9 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Stream;
 import ringpull.catalog.hub.HubToken;
-import ringpull.catalog.image.ImageFailed;
-import ringpull.catalog.image.Images;
+import ringpull.catalog.image.ContentPulls;
 import ringpull.catalog.image.PartProgress;
+import ringpull.catalog.image.PullFailed;
 import ringpull.catalog.resolve.Caller;
 import ringpull.catalog.resolve.CallerIdentity;
 import ringpull.catalog.resolve.Catalog;
@@ -22,7 +22,7 @@ import ringpull.core.blob.Reason;
 import ringpull.core.blob.Reference;
 import ringpull.core.blob.Source;
 import ringpull.core.config.PrefetchConfig;
-import ringpull.core.manifest.ImagePart;
+import ringpull.core.manifest.ContentPart;
 import ringpull.core.manifest.Platform;
 import ringpull.store.NamedContent;
 
@@ -44,19 +44,19 @@ record Content(NamedContent named, Permit permit, List<Piece> pieces, String lac
      * @param source where an origin has it
      * @param granted its image, if that was resolved with the login
      */
-    record Piece(ImagePart part, Source source, Optional<Resolved.Artifact> granted) {
-        PartProgress pull(Images images) throws ImageFailed, InterruptedException {
+    record Piece(ContentPart part, Source source, Optional<Resolved.Artifact> granted) {
+        PartProgress pull(ContentPulls pulls) throws PullFailed, InterruptedException {
             if (granted.isEmpty()) {
-                return images.pull(part, source);
+                return pulls.pull(part, source);
             }
-            List<ImagePart> own = granted.get().image().parts().stream()
+            List<ContentPart> own = granted.get().image().parts().stream()
                     .filter(listed -> listed.digest().equals(digest().content()))
                     .limit(1)
                     .toList();
-            return granted.get().only(own).pull(images, _ -> {}).stream()
+            return granted.get().only(own).pull(pulls, _ -> {}).stream()
                     .findFirst()
                     .orElseThrow(
-                            () -> new ImageFailed(Reason.NOT_HELD, "its manifest was evicted before it was pinned"));
+                            () -> new PullFailed(Reason.NOT_HELD, "its manifest was evicted before it was pinned"));
         }
 
         Digest digest() {
@@ -113,7 +113,7 @@ record Content(NamedContent named, Permit permit, List<Piece> pieces, String lac
                 if (!resolved.files().isEmpty()) {
                     break; // only manifests have platforms
                 }
-            } catch (ImageFailed e) {
+            } catch (PullFailed e) {
                 throw new Unknown(
                         (reference instanceof Reference.Image ? secret.explain(e) : e).messageFor(name),
                         e.reason() == Reason.DENIED || e.reason() == Reason.NOT_FOUND);
@@ -126,8 +126,8 @@ record Content(NamedContent named, Permit permit, List<Piece> pieces, String lac
     static Content of(NamedContent folder) {
         List<Piece> pieces = folder.parts().stream()
                 .filter(part -> part.sizeBytes() > 0)
-                .map(part ->
-                        new Piece(ImagePart.file(part.digest(), part.sizeBytes()), Source.RING_ONLY, Optional.empty()))
+                .map(part -> new Piece(
+                        ContentPart.file(part.digest(), part.sizeBytes()), Source.RING_ONLY, Optional.empty()))
                 .toList();
         return new Content(folder, Permit.NONE, pieces, "");
     }

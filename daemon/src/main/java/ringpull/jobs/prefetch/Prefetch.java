@@ -16,9 +16,9 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import ringpull.catalog.image.ImageFailed;
-import ringpull.catalog.image.Images;
+import ringpull.catalog.image.ContentPulls;
 import ringpull.catalog.image.PartProgress;
+import ringpull.catalog.image.PullFailed;
 import ringpull.catalog.resolve.Catalog;
 import ringpull.core.blob.BlobFile;
 import ringpull.core.blob.Digest;
@@ -56,7 +56,7 @@ public final class Prefetch implements AutoCloseable {
     private final PrefetchConfig settings;
     private final List<String> names;
 
-    private final Images images;
+    private final ContentPulls pulls;
     private final Catalog catalog;
     private final BlobStore store;
     private final Place place;
@@ -74,7 +74,7 @@ public final class Prefetch implements AutoCloseable {
 
     private Prefetch(
             PrefetchConfig settings,
-            Images images,
+            ContentPulls pulls,
             Catalog catalog,
             BlobStore store,
             Place place,
@@ -82,7 +82,7 @@ public final class Prefetch implements AutoCloseable {
             InstantSource clock) {
         this.settings = settings;
         this.names = settings.lists().names();
-        this.images = images;
+        this.pulls = pulls;
         this.catalog = catalog;
         this.store = store;
         this.place = place;
@@ -97,7 +97,7 @@ public final class Prefetch implements AutoCloseable {
      */
     public static Prefetch start(
             PrefetchConfig settings,
-            Images images,
+            ContentPulls pulls,
             Catalog catalog,
             BlobStore store,
             Place place,
@@ -106,7 +106,7 @@ public final class Prefetch implements AutoCloseable {
             InstantSource clock) {
         return new Prefetch(
                         settings,
-                        images,
+                        pulls,
                         catalog,
                         store,
                         place,
@@ -135,7 +135,7 @@ public final class Prefetch implements AutoCloseable {
     /** Closes this job, and returns one with other settings. A running download continues. */
     public Prefetch restartWith(PrefetchConfig others) {
         close();
-        Prefetch next = new Prefetch(others, images, catalog, store, place, turn.with(others), clock);
+        Prefetch next = new Prefetch(others, pulls, catalog, store, place, turn.with(others), clock);
         if (others.platforms().equals(settings.platforms()) && others.files().equals(settings.files())) {
             next.contents.putAll(contents); // otherwise the node's labels would be missing until the names are resolved
         }
@@ -314,8 +314,8 @@ public final class Prefetch implements AutoCloseable {
                 turn.await(piece.sizeBytes(), why -> waiting = why);
                 PartProgress end;
                 try {
-                    end = piece.pull(images);
-                } catch (ImageFailed e) {
+                    end = piece.pull(pulls);
+                } catch (PullFailed e) {
                     end = PartProgress.failed(
                             piece.part(),
                             e.reason(),

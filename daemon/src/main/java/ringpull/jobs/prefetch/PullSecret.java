@@ -1,7 +1,7 @@
 package ringpull.jobs.prefetch;
 
 import java.io.IOException;
-import ringpull.catalog.image.ImageFailed;
+import ringpull.catalog.image.PullFailed;
 import ringpull.core.blob.Reason;
 import ringpull.core.config.PrefetchConfig;
 import ringpull.core.files.TextFile;
@@ -33,7 +33,7 @@ record PullSecret(String text, String advice) {
     }
 
     /** Replaces the advice for a command's user. */
-    ImageFailed explain(ImageFailed failure) {
+    PullFailed explain(PullFailed failure) {
         return failure.reason() == Reason.DENIED || failure.reason() == Reason.NOT_FOUND
                 ? failure.withAdvice(advice)
                 : failure;

@@ -4,7 +4,7 @@ import java.io.IOException;
 import java.util.Arrays;
 import java.util.List;
 import ringpull.core.blob.Chunk;
-import ringpull.core.manifest.ImagePart;
+import ringpull.core.manifest.ContentPart;
 import ringpull.core.text.Quantities;
 import ringpull.host.os.Descriptor;
 import ringpull.host.unpack.Outcome;
@@ -36,14 +36,14 @@ final class DiskBudget {
     private long reservedBytes;
 
     /** @param from the first of the layers that has no snapshot */
-    DiskBudget(UnpackerClient unpacker, FileBlobStore store, List<ImagePart> layers, int from) throws IOException {
+    DiskBudget(UnpackerClient unpacker, FileBlobStore store, List<ContentPart> layers, int from) throws IOException {
         this.unpacker = unpacker;
         this.store = store;
         isStoresDisk = unpacker.sharesDiskWith(store.directory());
         files = new long[layers.size()];
         downloads = new long[layers.size()];
         for (int layer = from; layer < layers.size(); layer++) {
-            ImagePart part = layers.get(layer);
+            ContentPart part = layers.get(layer);
             try (Descriptor stored = Descriptor.open(store.fileOf(part.digest()))) {
                 files[layer] = estimate(part, stored);
             } catch (IOException e) {
@@ -53,16 +53,16 @@ final class DiskBudget {
         }
     }
 
-    private static long size(ImagePart layer) {
+    private static long size(ContentPart layer) {
         return Math.clamp(layer.sizeBytes(), 0, Chunk.BLOB_BYTES_MAX);
     }
 
-    private static long guess(ImagePart layer) {
+    private static long guess(ContentPart layer) {
         return onDisk(size(layer) * (layer.mediaType().endsWith(".tar") ? 1 : USUAL_RATIO));
     }
 
     /** The space for the files of a downloaded layer. A gzip stream ends with the size of its last member, usually the only one. */
-    static long estimate(ImagePart layer, Descriptor blob) throws IOException {
+    static long estimate(ContentPart layer, Descriptor blob) throws IOException {
         long blobBytes = blob.sizeBytes();
         if (!ImageLayers.isGzip(blob)) {
             return guess(layer);

@@ -12,7 +12,7 @@ import java.util.Set;
 import java.util.regex.Pattern;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.Repository;
-import ringpull.core.manifest.ImagePart;
+import ringpull.core.manifest.ContentPart;
 import ringpull.core.manifest.ManifestJson;
 import ringpull.core.manifest.Platform;
 import ringpull.host.os.Descriptor;
@@ -24,7 +24,8 @@ import ringpull.host.unpack.UnpackerClient;
  * @param root the digest that signatures cover: that of the index, if the manifest is in one
  * @param granted the digests whose private copies in the store may be read without a token
  */
-record ImageLayers(Repository repository, Digest root, ImagePart config, List<ImagePart> layers, Set<Digest> granted) {
+record ImageLayers(
+        Repository repository, Digest root, ContentPart config, List<ContentPart> layers, Set<Digest> granted) {
     private static final ObjectMapper JSON = new ObjectMapper();
     private static final int CONFIG_BYTES_MAX = 1 << 20;
     private static final int GZIP = 0x088b1f;
@@ -35,7 +36,7 @@ record ImageLayers(Repository repository, Digest root, ImagePart config, List<Im
 
     /** Empty for an index or an artifact. */
     static Optional<ImageLayers> of(Repository repository, Digest root, ManifestJson.Parsed parsed) {
-        return parsed instanceof ManifestJson.Parsed.Manifest(ImagePart config, var layers)
+        return parsed instanceof ManifestJson.Parsed.Manifest(ContentPart config, var layers)
                         && config.isImageConfig()
                         && config.sizeBytes() <= CONFIG_BYTES_MAX
                         && !layers.isEmpty()
@@ -49,12 +50,12 @@ record ImageLayers(Repository repository, Digest root, ImagePart config, List<Im
     }
 
     /** Encrypted and foreign layers are not plain. */
-    static boolean isPlain(ImagePart layer) {
+    static boolean isPlain(ContentPart layer) {
         return !layer.foreign() && PLAIN_LAYER.matcher(layer.mediaType()).matches();
     }
 
     /** containerd never decompresses OCI's plain type, so it refuses such a layer. The extractor would detect the format. */
-    static boolean hidesCompression(ImagePart layer, Descriptor file) throws IOException {
+    static boolean hidesCompression(ContentPart layer, Descriptor file) throws IOException {
         int magic = intAt(file, 0);
         return layer.mediaType().equals("application/vnd.oci.image.layer.v1.tar")
                 && (isGzip(file) || magic == ZSTD || (magic & ~0xf) == ZSTD_SKIPPABLE);

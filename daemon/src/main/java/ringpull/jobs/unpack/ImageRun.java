@@ -11,12 +11,12 @@ import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
-import ringpull.catalog.image.ImageFailed;
+import ringpull.catalog.image.PullFailed;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.ImageName;
 import ringpull.core.limits.FoldedLog;
 import ringpull.core.limits.Tasks;
-import ringpull.core.manifest.ImagePart;
+import ringpull.core.manifest.ContentPart;
 import ringpull.core.manifest.Platform;
 import ringpull.host.helper.HelperClient;
 import ringpull.host.os.Descriptor;
@@ -128,7 +128,7 @@ final class ImageRun implements AutoCloseable {
                 client = unpacker;
                 end(result.isDone() ? Optional.empty() : unpack(unpacker, purpose));
             }
-        } catch (ImageFailed e) {
+        } catch (PullFailed e) {
             end(Optional.of(new Decline(Outcome.UNSIGNED, String.valueOf(e.getMessage()))));
         } catch (IOException e) {
             end(Optional.of(new Decline(Outcome.UNAVAILABLE, String.valueOf(e.getMessage()))));
@@ -149,7 +149,7 @@ final class ImageRun implements AutoCloseable {
         return purpose instanceof UnpackerClient.Purpose.Pull
                 && image.layers().stream()
                                 .skip(present)
-                                .mapToLong(ImagePart::sizeBytes)
+                                .mapToLong(ContentPart::sizeBytes)
                                 .sum()
                         < services.bytesMin();
     }
@@ -245,7 +245,7 @@ final class ImageRun implements AutoCloseable {
         long storeBytes = services.store().capacity().bytes();
         int end = present;
         for (; end < diffIds.size(); end++) {
-            ImagePart layer = image.layers().get(end);
+            ContentPart layer = image.layers().get(end);
             Optional<Decline> known =
                     layer.sizeBytes() > storeBytes && !services.blobs().isStored(layer.digest())
                             ? Optional.of(new Decline(Outcome.NOT_DOWNLOADED, "it does not fit into the store"))
@@ -320,7 +320,7 @@ final class ImageRun implements AutoCloseable {
     }
 
     private synchronized void committed(int layer, UnpackerClient.Extraction extraction) {
-        ImagePart part = image.layers().get(layer);
+        ContentPart part = image.layers().get(layer);
         extraction.points().ifPresent(points -> {
             Descriptor twin = recorded.put(storedNames.getOrDefault(layer, part.digest()), points);
             if (twin != null) {

@@ -7,7 +7,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
-import ringpull.catalog.image.ImageFailed;
+import ringpull.catalog.image.PullFailed;
 import ringpull.catalog.resolve.Permit;
 import ringpull.core.config.PrefetchConfig;
 import ringpull.core.files.FileProblem;
@@ -72,7 +72,7 @@ public final class KeptImages implements AutoCloseable {
                 throw new NotUnpacked(failed + failure.get().detail());
             }
             return image.stored.get().diffIds().size();
-        } catch (ImageFailed e) {
+        } catch (PullFailed e) {
             throw new NotUnpacked(failed + e.getMessage());
         } catch (IOException e) {
             throw new NotUnpacked(failed + "its pin cannot be saved (" + FileProblem.describe(e) + "): check the disk");

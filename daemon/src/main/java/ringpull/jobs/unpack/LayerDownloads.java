@@ -23,7 +23,7 @@ import ringpull.core.limits.FoldedLog;
 import ringpull.core.limits.Pools;
 import ringpull.core.limits.Tasks;
 import ringpull.core.limits.Wait;
-import ringpull.core.manifest.ImagePart;
+import ringpull.core.manifest.ContentPart;
 import ringpull.host.os.Descriptor;
 import ringpull.host.unpack.Outcome;
 import ringpull.host.unpack.UnpackState.Decline;
@@ -140,17 +140,17 @@ final class LayerDownloads implements AutoCloseable {
         progressNanos = services.timeouts().clock().getAsLong();
     }
 
-    private Optional<ImagePart> storedPrivate(int layer) {
-        ImagePart part = image.layers().get(layer);
+    private Optional<ContentPart> storedPrivate(int layer) {
+        ContentPart part = image.layers().get(layer);
         return Optional.of(part.digest())
                 .filter(image.granted()::contains)
                 .map(digest -> StoredImage.nameOf(services.store(), image.repository(), digest))
                 .filter(Digest::isPrivate)
-                .map(name -> ImagePart.file(name, part.sizeBytes()));
+                .map(name -> ContentPart.file(name, part.sizeBytes()));
     }
 
     private Result download(int layer) throws InterruptedException {
-        Optional<ImagePart> stored = storedPrivate(layer);
+        Optional<ContentPart> stored = storedPrivate(layer);
         if (stored.isPresent()) {
             return downloadFrom(layer, stored.get(), Source.RING_ONLY);
         }
@@ -169,7 +169,7 @@ final class LayerDownloads implements AutoCloseable {
     }
 
     private Result downloadWith(int layer, Optional<String> authorization) throws InterruptedException {
-        ImagePart part = image.layers().get(layer);
+        ContentPart part = image.layers().get(layer);
         Repository repository = image.repository();
         if (authorization.isEmpty()
                 || !grants.isPrivate(repository, authorization)
@@ -181,13 +181,13 @@ final class LayerDownloads implements AutoCloseable {
         }
         return switch (grants.ask(repository, ContentKind.BLOB, part.digest().toString(), authorization)) {
             case AccessGrants.Answer.Granted(Grant grant) ->
-                downloadFrom(layer, ImagePart.file(services.privateImages().name(grant), part.sizeBytes()), grant);
+                downloadFrom(layer, ContentPart.file(services.privateImages().name(grant), part.sizeBytes()), grant);
             case AccessGrants.Answer.Refused(var _, String why) -> failed(layer, why);
             case AccessGrants.Answer.Challenge _ -> failed(layer, "the client's token has expired");
         };
     }
 
-    private Result downloadFrom(int layer, ImagePart blob, Source source) throws InterruptedException {
+    private Result downloadFrom(int layer, ContentPart blob, Source source) throws InterruptedException {
         Digest name = blob.digest();
         Future<Optional<StoredBlob>> points = Tasks.start(
                 "unpack-points",
@@ -197,7 +197,7 @@ final class LayerDownloads implements AutoCloseable {
         try {
             pins.pin(layer, blob);
             AtomicLong latest = new AtomicLong(); // returns to 0 if the download starts over
-            PartProgress end = services.images()
+            PartProgress end = services.pulls()
                     .pull(Map.of(blob, source), part -> {
                         receivedBytes.accumulateAndGet(layer, part.receivedBytes(), Math::max);
                         if (latest.getAndSet(part.receivedBytes()) != part.receivedBytes()) {
@@ -222,7 +222,7 @@ final class LayerDownloads implements AutoCloseable {
     }
 
     private Result inspect(int layer, Digest name, Optional<Path> points) throws IOException {
-        ImagePart part = image.layers().get(layer);
+        ContentPart part = image.layers().get(layer);
         Path file = services.store().fileOf(name);
         try (Descriptor blob = Descriptor.open(file)) {
             return ImageLayers.hidesCompression(part, blob)

@@ -5,7 +5,7 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Semaphore;
 import ringpull.core.blob.Digest;
-import ringpull.core.manifest.ImagePart;
+import ringpull.core.manifest.ContentPart;
 import ringpull.store.BlobStore;
 import ringpull.store.PinOwner;
 import ringpull.store.StoreFull;
@@ -26,7 +26,7 @@ final class LayerPins implements AutoCloseable {
     }
 
     /** Pins a layer, and waits for the space of lower ones if it needs that. Call it in order from the bottom. */
-    void awaitPin(int layer, ImagePart blob) throws StoreFull, InterruptedException {
+    void awaitPin(int layer, ContentPart blob) throws StoreFull, InterruptedException {
         while (true) {
             boolean isLowest = isEmpty();
             try {
@@ -46,7 +46,7 @@ final class LayerPins implements AutoCloseable {
     }
 
     /** Replaces the layer's pin, because a private layer has another name in the store. A stored layer needs no more space. */
-    synchronized void pin(int layer, ImagePart blob) throws StoreFull {
+    synchronized void pin(int layer, ContentPart blob) throws StoreFull {
         if (blob.digest().equals(names.get(layer))) {
             return;
         }

@@ -5,13 +5,13 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import ringpull.catalog.image.Image;
-import ringpull.catalog.image.ImageFailed;
 import ringpull.catalog.image.ManifestReader;
+import ringpull.catalog.image.PullFailed;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.ImageName;
 import ringpull.core.blob.Reason;
 import ringpull.core.blob.Repository;
-import ringpull.core.manifest.ImagePart;
+import ringpull.core.manifest.ContentPart;
 import ringpull.core.manifest.Platform;
 import ringpull.fetch.Blobs;
 import ringpull.fetch.Delivery;
@@ -28,7 +28,7 @@ import ringpull.store.Pins;
 record StoredImage(ImageLayers layers, List<Digest> diffIds) {
     /** Returns empty if there is nothing to unpack, as in an artifact. */
     static Optional<StoredImage> read(Unpacking.Services services, ImageName name, Set<Digest> granted)
-            throws ImageFailed, InterruptedException {
+            throws PullFailed, InterruptedException {
         if (!(name.source() instanceof Repository repository)) {
             return Optional.empty();
         }
@@ -37,30 +37,30 @@ record StoredImage(ImageLayers layers, List<Digest> diffIds) {
                 granted.contains(request.digest())
                         ? nameOf(services.store(), repository, request.digest())
                         : request.digest());
-        Image image = services.images().describe(name, Optional.of(Platform.host()), stored);
+        Image image = services.pulls().describe(name, Optional.of(Platform.host()), stored);
         if (!image.isRunnable()) {
             return Optional.empty();
         }
         ManifestReader reader = new ManifestReader(stored, services.timeouts());
         Digest manifest = image.parts().stream()
-                .filter(part -> part.role() == ImagePart.Role.MANIFEST)
+                .filter(part -> part.role() == ContentPart.Role.MANIFEST)
                 .findFirst()
                 .orElseThrow()
                 .digest();
         ImageLayers layers = Unpacking.parse(manifest, reader.bytes(manifest, repository))
                 .flatMap(parsed -> ImageLayers.of(repository, image.root(), parsed))
                 .orElseThrow(
-                        () -> new ImageFailed(Reason.MALFORMED, "it has too many layers, or its config is too large"));
-        ImagePart config = layers.config();
+                        () -> new PullFailed(Reason.MALFORMED, "it has too many layers, or its config is too large"));
+        ContentPart config = layers.config();
         List<Digest> diffIds = layers.diffIds(reader.document(config.digest(), repository, (int) config.sizeBytes()))
-                .orElseThrow(() -> new ImageFailed(
+                .orElseThrow(() -> new PullFailed(
                         Reason.NO_PLATFORM, "its config does not describe an image for " + Platform.host()));
         return Optional.of(new StoredImage(layers.withGranted(granted), diffIds));
     }
 
     /** Reads one version of a recorded name. */
     static Optional<StoredImage> read(Unpacking.Services services, String name, Pins.Unpack wish)
-            throws ImageFailed, InterruptedException {
+            throws PullFailed, InterruptedException {
         return read(services, new ImageName(ImageName.parse(name).source(), wish.version()), wish.granted());
     }
 

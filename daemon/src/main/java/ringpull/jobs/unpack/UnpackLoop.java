@@ -19,7 +19,7 @@ import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import ringpull.catalog.image.ImageFailed;
+import ringpull.catalog.image.PullFailed;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.Reason;
 import ringpull.core.config.PrefetchConfig;
@@ -290,7 +290,7 @@ final class UnpackLoop implements AutoCloseable {
             if (image.isPresent() && !unpacker.exists(namespace, image.get().top())) {
                 image.get().layers().layers().forEach(layer -> granted.remove(layer.digest()));
             }
-        } catch (ImageFailed e) {
+        } catch (PullFailed e) {
             granted.clear();
         }
         synchronized (this) {
@@ -308,7 +308,7 @@ final class UnpackLoop implements AutoCloseable {
                 image.stored = StoredImage.read(unpacking.services, image.name, image.wish);
                 image.failure = Optional.empty();
             }
-        } catch (ImageFailed e) {
+        } catch (PullFailed e) {
             // A node may prefetch for other platforms.
             if (image.owner != PinOwner.Kind.PREFETCH || e.reason() != Reason.NO_PLATFORM) {
                 image.failure = Optional.of(new Decline(Outcome.NOT_DOWNLOADED, e.getMessage() + ": pull it again"));

@@ -12,7 +12,7 @@ import java.util.Set;
 import java.util.concurrent.atomic.LongAdder;
 import ringpull.core.blob.Digest;
 import ringpull.core.limits.Caches;
-import ringpull.core.manifest.ImagePart;
+import ringpull.core.manifest.ContentPart;
 import ringpull.core.metrics.Meters;
 import ringpull.core.text.Problem;
 import ringpull.core.trace.Journal;
@@ -56,7 +56,7 @@ final class UnpackReport {
         }
     }
 
-    Optional<Decline> knownDecline(ImagePart layer, Digest chainId) {
+    Optional<Decline> knownDecline(ContentPart layer, Digest chainId) {
         return ImageLayers.isPlain(layer)
                 ? Optional.ofNullable(declines.get(List.of(layer.digest(), chainId)))
                 : Optional.of(new Decline(Outcome.UNSUPPORTED, "it is foreign, or its type is " + layer.mediaType()));
@@ -71,23 +71,23 @@ final class UnpackReport {
                 "waits for another pull with the same lower layers");
     }
 
-    void unpacked(ImagePart layer, UnpackerClient.Extraction extraction) {
+    void unpacked(ContentPart layer, UnpackerClient.Extraction extraction) {
         String how = extraction.usedPoints() ? "in parallel from restart points" : "as one stream";
         note(layer, Outcome.UNPACKED, extraction.tarBytes() + " bytes, " + how);
     }
 
     /** A client would otherwise have got this layer from the mirror. */
-    void delivered(ImagePart layer) {
+    void delivered(ContentPart layer) {
         meters.deliveries().used(layer.digest(), layer.sizeBytes());
     }
 
     void ended(ImageLayers image, List<Digest> chain, ImageRun.Result result) {
-        List<ImagePart> all = image.layers();
+        List<ContentPart> all = image.layers();
         all.subList(0, result.present()).forEach(layer -> note(layer, Outcome.PRESENT, "containerd had its snapshot"));
         Optional<Decline> declined = result.declined();
         if (declined.isPresent()) {
             Decline why = declined.get();
-            ImagePart first = all.get(result.snapshots());
+            ContentPart first = all.get(result.snapshots());
             note(first, why.outcome(), why.detail());
             Decline above = OF_LAYER.contains(why.outcome())
                     ? new Decline(Outcome.ABOVE_DECLINED, first.digest() + " is " + why.outcome())
@@ -103,7 +103,7 @@ final class UnpackReport {
         }
     }
 
-    private void note(ImagePart layer, Outcome outcome, String detail) {
+    private void note(ContentPart layer, Outcome outcome, String detail) {
         layers.getOrDefault(outcome, new LongAdder()).increment();
         journal.note(layer.digest(), "unpack", "", 0, outcome + ": " + detail);
     }

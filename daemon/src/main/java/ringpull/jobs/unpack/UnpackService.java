@@ -8,7 +8,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.function.Function;
 import java.util.stream.Collectors;
-import ringpull.catalog.image.ImageFailed;
+import ringpull.catalog.image.PullFailed;
 import ringpull.catalog.resolve.Permit;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.ImageName;
@@ -24,7 +24,7 @@ public final class UnpackService extends UnpackGrpc.UnpackImplBase {
     private final Function<Set<Digest>, Permit> permits;
 
     private interface Call {
-        UnpackReply run() throws ImageFailed, InterruptedException;
+        UnpackReply run() throws PullFailed, InterruptedException;
     }
 
     /** @param permits gives those of some blobs that the current call's connection may read */
@@ -71,7 +71,7 @@ public final class UnpackService extends UnpackGrpc.UnpackImplBase {
         try {
             reply.onNext(call.run());
             reply.onCompleted();
-        } catch (ImageFailed | IllegalArgumentException e) {
+        } catch (PullFailed | IllegalArgumentException e) {
             reply.onError(
                     Status.FAILED_PRECONDITION.withDescription(e.getMessage()).asRuntimeException());
         } catch (InterruptedException e) {

@@ -8,8 +8,8 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.FutureTask;
 import ringpull.catalog.grant.PrivateImages;
-import ringpull.catalog.image.ImageFailed;
-import ringpull.catalog.image.Images;
+import ringpull.catalog.image.ContentPulls;
+import ringpull.catalog.image.PullFailed;
 import ringpull.catalog.resolve.Permit;
 import ringpull.catalog.signature.ImageSignatures;
 import ringpull.core.blob.Digest;
@@ -50,7 +50,7 @@ public final class Unpacking {
             long bytesMin,
             FileBlobStore store,
             Blobs blobs,
-            Images images,
+            ContentPulls pulls,
             PrivateImages privateImages,
             Optional<ImageSignatures> signatures,
             SharedPoints points,
@@ -112,11 +112,11 @@ public final class Unpacking {
 
     /** Unpacks a stored image that containerd has imported. */
     public UnpackReply imported(ImageName name, Permit permit, String namespace)
-            throws ImageFailed, InterruptedException {
+            throws PullFailed, InterruptedException {
         Optional<StoredImage> found;
         try {
             found = isOn() ? StoredImage.read(services, name, permit.privateDigests()) : Optional.empty();
-        } catch (ImageFailed e) {
+        } catch (PullFailed e) {
             if (e.reason() != Reason.NO_PLATFORM) {
                 throw e;
             }

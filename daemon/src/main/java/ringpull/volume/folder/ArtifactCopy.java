@@ -23,7 +23,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import ringpull.core.blob.Digest;
 import ringpull.core.files.FileProblem;
-import ringpull.core.manifest.ImagePart;
+import ringpull.core.manifest.ContentPart;
 import ringpull.volume.folder.ArtifactLayers.Entry;
 
 /**
@@ -61,7 +61,7 @@ public final class ArtifactCopy implements AutoCloseable {
     /** Receives the progress of each layer. */
     public interface Progress {
         /** Reports the bytes written so far, from any thread. */
-        void writes(ImagePart layer, long bytes);
+        void writes(ContentPart layer, long bytes);
 
         void ended(PlacedLayer layer);
 
@@ -221,7 +221,7 @@ public final class ArtifactCopy implements AutoCloseable {
     /**
      * Writes a single file that is not part of an artifact.
      *
-     * @param entry its digest may be {@link ImagePart#UNKNOWN_DIGEST}; the result then has the real one
+     * @param entry its digest may be {@link ContentPart#UNKNOWN_DIGEST}; the result then has the real one
      */
     public PlacedLayer run(Entry entry, ArtifactSource.Content content) throws IOException, InterruptedException {
 

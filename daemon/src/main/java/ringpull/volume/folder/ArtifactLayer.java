@@ -11,7 +11,7 @@ import java.util.Optional;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import ringpull.core.blob.Digest;
-import ringpull.core.manifest.ImagePart;
+import ringpull.core.manifest.ContentPart;
 
 /**
  * How a layer of an artifact becomes files.
@@ -22,7 +22,7 @@ import ringpull.core.manifest.ImagePart;
  * @param blobs the part itself, or the layers of the image from the lowest up
  */
 record ArtifactLayer(
-        ImagePart part, Form form, String name, int mode, String reason, List<ImagePart> blobs, Original original) {
+        ContentPart part, Form form, String name, int mode, String reason, List<ContentPart> blobs, Original original) {
     /** Used by ORAS and most other tools. */
     static final String TITLE = "org.opencontainers.image.title";
 
@@ -83,16 +83,16 @@ record ArtifactLayer(
         SKIPPED
     }
 
-    ArtifactLayer(ImagePart part, Form form, String name) {
+    ArtifactLayer(ContentPart part, Form form, String name) {
         this(part, form, name, FILE_MODE, "");
     }
 
-    ArtifactLayer(ImagePart part, Form form, String name, int mode, String reason) {
+    ArtifactLayer(ContentPart part, Form form, String name, int mode, String reason) {
         this(part, form, name, mode, reason, List.of(part), Original.UNLISTED);
     }
 
     /** Whether these are the config and the layers of an image for containers. */
-    static boolean isImage(ImagePart config, List<ImagePart> layers) {
+    static boolean isImage(ContentPart config, List<ContentPart> layers) {
         return IMAGE_CONFIG.matcher(config.mediaType()).matches()
                 && !layers.isEmpty()
                 && layers.stream()
@@ -100,10 +100,10 @@ record ArtifactLayer(
                                 && IMAGE_LAYER.matcher(layer.mediaType()).matches());
     }
 
-    static ArtifactLayer image(Digest manifest, List<ImagePart> layers, RelativePath folder) {
-        long sizeBytes = layers.stream().mapToLong(ImagePart::sizeBytes).sum();
+    static ArtifactLayer image(Digest manifest, List<ContentPart> layers, RelativePath folder) {
+        long sizeBytes = layers.stream().mapToLong(ContentPart::sizeBytes).sum();
         return new ArtifactLayer(
-                ImagePart.file(manifest, sizeBytes),
+                ContentPart.file(manifest, sizeBytes),
                 Form.IMAGE,
                 String.join("/", folder.names()),
                 FILE_MODE,
@@ -116,7 +116,7 @@ record ArtifactLayer(
     boolean isNameless() {
         return form == Form.SKIPPED
                 && name.isEmpty()
-                && part.role() == ImagePart.Role.LAYER
+                && part.role() == ContentPart.Role.LAYER
                 && !part.foreign()
                 && !ARCHIVE.matcher(part.mediaType()).matches();
     }
@@ -130,11 +130,11 @@ record ArtifactLayer(
         return isExecutable() == ((fileMode & EXECUTE_BITS) != 0);
     }
 
-    static ArtifactLayer skipped(ImagePart part, String name, String reason) {
+    static ArtifactLayer skipped(ContentPart part, String name, String reason) {
         return new ArtifactLayer(part, Form.SKIPPED, name, FILE_MODE, reason);
     }
 
-    static List<ArtifactLayer> of(List<ImagePart> parts, List<Map<String, String>> annotations) {
+    static List<ArtifactLayer> of(List<ContentPart> parts, List<Map<String, String>> annotations) {
         Map<String, Integer> totals = new HashMap<>();
         for (int i = 0; i < parts.size(); i++) {
             if (name(annotations.get(i)).isEmpty()) {
@@ -165,7 +165,7 @@ record ArtifactLayer(
         return DEFAULT_NAMES.getOrDefault(mediaType, "").replace("%s", shard);
     }
 
-    private static ArtifactLayer of(ImagePart part, String name, Map<String, String> annotations) {
+    private static ArtifactLayer of(ContentPart part, String name, Map<String, String> annotations) {
         if (part.foreign()) {
             return skipped(part, name, "it is a foreign layer, which only its own URLs have");
         }

@@ -12,7 +12,7 @@ import ringpull.core.blob.Digest;
 import ringpull.core.blob.DigestMismatch;
 import ringpull.core.blob.Source;
 import ringpull.core.blob.Verification;
-import ringpull.core.manifest.ImagePart;
+import ringpull.core.manifest.ContentPart;
 import ringpull.core.manifest.LayerAnnotations;
 import ringpull.core.manifest.MalformedManifest;
 import ringpull.core.manifest.ManifestJson;
@@ -41,7 +41,7 @@ public final class ArtifactLayers {
             return content(layer.part());
         }
 
-        Layer content(ImagePart blob) {
+        Layer content(ContentPart blob) {
             return new Layer(repository, blob);
         }
 
@@ -71,12 +71,12 @@ public final class ArtifactLayers {
     }
 
     /** @param path relative to the folder; not trusted */
-    public static Entry file(String path, ImagePart content) {
+    public static Entry file(String path, ContentPart content) {
         return new Entry(Source.RING_ONLY, new ArtifactLayer(content, ArtifactLayer.Form.FILE, path));
     }
 
     /** @param mode the permissions, before the umask */
-    public static Entry file(String path, ImagePart content, int mode) {
+    public static Entry file(String path, ContentPart content, int mode) {
         return new Entry(Source.RING_ONLY, new ArtifactLayer(content, ArtifactLayer.Form.FILE, path, mode, ""));
     }
 
@@ -129,7 +129,7 @@ public final class ArtifactLayers {
                         }
                     }
                 }
-                case ManifestJson.Parsed.Manifest(ImagePart config, List<ImagePart> parts) -> {
+                case ManifestJson.Parsed.Manifest(ContentPart config, List<ContentPart> parts) -> {
                     List<ArtifactLayer> layers = ArtifactLayer.of(parts, LayerAnnotations.of(digest, json));
                     // Some tools give the layers of an image titles. If all have one, it is an artifact unless a folder
                     // is chosen.
@@ -140,7 +140,7 @@ public final class ArtifactLayers {
                     }
                     add(artifact, withKitfile(new Layer(artifact.repository(), config), json, layers, isBase), isBase);
                 }
-                case ManifestJson.Parsed.Artifact(List<ImagePart> parts) ->
+                case ManifestJson.Parsed.Artifact(List<ContentPart> parts) ->
                     add(artifact, ArtifactLayer.of(parts, LayerAnnotations.of(digest, json)), isBase);
             }
         } catch (MalformedManifest | DigestMismatch e) {

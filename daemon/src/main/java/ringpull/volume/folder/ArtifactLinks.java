@@ -15,7 +15,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongConsumer;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
-import ringpull.core.manifest.ImagePart;
+import ringpull.core.manifest.ContentPart;
 import ringpull.core.text.Quantities;
 import ringpull.host.os.Descriptor;
 import ringpull.volume.folder.ArtifactLayers.Entry;
@@ -48,14 +48,14 @@ public final class ArtifactLinks implements AutoCloseable {
     /** Provides the files that the links lead to. The caller closes the results. */
     public interface Originals {
         /** The store's file of a blob; empty if the store has none of its own. */
-        Optional<Descriptor> stored(ImagePart blob) throws IOException;
+        Optional<Descriptor> stored(ContentPart blob) throws IOException;
 
         /**
          * The folder of a blob that was unpacked in this way. It is filled first, unless another mount has done that.
          *
          * @throws IOException if this mount was not granted the blob
          */
-        Descriptor unpacked(ImagePart blob, String way, Filler filler) throws IOException, InterruptedException;
+        Descriptor unpacked(ContentPart blob, String way, Filler filler) throws IOException, InterruptedException;
 
         /** Reserves disk space for the next unpacked bytes, in place of the previous reservation. */
         void reserve(long bytes) throws IOException;
@@ -163,10 +163,10 @@ public final class ArtifactLinks implements AutoCloseable {
             if (layer.form() == ArtifactLayer.Form.FILE && !needsOwnMode(layer) && linkStored(layer)) {
                 return;
             }
-            List<ImagePart> blobs = layer.blobs();
+            List<ContentPart> blobs = layer.blobs();
             StringBuilder way = new StringBuilder(layer.form() + " " + layer.mode() + " " + layer.name());
             if (layer.form() == ArtifactLayer.Form.IMAGE) {
-                for (ImagePart blob : blobs) {
+                for (ContentPart blob : blobs) {
                     originals
                             .stored(blob)
                             .ifPresent(Descriptor::close); // fails unless this mount was granted the layer

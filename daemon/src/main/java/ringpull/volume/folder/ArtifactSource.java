@@ -8,7 +8,7 @@ import java.util.Optional;
 import java.util.Set;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.Source;
-import ringpull.core.manifest.ImagePart;
+import ringpull.core.manifest.ContentPart;
 
 /** Provides the manifests and layers of artifacts. */
 public interface ArtifactSource {
@@ -32,7 +32,7 @@ public interface ArtifactSource {
     record Artifact(Source repository, Digest root, Set<String> manifests) {}
 
     /** A layer or config, and the repository that has it. */
-    record Layer(Source repository, ImagePart part) {}
+    record Layer(Source repository, ContentPart part) {}
 
     /** The bytes of one layer. They stay available until this is closed, which may happen twice. */
     interface Content extends AutoCloseable {

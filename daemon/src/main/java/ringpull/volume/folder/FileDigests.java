@@ -13,7 +13,7 @@ import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.DigestMismatch;
-import ringpull.core.manifest.ImagePart;
+import ringpull.core.manifest.ContentPart;
 import ringpull.host.os.Descriptor;
 import ringpull.host.os.FileStatus;
 
@@ -57,7 +57,7 @@ final class FileDigests {
     private Known hash(Path file) throws IOException {
         file.getFileSystem().provider().checkAccess(file, AccessMode.READ); // for its type of exception
         try (Descriptor open = Descriptor.openItself(file);
-                VerifiedInput in = new VerifiedInput(Files.newInputStream(open.path()), ImagePart.UNKNOWN_DIGEST)) {
+                VerifiedInput in = new VerifiedInput(Files.newInputStream(open.path()), ContentPart.UNKNOWN_DIGEST)) {
             Optional<FileStatus> status = beforeRead(open);
             return new Known(in.finish(), status);
         } catch (DigestMismatch e) {
@@ -76,7 +76,7 @@ final class FileDigests {
     }
 
     /** Whether a path is a regular file with the bytes of a blob. */
-    boolean matches(Path file, ImagePart blob) throws IOException {
+    boolean matches(Path file, ContentPart blob) throws IOException {
         return Files.isRegularFile(file, LinkOption.NOFOLLOW_LINKS)
                 && Files.size(file) == blob.sizeBytes()
                 && has(file, blob.digest());

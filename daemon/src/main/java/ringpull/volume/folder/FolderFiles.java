@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
 import ringpull.core.blob.Chunk;
 import ringpull.core.blob.Digest;
 import ringpull.core.files.PartFiles;
-import ringpull.core.manifest.ImagePart;
+import ringpull.core.manifest.ContentPart;
 import ringpull.core.manifest.ManifestJson;
 
 /** The files that {@code ringpull add} takes from a path. Symbolic links count as their targets, as in the cache of Hugging Face. */
@@ -224,12 +224,12 @@ public final class FolderFiles {
     public long storeBytes() throws IOException {
         FolderManifest manifest = new FolderManifest();
         files.forEach(
-                file -> manifest.add(file.name(), ImagePart.UNKNOWN_DIGEST, file.sizeBytes(), file.isExecutable()));
+                file -> manifest.add(file.name(), ContentPart.UNKNOWN_DIGEST, file.sizeBytes(), file.isExecutable()));
         emptyFolders.forEach(manifest::addFolder);
         AtomicLong listBytes = new AtomicLong();
         var _ = manifest.store(blob -> {
             listBytes.addAndGet(blob.length);
-            return ImagePart.UNKNOWN_DIGEST;
+            return ContentPart.UNKNOWN_DIGEST;
         });
         return distinctBytes + listBytes.get();
     }

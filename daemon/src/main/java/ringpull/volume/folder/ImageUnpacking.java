@@ -15,7 +15,7 @@ import java.util.TreeMap;
 import java.util.function.LongConsumer;
 import ringpull.core.blob.DigestMismatch;
 import ringpull.core.files.PartFiles;
-import ringpull.core.manifest.ImagePart;
+import ringpull.core.manifest.ContentPart;
 import ringpull.core.tar.TarEntry;
 import ringpull.core.tar.TarReader;
 import ringpull.host.os.Descriptor;
@@ -35,7 +35,7 @@ final class ImageUnpacking {
     private static final int PERMISSIONS = 0777;
 
     private final TargetFolder target;
-    private final List<ImagePart> layers;
+    private final List<ContentPart> layers;
     private final RelativePath top;
     private final LayerWriter.Download download;
     private final LongConsumer progress;
@@ -143,7 +143,7 @@ final class ImageUnpacking {
     }
 
     private void read(int index, EntryHandler handler) throws IOException, DigestMismatch, InterruptedException {
-        ImagePart layer = layers.get(index);
+        ContentPart layer = layers.get(index);
         long limitBytes = INFLATED_BYTES_FREE + INFLATION_MAX * layer.sizeBytes();
         try (ArtifactSource.Content content = download.get(layer);
                 CountingInputStream counted = new CountingInputStream(content.open());

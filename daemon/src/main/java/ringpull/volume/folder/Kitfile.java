@@ -12,7 +12,7 @@ import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import ringpull.core.blob.Repository;
-import ringpull.core.manifest.ImagePart;
+import ringpull.core.manifest.ContentPart;
 
 /** The Kitfile of a KitOps ModelKit. It may refer to content outside the kit, and in older kits it names the layers' folders. */
 final class Kitfile {
@@ -29,10 +29,10 @@ final class Kitfile {
     private static final Map<String, String> LISTS =
             Map.of("modelpart", "/model/parts", "code", "/code", "dataset", "/datasets", "docs", "/docs");
 
-    private final ImagePart config;
+    private final ContentPart config;
     private final JsonNode json;
 
-    Kitfile(ImagePart config, byte[] bytes) throws IOException {
+    Kitfile(ContentPart config, byte[] bytes) throws IOException {
         this.config = config;
         try {
             this.json = JSON.readTree(bytes);
@@ -42,7 +42,7 @@ final class Kitfile {
     }
 
     /** The Kitfile in a manifest's annotations, if there is one. */
-    static Optional<Kitfile> inManifest(ImagePart config, byte[] manifest) throws IOException {
+    static Optional<Kitfile> inManifest(ContentPart config, byte[] manifest) throws IOException {
         String text =
                 JSON.readTree(manifest).path("annotations").path(ANNOTATION).asText("");
         return text.isEmpty()
@@ -51,11 +51,11 @@ final class Kitfile {
     }
 
     /** Whether a layer belongs to the model. Only those are taken from a kit that another one builds on. */
-    static boolean isModel(ImagePart layer) {
+    static boolean isModel(ContentPart layer) {
         return kind(layer).startsWith("model") || layer.mediaType().contains(".model.weight.");
     }
 
-    private static String kind(ImagePart layer) {
+    private static String kind(ContentPart layer) {
         Matcher matcher = LAYER.matcher(layer.mediaType());
         return matcher.matches() ? matcher.group(1) : "";
     }

@@ -18,7 +18,7 @@ import java.util.function.LongConsumer;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.DigestMismatch;
 import ringpull.core.files.FileProblem;
-import ringpull.core.manifest.ImagePart;
+import ringpull.core.manifest.ContentPart;
 import ringpull.host.os.Descriptor;
 import ringpull.host.os.FileStatus;
 import ringpull.volume.folder.ArtifactLayer.Form;
@@ -35,14 +35,14 @@ final class LayerWriter {
     /** The first copy of each original, by its identity. */
     private final Map<String, FirstCopy> firstCopies = new ConcurrentHashMap<>();
 
-    private record FirstCopy(RelativePath path, ImagePart content) {}
+    private record FirstCopy(RelativePath path, ContentPart content) {}
 
     private Map<RelativePath, Digest> replaceable = Map.of();
     private List<Path> reusable = List.of();
 
     /** Downloads the layer, or one layer of an image. It is only called if the bytes are needed. */
     interface Download {
-        Content get(ImagePart blob) throws IOException, InterruptedException;
+        Content get(ContentPart blob) throws IOException, InterruptedException;
     }
 
     /** Keeps no record. */
@@ -123,7 +123,7 @@ final class LayerWriter {
                                 target.find(first.path).flatMap(file -> linkable(layer, file, first.content))));
     }
 
-    private Optional<Found> linkable(ArtifactLayer layer, Path file, ImagePart content) {
+    private Optional<Found> linkable(ArtifactLayer layer, Path file, ContentPart content) {
         try {
             return layer.hasExecutableBitOf((int) Files.getAttribute(file, "unix:mode", LinkOption.NOFOLLOW_LINKS))
                             && layer.original().allows(file, layer.mode())
@@ -135,9 +135,9 @@ final class LayerWriter {
     }
 
     /** Returns the digest of a file that has a layer's content. If the content's digest is unknown, only the record can show that. */
-    private Optional<Digest> identify(ArtifactLayer layer, Path file, ImagePart content) throws IOException {
+    private Optional<Digest> identify(ArtifactLayer layer, Path file, ContentPart content) throws IOException {
         Optional<Digest> recorded = layer.original().version().flatMap(version -> digests.recorded(file, version));
-        if (content.digest().equals(ImagePart.UNKNOWN_DIGEST)) {
+        if (content.digest().equals(ContentPart.UNKNOWN_DIGEST)) {
             return recorded;
         }
         Optional<Digest> wanted = Optional.of(content.digest());
@@ -181,7 +181,7 @@ final class LayerWriter {
             return new Written(file, false, Optional.of(file.path()).filter(_ -> file.state() == State.DIFFERS));
         }
 
-        static Written of(ImagePart part, RelativePath path, Unpacking unpacked) {
+        static Written of(ContentPart part, RelativePath path, Unpacking unpacked) {
             return new Written(
                     PlacedLayer.of(part, path.toString(), unpacked.state(), unpacked.note()),
                     false,
@@ -195,7 +195,7 @@ final class LayerWriter {
 
     /** @param progress receives the number of bytes written so far */
     Written write(ArtifactLayer layer, Download download, LongConsumer progress) throws InterruptedException {
-        ImagePart part = layer.part();
+        ContentPart part = layer.part();
         return attempt(layer, () -> switch (layer.form()) {
             case SKIPPED -> Written.of(PlacedLayer.skipped(layer));
             case FILE, COMPRESSED_FILE -> Written.of(file(layer, download, progress));
@@ -274,7 +274,7 @@ final class LayerWriter {
 
     private PlacedLayer file(ArtifactLayer layer, Download download, LongConsumer progress)
             throws IOException, DigestMismatch, InterruptedException {
-        ImagePart part = layer.part();
+        ContentPart part = layer.part();
         RelativePath path = RelativePath.parse(layer.name());
         if (path.names().isEmpty()) {
             throw new IllegalArgumentException("the file name refers to the target folder itself");
@@ -293,7 +293,7 @@ final class LayerWriter {
                     digests.adoptTime(there, layer, same.get());
                     return placed(layer, path, same.get(), State.SAME);
                 }
-                if (exists && !part.digest().equals(ImagePart.UNKNOWN_DIGEST)) {
+                if (exists && !part.digest().equals(ContentPart.UNKNOWN_DIGEST)) {
                     return replace(layer, path, folder, download, progress);
                 }
             }
@@ -364,7 +364,7 @@ final class LayerWriter {
             LongConsumer progress,
             Naming naming)
             throws IOException, DigestMismatch, InterruptedException {
-        ImagePart part = layer.part();
+        ContentPart part = layer.part();
         boolean isPlain = layer.form() == Form.FILE;
         try (NewFile file = NewFile.in(folder, layer.original().modeIn(folder, layer.mode()))) {
             Optional<State> byKernel = isPlain ? fromStore(file, content, part, progress) : Optional.empty();
@@ -384,7 +384,7 @@ final class LayerWriter {
     }
 
     /** Has the kernel clone or copy the store's file. The result is always verified, because the store's disk can return wrong bytes. */
-    private static Optional<State> fromStore(NewFile file, Content content, ImagePart part, LongConsumer progress)
+    private static Optional<State> fromStore(NewFile file, Content content, ContentPart part, LongConsumer progress)
             throws IOException, InterruptedException {
         try (LentFile lent = file.takesKernelCopy() ? content.borrow().orElse(null) : null) {
             if (lent == null) {
@@ -419,11 +419,12 @@ final class LayerWriter {
                 .identity()
                 .ifPresent(identity -> firstCopies.putIfAbsent(
                         identity,
-                        new FirstCopy(path, ImagePart.file(digest, layer.part().sizeBytes()))));
+                        new FirstCopy(
+                                path, ContentPart.file(digest, layer.part().sizeBytes()))));
         return new PlacedLayer(path.toString(), digest.toString(), layer.part().sizeBytes(), state, "", false);
     }
 
-    private static boolean isBlob(InputStream file, ImagePart part) throws IOException {
+    private static boolean isBlob(InputStream file, ContentPart part) throws IOException {
         try (VerifiedInput in = new VerifiedInput(file, part.digest())) {
             in.finish();
             return true;
@@ -434,7 +435,7 @@ final class LayerWriter {
 
     private Written archive(ArtifactLayer layer, Download download, LongConsumer progress)
             throws IOException, DigestMismatch, InterruptedException {
-        ImagePart part = layer.part();
+        ContentPart part = layer.part();
         RelativePath path = RelativePath.parse(layer.name());
         Unpacking unpacking = layer.form() == Form.ARCHIVE
                 ? new Unpacking(target, path, RelativePath.TOP)

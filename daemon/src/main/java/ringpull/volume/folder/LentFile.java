@@ -1,11 +1,11 @@
 package ringpull.volume.folder;
 
 import ringpull.core.blob.Ladder;
-import ringpull.core.manifest.ImagePart;
+import ringpull.core.manifest.ContentPart;
 import ringpull.host.os.Descriptor;
 
 /** An open file of the store. Neither its bytes nor its ladder are trusted until all chunks have led to the blob's digest. */
-public record LentFile(Descriptor file, ImagePart blob, Ladder ladder) implements AutoCloseable {
+public record LentFile(Descriptor file, ContentPart blob, Ladder ladder) implements AutoCloseable {
     @Override
     public void close() {
         file.close();

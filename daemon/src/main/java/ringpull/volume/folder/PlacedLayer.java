@@ -1,6 +1,6 @@
 package ringpull.volume.folder;
 
-import ringpull.core.manifest.ImagePart;
+import ringpull.core.manifest.ContentPart;
 
 /**
  * The result of writing one layer.
@@ -39,7 +39,7 @@ public record PlacedLayer(String path, String digest, long sizeBytes, State stat
         }
     }
 
-    static PlacedLayer of(ImagePart part, String path, State state, String note) {
+    static PlacedLayer of(ContentPart part, String path, State state, String note) {
         return new PlacedLayer(path, digest(part), part.sizeBytes(), state, note, false);
     }
 
@@ -58,8 +58,8 @@ public record PlacedLayer(String path, String digest, long sizeBytes, State stat
     }
 
     /** The digest as text; empty while it is unknown. */
-    public static String digest(ImagePart part) {
-        return part.digest().equals(ImagePart.UNKNOWN_DIGEST)
+    public static String digest(ContentPart part) {
+        return part.digest().equals(ContentPart.UNKNOWN_DIGEST)
                 ? ""
                 : part.digest().toString();
     }

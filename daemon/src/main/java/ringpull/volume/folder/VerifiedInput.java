@@ -6,7 +6,7 @@ import java.nio.ByteBuffer;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.DigestMismatch;
 import ringpull.core.blob.Verification;
-import ringpull.core.manifest.ImagePart;
+import ringpull.core.manifest.ContentPart;
 
 /** Hashes a stream as it is read, and verifies its digest at the end. */
 final class VerifiedInput extends InputStream {
@@ -16,11 +16,11 @@ final class VerifiedInput extends InputStream {
     private final Verification verification;
     private boolean ended;
 
-    /** @param expected may be {@link ImagePart#UNKNOWN_DIGEST} */
+    /** @param expected may be {@link ContentPart#UNKNOWN_DIGEST} */
     VerifiedInput(InputStream in, Digest expected) {
         this.in = in;
         this.verification =
-                expected.equals(ImagePart.UNKNOWN_DIGEST) ? Verification.unnamed() : new Verification(expected);
+                expected.equals(ContentPart.UNKNOWN_DIGEST) ? Verification.unnamed() : new Verification(expected);
     }
 
     @Override

@@ -21,7 +21,7 @@ import ringpull.core.blob.Digest;
 import ringpull.core.blob.Reason;
 import ringpull.core.blob.Reference;
 import ringpull.core.blob.Source;
-import ringpull.core.manifest.ImagePart;
+import ringpull.core.manifest.ContentPart;
 import ringpull.core.manifest.ManifestJson;
 import ringpull.host.os.Descriptor;
 import ringpull.v1.ImagePullEvent;
@@ -240,12 +240,12 @@ final class MountBlobs implements ArtifactSource, ArtifactLinks.Originals, AutoC
     }
 
     @Override
-    public Optional<Descriptor> stored(ImagePart blob) throws IOException {
+    public Optional<Descriptor> stored(ContentPart blob) throws IOException {
         return blob.sizeBytes() == 0 ? Optional.empty() : open(blob.digest());
     }
 
     @Override
-    public Descriptor unpacked(ImagePart blob, String way, ArtifactLinks.Filler filler)
+    public Descriptor unpacked(ContentPart blob, String way, ArtifactLinks.Filler filler)
             throws IOException, InterruptedException {
         String key = (blob.sizeBytes() == 0 ? "empty " + blob.digest() : fileName(blob.digest())) + " " + way;
         return folder.unpacked(Digest.of(key.getBytes(StandardCharsets.UTF_8)).hex(), filler);

@@ -8,7 +8,7 @@ import java.util.TreeSet;
 import ringpull.api.client.PullStream;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.Reference;
-import ringpull.core.manifest.ImagePart;
+import ringpull.core.manifest.ContentPart;
 import ringpull.volume.folder.ArtifactCopy;
 import ringpull.volume.folder.ArtifactLayers;
 import ringpull.volume.folder.ArtifactSource;
@@ -59,7 +59,7 @@ record FolderPull(
         }
         ArtifactSource.Layer file = entries.getFirst().content();
         Digest digest = file.part().digest();
-        if (target.file().isEmpty() && digest.equals(ImagePart.UNKNOWN_DIGEST)) {
+        if (target.file().isEmpty() && digest.equals(ContentPart.UNKNOWN_DIGEST)) {
             throw new IOException("the URL has no file name, and the file does not fit into the store: use --sha256");
         }
         try (ArtifactSource.Content content =
@@ -69,7 +69,7 @@ record FolderPull(
                             ? listed.orElseThrow().of(target, file.part())
                             : entries.getFirst(),
                     content);
-            if (digest.equals(ImagePart.UNKNOWN_DIGEST)) {
+            if (digest.equals(ContentPart.UNKNOWN_DIGEST)) {
                 report.learned(placed.digest());
             }
             return List.of(placed);

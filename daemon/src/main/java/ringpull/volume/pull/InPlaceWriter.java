@@ -16,7 +16,7 @@ import ringpull.api.client.ControlClient;
 import ringpull.api.client.ExitCode;
 import ringpull.core.blob.Digest;
 import ringpull.core.files.PathFilter;
-import ringpull.core.manifest.ImagePart;
+import ringpull.core.manifest.ContentPart;
 import ringpull.v1.WrittenFiles;
 import ringpull.v1.WrittenRequest;
 import ringpull.volume.folder.ArtifactCopy;
@@ -124,7 +124,7 @@ public final class InPlaceWriter extends FolderWriter {
             public Map<String, Set<Digest>> writtenByEarlierRelease(String version) throws CommandFailed {
                 WrittenRequest request = WrittenRequest.newBuilder()
                         .setName(name)
-                        .setRoot(ImagePart.UNKNOWN_DIGEST.toString()) // adds nothing to the daemon's record
+                        .setRoot(ContentPart.UNKNOWN_DIGEST.toString()) // adds nothing to the daemon's record
                         .setReplacedRoot(version)
                         .build();
                 Map<String, Set<Digest>> files = new HashMap<>();

@@ -6,7 +6,7 @@ import java.util.Optional;
 import java.util.function.Consumer;
 import ringpull.api.client.ControlClient;
 import ringpull.core.blob.Digest;
-import ringpull.core.manifest.ImagePart;
+import ringpull.core.manifest.ContentPart;
 import ringpull.v1.Contents;
 import ringpull.v1.ImagePullEvent;
 import ringpull.v1.ResolveRequest;
@@ -48,7 +48,7 @@ final class ListedCopies implements FilesAhead.Receiver {
         if (isAnyOrder) {
             Contents.File stored = report.contents().getFiles(0);
             ArtifactLayers.Entry entry =
-                    entries.of(file, ImagePart.file(Digest.parse(stored.getDigest()), stored.getSizeBytes()));
+                    entries.of(file, ContentPart.file(Digest.parse(stored.getDigest()), stored.getSizeBytes()));
             // The blob stays pinned until the file's turn.
             try (ArtifactSource.Content content =
                     layers.stored(entry.content(), report.privateFile(), false, () -> {})) {

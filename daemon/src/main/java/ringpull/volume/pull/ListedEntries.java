@@ -10,7 +10,7 @@ import java.util.Objects;
 import java.util.function.Predicate;
 import ringpull.api.client.CommandFailed;
 import ringpull.api.client.ControlClient;
-import ringpull.core.manifest.ImagePart;
+import ringpull.core.manifest.ContentPart;
 import ringpull.host.os.Consistency;
 import ringpull.volume.folder.ArtifactLayers;
 import ringpull.volume.folder.ArtifactLayers.Entry;
@@ -64,10 +64,10 @@ final class ListedEntries {
     Entry of(PullTarget file) {
         return of(
                 file,
-                ImagePart.file(ImagePart.UNKNOWN_DIGEST, file.listedBytes().orElseThrow()));
+                ContentPart.file(ContentPart.UNKNOWN_DIGEST, file.listedBytes().orElseThrow()));
     }
 
-    Entry of(PullTarget file, ImagePart content) {
+    Entry of(PullTarget file, ContentPart content) {
         return ArtifactLayers.file(
                         file.file(), content, file.listed().orElseThrow().mode())
                 .copyOf(original(file));

@@ -11,7 +11,7 @@ import ringpull.api.client.CommandFailed;
 import ringpull.api.client.ExitCode;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.Source;
-import ringpull.core.manifest.ImagePart;
+import ringpull.core.manifest.ContentPart;
 import ringpull.v1.Contents;
 import ringpull.v1.ImagePullEvent;
 import ringpull.volume.folder.ArtifactLayers;
@@ -60,7 +60,7 @@ public final class PullReport {
 
     private static ImagePullEvent.Blob unavailable(Contents.File file) {
         return ImagePullEvent.Blob.newBuilder()
-                .setRole(ImagePart.Role.LAYER.toString())
+                .setRole(ContentPart.Role.LAYER.toString())
                 .setSizeBytes(file.getSizeBytes())
                 .setState(ImagePullEvent.State.FAILED)
                 .setReason(file.getReason())
@@ -134,10 +134,10 @@ public final class PullReport {
         }
         return contents.getFilesList().stream()
                 .map(file -> {
-                    Digest digest = Digest.tryParse(file.getDigest()).orElse(ImagePart.UNKNOWN_DIGEST);
+                    Digest digest = Digest.tryParse(file.getDigest()).orElse(ContentPart.UNKNOWN_DIGEST);
                     String path = file.getPath().isEmpty() ? fileName : file.getPath();
                     return ArtifactLayers.file(
-                            path.isEmpty() ? digest.hex() : path, ImagePart.file(digest, file.getSizeBytes()));
+                            path.isEmpty() ? digest.hex() : path, ContentPart.file(digest, file.getSizeBytes()));
                 })
                 .toList();
     }

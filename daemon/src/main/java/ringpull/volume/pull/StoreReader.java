@@ -22,7 +22,7 @@ import ringpull.core.blob.Verification;
 import ringpull.core.config.Config;
 import ringpull.core.limits.Timeouts;
 import ringpull.core.limits.Wait;
-import ringpull.core.manifest.ImagePart;
+import ringpull.core.manifest.ContentPart;
 import ringpull.host.containerd.MirrorClient;
 import ringpull.host.os.Descriptor;
 import ringpull.host.os.UnixSocket;
@@ -74,7 +74,7 @@ public final class StoreReader implements AutoCloseable {
      * @param release runs when the result is first closed
      */
     ArtifactSource.Content content(ArtifactSource.Layer layer, Path file, boolean isInMirror, Runnable release) {
-        ImagePart blob = layer.part();
+        ContentPart blob = layer.part();
         return new ArtifactSource.Content() {
             private boolean isClosed;
 
@@ -128,7 +128,7 @@ public final class StoreReader implements AutoCloseable {
     }
 
     /** A daemon of release 0.5.0 sends none. */
-    private static Optional<Ladder> ladder(LendReply loan, ImagePart blob) {
+    private static Optional<Ladder> ladder(LendReply loan, ContentPart blob) {
         try {
             return Optional.of(new Ladder(
                     blob.sizeBytes(),
@@ -173,7 +173,7 @@ public final class StoreReader implements AutoCloseable {
     }
 
     /** Empty if the file is large, unreadable for this user, or damaged. */
-    private static Optional<byte[]> readSmall(Path file, ImagePart blob) {
+    private static Optional<byte[]> readSmall(Path file, ContentPart blob) {
         if (blob.sizeBytes() > DIRECT_BYTES_MAX || !Files.isRegularFile(file, LinkOption.NOFOLLOW_LINKS)) {
             return Optional.empty();
         }

@@ -24,7 +24,7 @@ import ringpull.core.layer.LayerStream;
 import ringpull.core.layer.RestartPoint;
 import ringpull.core.limits.Pools;
 import ringpull.core.limits.Tasks;
-import ringpull.core.manifest.ImagePart;
+import ringpull.core.manifest.ContentPart;
 import ringpull.core.squashfs.LayerTree;
 import ringpull.core.squashfs.Tables;
 import ringpull.core.squashfs.TreeBudget;
@@ -48,7 +48,7 @@ final class Build {
     private volatile boolean hasTriedPoints;
     private volatile boolean hasEnded;
 
-    record Layer(ImagePart blob, Digest diffId) {}
+    record Layer(ContentPart blob, Digest diffId) {}
 
     /** A layer did not verify with its restart points, or they may have caused the failure. The file may now have any bytes. */
     static final class WrongPoints extends IOException {}

@@ -15,7 +15,7 @@ import ringpull.core.blob.DigestMismatch;
 import ringpull.core.blob.Reason;
 import ringpull.core.blob.Verification;
 import ringpull.core.layer.Input;
-import ringpull.core.manifest.ImagePart;
+import ringpull.core.manifest.ContentPart;
 import ringpull.core.manifest.ManifestJson;
 import ringpull.v1.Contents;
 import ringpull.v1.FetchRequest;
@@ -53,7 +53,7 @@ final class DaemonBlobs {
     }
 
     /** Nodes share only downloads into their stores. So a blob bypasses the store only if waiting for the other layers cannot help. */
-    <T> T use(ImagePart part, Use<T> use) throws IOException, InterruptedException {
+    <T> T use(ContentPart part, Use<T> use) throws IOException, InterruptedException {
         boolean mayFit = part.sizeBytes() <= contents.getAvailableBytes();
         while (mayFit) {
             int releasedBefore = beginTurn();
@@ -73,7 +73,7 @@ final class DaemonBlobs {
         return use(part, true, use);
     }
 
-    private <T> T use(ImagePart part, boolean mayBypassStore, Use<T> use) throws IOException, InterruptedException {
+    private <T> T use(ContentPart part, boolean mayBypassStore, Use<T> use) throws IOException, InterruptedException {
         try (PullStream call = daemon.fetch(request(part.digest(), mayBypassStore), event -> report(event, part))) {
             if (call.await().isPresent()) {
                 T result = use.of(new StreamInput(call.data(), progress::advanced), false);
@@ -122,7 +122,7 @@ final class DaemonBlobs {
     }
 
     /** The daemon may take a single blob for a layer, also a config. */
-    private void report(ImagePullEvent event, ImagePart part) {
+    private void report(ImagePullEvent event, ContentPart part) {
         if (event.hasBlob() && !event.getBlob().getReason().equals(Reason.STORE_FULL.toString())) {
             progress.event(event.toBuilder()
                     .setBlob(event.getBlob().toBuilder().setRole(part.role().toString()))
@@ -147,7 +147,7 @@ final class DaemonBlobs {
     }
 
     /** Downloads, reads and verifies the config. */
-    byte[] config(ImagePart part) throws CommandFailed {
+    byte[] config(ContentPart part) throws CommandFailed {
         return fetchAll(part.digest(), ImageConfig.BYTES_MAX, event -> report(event, part));
     }
 
@@ -193,7 +193,7 @@ final class DaemonBlobs {
     }
 
     /** Points only save time, so a failure means that there are none. */
-    Optional<Digest> findPoints(ImagePart layer) {
+    Optional<Digest> findPoints(ContentPart layer) {
         try {
             return daemon.findPoints(layer.digest());
         } catch (CommandFailed e) {
@@ -202,7 +202,7 @@ final class DaemonBlobs {
     }
 
     /** The daemon accepts one upload of a user at a time. */
-    synchronized void sharePoints(ImagePart layer, InputStream points) throws InterruptedException {
+    synchronized void sharePoints(ContentPart layer, InputStream points) throws InterruptedException {
         try {
             daemon.sharePoints(layer.digest(), points);
         } catch (IOException e) {

@@ -19,7 +19,7 @@ import ringpull.core.blob.Reason;
 import ringpull.core.layer.Declined;
 import ringpull.core.layer.LayerReader;
 import ringpull.core.limits.Pools;
-import ringpull.core.manifest.ImagePart;
+import ringpull.core.manifest.ContentPart;
 import ringpull.core.manifest.MalformedManifest;
 import ringpull.core.manifest.ManifestJson;
 import ringpull.core.text.SafeText;
@@ -115,7 +115,7 @@ public final class SquashfsImage {
 
     /** The size of all layers in the registry. */
     public long compressedBytes() {
-        return manifest.layers().stream().mapToLong(ImagePart::sizeBytes).sum();
+        return manifest.layers().stream().mapToLong(ContentPart::sizeBytes).sum();
     }
 
     /** The daemon's remark for the user; may be empty. */
@@ -178,7 +178,7 @@ public final class SquashfsImage {
         List<Digest> diffIds = config.diffIds(manifest.layers().size());
         SequencedMap<Digest, Build.Layer> layers = new LinkedHashMap<>();
         for (int i = 0; i < diffIds.size(); i++) {
-            ImagePart blob = manifest.layers().get(i);
+            ContentPart blob = manifest.layers().get(i);
             if (blob.foreign() || !LAYER.matcher(blob.mediaType()).matches()) {
                 throw new Declined(
                         Declined.Kind.UNSUPPORTED,

@@ -23,7 +23,7 @@ import ringpull.core.blob.Reason;
 import ringpull.core.blob.Repository;
 import ringpull.core.blob.Source;
 import ringpull.core.limits.Timeouts;
-import ringpull.core.manifest.ImagePart;
+import ringpull.core.manifest.ContentPart;
 import ringpull.core.manifest.MalformedManifest;
 import ringpull.core.manifest.ManifestJson;
 import ringpull.core.manifest.Platform;
@@ -33,8 +33,8 @@ import ringpull.fetch.Blobs;
 import ringpull.fetch.Delivery;
 import ringpull.origin.OriginException;
 
-/** Lists the blobs of images and downloads them. Thread-safe. Calls block, so use virtual threads. */
-public final class Images {
+/** Reads manifests, and downloads the blobs of images, models and files. Thread-safe. Calls block, so use virtual threads. */
+public final class ContentPulls {
 
     private final PullWindow window = new PullWindow();
     private final Tags tags;
@@ -46,7 +46,8 @@ public final class Images {
     /**
      * @param privateName returns the internal name of a private blob
      */
-    public Images(Tags tags, Blobs blobs, Journal journal, Function<Grant, Digest> privateName, Timeouts timeouts) {
+    public ContentPulls(
+            Tags tags, Blobs blobs, Journal journal, Function<Grant, Digest> privateName, Timeouts timeouts) {
         this.privateName = privateName;
         this.tags = tags;
         this.blobs = blobs;
@@ -62,10 +63,10 @@ public final class Images {
     }
 
     /** Gives each file whose source is a {@link Grant} its internal name. It is pinned and downloaded under that name. */
-    public Map<ImagePart, Source> withStoredNames(Map<ImagePart, Source> files) {
-        Map<ImagePart, Source> stored = new LinkedHashMap<>();
+    public Map<ContentPart, Source> withStoredNames(Map<ContentPart, Source> files) {
+        Map<ContentPart, Source> stored = new LinkedHashMap<>();
         files.forEach((file, source) -> stored.put(
-                source instanceof Grant grant ? ImagePart.file(privateName.apply(grant), file.sizeBytes()) : file,
+                source instanceof Grant grant ? ContentPart.file(privateName.apply(grant), file.sizeBytes()) : file,
                 source));
         return stored;
     }
@@ -75,7 +76,7 @@ public final class Images {
     }
 
     /** Downloads one blob and returns its final state. */
-    public PartProgress pull(ImagePart part, Source source) throws InterruptedException {
+    public PartProgress pull(ContentPart part, Source source) throws InterruptedException {
         return new PartPull(part, source, blobs, journal, wait, _ -> {}).run();
     }
 
@@ -84,18 +85,18 @@ public final class Images {
      *
      * @param platform selects one image of an index; empty selects all
      */
-    public Image describe(ImageName name, Optional<Platform> platform) throws ImageFailed, InterruptedException {
+    public Image describe(ImageName name, Optional<Platform> platform) throws PullFailed, InterruptedException {
         return walk(name, platform, blobs, part -> {}).image();
     }
 
     /** The same, with manifests from elsewhere. */
     public Image describe(ImageName name, Optional<Platform> platform, Blobs manifests)
-            throws ImageFailed, InterruptedException {
+            throws PullFailed, InterruptedException {
         return walk(name, platform, manifests, _ -> {}).image();
     }
 
     /** Like {@link #describe}, for an administrator's question: it stores nothing, and also reads the ring's private copies. */
-    public Image inspect(ImageName name, Optional<Platform> platform) throws ImageFailed, InterruptedException {
+    public Image inspect(ImageName name, Optional<Platform> platform) throws PullFailed, InterruptedException {
         return walk(name, platform, request -> peek(name.source(), request), _ -> {})
                 .image();
     }
@@ -113,7 +114,7 @@ public final class Images {
                     .allMatch(part -> part.foreign()
                             || part.sizeBytes() == 0
                             || isAvailable.test(part.digest(), part.sizeBytes()));
-        } catch (ImageFailed e) {
+        } catch (PullFailed e) {
             return false;
         }
     }
@@ -141,10 +142,10 @@ public final class Images {
      * @param parts with the repository that has each
      * @return how each ended, in their order
      */
-    public List<PartProgress> pull(Map<ImagePart, Source> parts, Consumer<PartProgress> progress)
+    public List<PartProgress> pull(Map<ContentPart, Source> parts, Consumer<PartProgress> progress)
             throws InterruptedException {
         parts.keySet().forEach(part -> progress.accept(PartProgress.of(part, 0, PartProgress.State.WAITING, "")));
-        Map<ImagePart, PartProgress> ends = new BatchPull(parts, blobs, progress).run();
+        Map<ContentPart, PartProgress> ends = new BatchPull(parts, blobs, progress).run();
         window.run(
                         parts.keySet().stream()
                                 .filter(part -> !ends.containsKey(part))
@@ -161,10 +162,10 @@ public final class Images {
     /**
      * Downloads the manifests of an image. {@link #pullLayers} downloads the rest. No signature policy applies here.
      *
-     * @throws ImageFailed if the manifests cannot be read
+     * @throws PullFailed if the manifests cannot be read
      */
     public Pulled pullManifests(ImageName name, Optional<Platform> platform, Consumer<PartProgress> progress)
-            throws ImageFailed, InterruptedException {
+            throws PullFailed, InterruptedException {
         ImageWalk walk = walk(name, platform, blobs, progress);
 
         return new Pulled(walk.image(), walk.manifests());
@@ -178,9 +179,9 @@ public final class Images {
      */
     public Pulled pullLayers(Pulled manifests, Consumer<PartProgress> progress) throws InterruptedException {
         List<PartProgress> ended = new ArrayList<>(manifests.parts());
-        Map<ImagePart, Source> rest = new LinkedHashMap<>();
-        for (ImagePart part : manifests.image().parts()) {
-            if (part.role() == ImagePart.Role.CONFIG || part.role() == ImagePart.Role.LAYER) {
+        Map<ContentPart, Source> rest = new LinkedHashMap<>();
+        for (ContentPart part : manifests.image().parts()) {
+            if (part.role() == ContentPart.Role.CONFIG || part.role() == ContentPart.Role.LAYER) {
                 rest.put(part, manifests.image().name().source());
             }
         }
@@ -196,38 +197,38 @@ public final class Images {
             Optional<Tags.Earlier> earlier,
             Optional<Platform> platform,
             Consumer<PartProgress> progress)
-            throws ImageFailed, InterruptedException {
+            throws PullFailed, InterruptedException {
         ImageWalk walk = new ImageWalk(name, platform, new ManifestReader(granted, wait), journal, progress);
         walk.begin(root, earlier);
         return new Pulled(walk.image(), walk.manifests());
     }
 
     /** Reads a manifest, also if the store has no space for it. */
-    public byte[] manifest(Digest digest, Source source) throws ImageFailed, InterruptedException {
+    public byte[] manifest(Digest digest, Source source) throws PullFailed, InterruptedException {
         return manifestFrom(blobs, digest, source);
     }
 
     /** The same for a caller that decides itself who may read it. */
-    public byte[] manifestFrom(Blobs granted, Digest digest, Source source) throws ImageFailed, InterruptedException {
+    public byte[] manifestFrom(Blobs granted, Digest digest, Source source) throws PullFailed, InterruptedException {
         return new ManifestReader(granted, wait).bytes(digest, source);
     }
 
     /** Fails if an image without an index was built for another platform. Only its config names the platform. */
     public void checkPlatform(Image image, Platform wanted, Consumer<PartProgress> progress)
-            throws ImageFailed, InterruptedException {
-        List<ImagePart> parts = image.parts();
+            throws PullFailed, InterruptedException {
+        List<ContentPart> parts = image.parts();
         if (parts.size() < 2
-                || parts.get(1).role() != ImagePart.Role.CONFIG
+                || parts.get(1).role() != ContentPart.Role.CONFIG
                 || parts.get(1).sizeBytes() > ManifestJson.BYTES_MAX) {
             return;
         }
-        ImagePart config = parts.get(1);
+        ContentPart config = parts.get(1);
         Runnable report = reporter(config, progress);
         Optional<Platform> built = ManifestJson.platform(new ManifestReader(blobs, wait)
                 .config(config.digest(), image.name().source()));
         report.run();
         if (built.isPresent() && wanted.rank(built.get()).isEmpty()) {
-            throw ImageFailed.of(
+            throw PullFailed.of(
                     image.name().toString(),
                     Reason.NO_PLATFORM,
                     "it is not made for " + wanted + "; it has: " + built.get());
@@ -235,7 +236,7 @@ public final class Images {
     }
 
     /** Passes a file to the sink without storing or verifying it. */
-    public Pulled stream(Source source, ImagePart file, Data sink, Consumer<PartProgress> progress)
+    public Pulled stream(Source source, ContentPart file, Data sink, Consumer<PartProgress> progress)
             throws InterruptedException {
         Set<String> sources = new LinkedHashSet<>();
         AtomicLong peerBytes = new AtomicLong();
@@ -277,7 +278,7 @@ public final class Images {
     public Pulled pullFile(Source source, Digest digest, long sizeBytes, Consumer<PartProgress> progress)
             throws InterruptedException {
         return pulledFile(
-                new PartPull(ImagePart.file(digest, sizeBytes), source, blobs, journal, wait, progress).run());
+                new PartPull(ContentPart.file(digest, sizeBytes), source, blobs, journal, wait, progress).run());
     }
 
     /** Wraps the final state of a single file as the result of a pull. */
@@ -289,12 +290,12 @@ public final class Images {
 
     /** Whether a blob that members have is a manifest or an index. A blob that is small enough is downloaded to find out. */
     public boolean isManifest(Digest digest, long sizeBytes, Consumer<PartProgress> progress)
-            throws ImageFailed, InterruptedException {
+            throws PullFailed, InterruptedException {
         if (sizeBytes > ManifestJson.BYTES_MAX) {
             return false;
         }
         try {
-            Runnable report = reporter(ImagePart.file(digest, sizeBytes), progress);
+            Runnable report = reporter(ContentPart.file(digest, sizeBytes), progress);
             ByteBuffer bytes = new ManifestReader(blobs, wait)
                     .read(digest, Source.RING_ONLY)
                     .bytes();
@@ -307,7 +308,7 @@ public final class Images {
     }
 
     /** Called before a blob is read. The result runs afterwards, and reports the download if there was one. */
-    private Runnable reporter(ImagePart part, Consumer<PartProgress> progress) {
+    private Runnable reporter(ContentPart part, Consumer<PartProgress> progress) {
         if (blobs.isStored(part.digest())) {
             return () -> {};
         }
@@ -316,7 +317,7 @@ public final class Images {
     }
 
     private ImageWalk walk(ImageName name, Optional<Platform> platform, Blobs from, Consumer<PartProgress> progress)
-            throws ImageFailed, InterruptedException {
+            throws PullFailed, InterruptedException {
         Optional<Digest> digest = Digest.tryParse(name.reference());
         ImageWalk walk = new ImageWalk(name, platform, new ManifestReader(from, wait), journal, progress);
         if (digest.isPresent()) {
@@ -326,8 +327,8 @@ public final class Images {
                 case Tags.TagOutcome.Resolved tag -> walk.begin(tag.digest(), tag.earlier());
                 case Tags.TagOutcome.Unresolved(Reason reason, String detail, var _) ->
                     throw name.isPublished()
-                            ? ImageFailed.withoutAdvice(name.toString(), reason, detail)
-                            : ImageFailed.of(name.toString(), reason, detail);
+                            ? PullFailed.withoutAdvice(name.toString(), reason, detail)
+                            : PullFailed.of(name.toString(), reason, detail);
             }
         }
         return walk;

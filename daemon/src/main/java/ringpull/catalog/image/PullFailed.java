@@ -7,18 +7,18 @@ import ringpull.core.blob.Repository;
 import ringpull.core.blob.Source;
 
 /** A name or one of its blobs cannot be resolved or pulled. The message includes advice. */
-public final class ImageFailed extends Exception {
+public final class PullFailed extends Exception {
     private final Reason reason;
     private final String subject;
     private final String detail;
     private final String advice;
     private final boolean isHidden;
 
-    public ImageFailed(Reason reason, String message) {
+    public PullFailed(Reason reason, String message) {
         this(reason, "", message, "", false);
     }
 
-    private ImageFailed(Reason reason, String subject, String detail, String advice, boolean isHidden) {
+    private PullFailed(Reason reason, String subject, String detail, String advice, boolean isHidden) {
         super(prefix(subject) + detail + advice);
         this.reason = reason;
         this.subject = subject;
@@ -28,25 +28,25 @@ public final class ImageFailed extends Exception {
     }
 
     /** Builds the message from the subject, the cause, and the advice for this reason, if any. */
-    static ImageFailed of(String what, Reason reason, String detail) {
+    static PullFailed of(String what, Reason reason, String detail) {
         if (reason == Reason.FORBIDDEN && !detail.isEmpty()) {
             return withoutAdvice(what, reason, detail); // each refusal names its own rule or fix
         }
-        return new ImageFailed(reason, what, detail.isEmpty() ? reason.toString() : detail, advice(reason), false);
+        return new PullFailed(reason, what, detail.isEmpty() ? reason.toString() : detail, advice(reason), false);
     }
 
-    static ImageFailed withoutAdvice(String what, Reason reason, String detail) {
-        return new ImageFailed(reason, what, detail, "", false);
+    static PullFailed withoutAdvice(String what, Reason reason, String detail) {
+        return new PullFailed(reason, what, detail, "", false);
     }
 
     /** The origin hides content from callers without credentials, so the content may also not exist. */
-    public static ImageFailed hidden(String message) {
-        return new ImageFailed(Reason.DENIED, "", message, "", true);
+    public static PullFailed hidden(String message) {
+        return new PullFailed(Reason.DENIED, "", message, "", true);
     }
 
     /** The same failure with other advice, which begins with its punctuation. */
-    public ImageFailed withAdvice(String other) {
-        return new ImageFailed(reason, subject, detail, other, isHidden);
+    public PullFailed withAdvice(String other) {
+        return new PullFailed(reason, subject, detail, other, isHidden);
     }
 
     private static String prefix(String subject) {

@@ -13,7 +13,7 @@ import ringpull.core.blob.Digest;
  * @param hasTocDigest whether the manifest has the digest of a table of contents (eStargz, zstd:chunked, SOCI). Clients
  *     that read ranges of such a layer verify them themselves
  */
-public record ImagePart(
+public record ContentPart(
         Digest digest,
         long sizeBytes,
         String mediaType,
@@ -25,12 +25,12 @@ public record ImagePart(
     public static final Digest UNKNOWN_DIGEST = Digest.ofBytes(new byte[Digest.SIZE_BYTES]);
 
     /** Creates a part without a table of contents. */
-    public ImagePart(Digest digest, long sizeBytes, String mediaType, Role role, String platform, boolean foreign) {
+    public ContentPart(Digest digest, long sizeBytes, String mediaType, Role role, String platform, boolean foreign) {
         this(digest, sizeBytes, mediaType, role, platform, foreign, false);
     }
 
-    ImagePart withTocDigest() {
-        return new ImagePart(digest, sizeBytes, mediaType, role, platform, foreign, true);
+    ContentPart withTocDigest() {
+        return new ContentPart(digest, sizeBytes, mediaType, role, platform, foreign, true);
     }
 
     /** The blob's role in the image. */
@@ -47,8 +47,8 @@ public record ImagePart(
     }
 
     /** Returns a part for a file that belongs to no manifest. */
-    public static ImagePart file(Digest digest, long sizeBytes) {
-        return new ImagePart(digest, sizeBytes, "", Role.LAYER, "", false);
+    public static ContentPart file(Digest digest, long sizeBytes) {
+        return new ContentPart(digest, sizeBytes, "", Role.LAYER, "", false);
     }
 
     /** Whether this is the config of a container image, and not that of an artifact. */
