@@ -45,25 +45,35 @@ final class BenchHub implements AutoCloseable {
               add_header X-Repo-Commit {commit}; add_header ETag '"{configOid}"';
               return 200 '{config}';
             }
-            location ~ /resolve/[^/]+/([0-9]+)-([0-9a-f]+).safetensors$ {
-              add_header X-Repo-Commit {commit}; add_header X-Linked-Size $1; add_header X-Linked-Etag '"$2"';
-              return 302 $scheme://$server_addr:{storagePort}/{blobs}$2?Expires=4000000000&Signature=bench;
-            }
+            include {www}/*.conf;
           }
         }
         """;
 
+    /** The shards are numbered like those of real models. Their names begin with their size, which the loader checks. */
+    private static final String SHARD = """
+        location ~ ^/bench/%s/resolve/[^/]+/%s$ {
+          add_header X-Repo-Commit %s; add_header X-Linked-Size %s; add_header X-Linked-Etag '"%s"';
+          return 302 $scheme://$server_addr:%s/%s%5$s?Expires=4000000000&Signature=bench;
+        }
+        """;
+
+    private final Run run;
+    private final Lab.Host host;
+    private final Path directory;
     private final Path www;
     private final Path log;
     private final String url;
-    private final Process process;
+    private Process process;
 
     /** @param requests the requests to the hub itself, which the real hub rate-limits. Requests to its storage do not count */
     record Traffic(long requests, long storageBytes) {}
 
     /** All hubs of a run serve the same models. A hub without a certificate is reached on its host's loopback address. */
     BenchHub(Run run, Lab.Host host, Optional<NodeConfig.Certificates> tls) throws IOException, InterruptedException {
-        Path directory = Files.createDirectories(run.file("hub-" + host.name()));
+        this.run = run;
+        this.host = host;
+        directory = Files.createDirectories(run.file("hub-" + host.name()));
         www = Files.createDirectories(run.file("models"));
         log = directory.resolve("access.log");
         url = (tls.isPresent() ? "https://" + host.address() : "http://127.0.0.1") + ":" + PORT;
@@ -78,19 +88,24 @@ final class BenchHub implements AutoCloseable {
                 .replace("{storagePort}", Integer.toString(STORAGE_PORT))
                 .replace("{commit}", COMMIT)
                 .replace("{configOid}", CONFIG_OID)
-                .replace("{config}", CONFIG)
-                .replace("{blobs}", RandomBlob.PATH);
-        Path file = Files.writeString(directory.resolve("nginx.conf"), config);
-        process = run.start(host.command("nginx", "-c", file.toString(), "-e", directory + "/error.log"));
+                .replace("{config}", CONFIG);
+        Files.writeString(directory.resolve("nginx.conf"), config);
+        process = start();
+    }
+
+    private Process start() throws IOException, InterruptedException {
+        Process nginx =
+                run.start(host.command("nginx", "-c", directory + "/nginx.conf", "-e", directory + "/error.log"));
         run.seconds(host.command("curl", "-sSk", "--retry", "5", "--retry-connrefused", "-o", "/dev/null", url));
+        return nginx;
     }
 
     String url() {
         return url;
     }
 
-    /** Writes a new model of four shards and a configuration, and returns its name. */
-    String publish(int number, long bytes) throws IOException {
+    /** Writes a new model of four shards and a configuration, restarts nginx, and returns the name. */
+    String publish(int number, long bytes) throws IOException, InterruptedException {
         String name = "model-" + number;
         List<Map<String, Object>> tree = new ArrayList<>();
         tree.add(Map.of(
@@ -105,6 +120,10 @@ final class BenchHub implements AutoCloseable {
         long shardBytes = bytes / SHARDS;
         for (int i = 0; i < SHARDS; i++) {
             String hex = RandomBlob.write(www, (long) number * SHARDS + i, shardBytes);
+            String file = Bench.format("%d-model-%05d-of-%05d.safetensors", shardBytes, i + 1, SHARDS);
+            Files.writeString(
+                    www.resolve(hex + ".conf"),
+                    SHARD.formatted(name, file, COMMIT, shardBytes, hex, STORAGE_PORT, RandomBlob.PATH));
             tree.add(Map.of(
                     "type",
                     "file",
@@ -113,7 +132,7 @@ final class BenchHub implements AutoCloseable {
                     "size",
                     shardBytes,
                     "path",
-                    shardBytes + "-" + hex + ".safetensors",
+                    file,
                     "lfs",
                     Map.of("oid", hex, "size", shardBytes, "pointerSize", 134)));
         }
@@ -124,6 +143,8 @@ final class BenchHub implements AutoCloseable {
         JSON.writeValue(
                 www.resolve(name + ".info").toFile(),
                 Map.of("id", "bench/" + name, "sha", COMMIT, "private", false, "gated", false, "siblings", siblings));
+        close();
+        process = start();
         return "bench/" + name;
     }
 

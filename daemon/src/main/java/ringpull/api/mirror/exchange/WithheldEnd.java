@@ -1,10 +1,10 @@
 package ringpull.api.mirror.exchange;
 
 import java.nio.ByteBuffer;
-import java.security.MessageDigest;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 import ringpull.core.blob.Digest;
+import ringpull.core.blob.Verification;
 
 /**
  * Sends a whole file to a loader, except for the latest bytes. These keep the loader from timing out, one at a time, while no others
@@ -15,7 +15,7 @@ final class WithheldEnd implements AutoCloseable {
     private static final int WITHHELD_BYTES = 4 << 10;
 
     private final Reply reply;
-    private final MessageDigest hash = Digest.hasher();
+    private final Verification hash = Verification.unnamed();
     private final KeepAliveThread keepAlive = new KeepAliveThread();
     private final ByteBuffer withheld = ByteBuffer.allocate(WITHHELD_BYTES).flip();
     private @Nullable Digest digest;
@@ -49,7 +49,7 @@ final class WithheldEnd implements AutoCloseable {
     /** The hash of all bytes so far. No others may follow. */
     Digest digest() {
         if (digest == null) {
-            digest = Digest.ofBytes(hash.digest());
+            digest = hash.name().digest();
         }
         return digest;
     }
