@@ -19,9 +19,11 @@ import org.junit.jupiter.api.io.TempDir;
 import ringpull.BesideOthers;
 import ringpull.cli.Ran;
 import ringpull.core.blob.Digest;
+import ringpull.e2e.NeedsPrograms;
 import ringpull.origin.share.ShareFolder;
 
 /** A tree from a share equals the copy of {@code cp -a}, with and without the daemon. */
+@NeedsPrograms("realpath")
 @BesideOthers
 class SharedTreesTest extends LocalRingFixture {
     @TempDir(factory = ShareFolder.class)
@@ -157,13 +159,17 @@ class SharedTreesTest extends LocalRingFixture {
         assertThat(pull(node.socket(), "--json", "tree", "stopped"))
                 .contains("near -> " + outside)
                 .isEqualTo(with);
+
+        shell("cd " + beside + "; mkdir snapshot; ln -s ../file snapshot");
+        assertThat(pull(node.socket(), "--json", beside + "/snapshot", "unshared"))
+                .anyMatch(line -> line.startsWith("file ["));
     }
 
     @Test
     void theFollowedLinksOfRelease050AreAcceptedAndCompared() throws Exception {
         shell("""
             mkdir -p tree/lib $1/old; cd tree; echo a > lib/a; touch -d @1000 lib/a; ln -s lib lib64; ln -s lib/a a; cp -rL . $1/old
-            mkdir out; ln -s /bin/sh python; ln -s python python3; cp -a python $1/old; ln -s $(realpath python) $1/old/python3
+            mkdir out; ln -s /bin/sh python; ln -s python python3; cp python $1/old; ln -s $(realpath python) $1/old/python3
             """);
         LocalNode node = start();
 
@@ -187,5 +193,28 @@ class SharedTreesTest extends LocalRingFixture {
                 1,
                 "is a file or a link");
         assertThat(temp.resolve("victim")).isEmptyDirectory();
+    }
+
+    @Test
+    void aPartOfACopyIsComparedThroughItsLink() throws Exception {
+        shell("mkdir -p tree/step; echo w > tree/step/w; ln -s step tree/latest");
+        Path socket = start().socket();
+        List<String> whole = pull(socket, "--json", "tree", "to");
+
+        assertThat(pull(socket, "--include=latest/*", "tree", "to")).isEqualTo(whole);
+    }
+
+    @Test
+    void aNewTimeMakesANewVersionThatSharesTheOtherFiles() throws Exception {
+        shell("mkdir tree; echo a > tree/a.py; echo b > tree/b.py");
+        Path socket = temp.resolve("no.sock");
+        List<String> before = pull(socket, "--atomic", "tree", "to");
+        Path first = temp.resolve("to").toRealPath();
+        shell("touch -d @1000 tree/a.py");
+
+        assertThat(pull(socket, "--atomic", "tree", "to")).isEqualTo(describe(share.resolve("tree")));
+        assertThat(describe(first)).isEqualTo(before);
+        assertThat(Files.isSameFile(first.resolve("b.py"), temp.resolve("to/b.py")))
+                .isTrue();
     }
 }

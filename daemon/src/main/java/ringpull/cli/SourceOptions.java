@@ -22,8 +22,8 @@ final class SourceOptions {
             paramLabel = "OS/ARCH[/VARIANT]",
             defaultValue = "",
             description =
-                    "Which image of a multi-platform index: for example linux/arm64, or all. Default: the daemon's"
-                            + " platform.")
+                    "Which image or artifact of a multi-platform index, such as linux/arm64. The store can also take"
+                            + " all. Default: the daemon's platform.")
     private String platform = "";
 
     @Option(

@@ -42,7 +42,7 @@ final class ToOption {
 
     /** The folder, if its present entries stay. */
     Optional<Path> inPlace() {
-        return folder.filter(_ -> !isAtomic);
+        return folder.filter(path -> !isAtomic || AtomicFolder.isReadOnly(path));
     }
 
     boolean isAtomic() {

@@ -182,6 +182,14 @@ class ShareWalkTest {
     }
 
     @Test
+    void theFilterAlsoCountsBehindAFurtherLink() throws Exception {
+        shell("mkdir p far; touch far/w far/state; ln -s ../far p/step; ln -s step p/latest");
+
+        assertThat(entries(walk("p", new PathFilter(List.of(), List.of("step/state")))))
+                .isEqualTo("latest/state latest/w step/w");
+    }
+
+    @Test
     void theLocksAndRecordsOfAPulledFolderAreLeftOut() throws Exception {
         shell("touch w; mkdir -p .ringpull-0123456789abcdef.state/copy-1 sub/.ringpull-0123456789abcdef.lock");
 

@@ -181,8 +181,8 @@ final class ContentCall {
 
     /** Lets the connection read a blob of a name that it has resolved, if it gets a permit. */
     private void allowRead(Resolved resolved, ContentPart stored) {
-        CallerIdentity connection = user.isPresent() ? new CallerIdentity.User("") : CallerIdentity.NODE;
-        granted.allowRead(stored, Permit.forOne(resolved, stored.digest(), connection));
+
+        granted.allowRead(stored, Permit.forOne(resolved, stored.digest(), user.isEmpty()));
     }
 
     /** Keeps blobs that no origin has while the fetch waits for its turn. */
@@ -280,8 +280,8 @@ final class ContentCall {
         isCopy = true;
         if (isManifest(blob.part()) && call.mayBypassStore()) {
             sendManifest(blob);
-        } else if (blob.ofPod().isPresent()) {
-            fetchGranted(blob.ofPod().get().only(List.of(blob.part())));
+        } else if (blob.ofTenant().isPresent()) {
+            fetchGranted(blob.ofTenant().get().only(List.of(blob.part())));
         } else {
             call.privateFile(blob.part());
             allowRead(new Resolved.Blob(blob.part()), blob.part());
@@ -298,7 +298,7 @@ final class ContentCall {
     /** Sends a manifest for which the store had no space. */
     private void sendManifest(Granted.Blob blob) throws PullFailed, InterruptedException {
         Digest digest = blob.part().digest();
-        Optional<TenantPull> tenant = blob.ofPod().flatMap(Resolved.Artifact::tenant);
+        Optional<TenantPull> tenant = blob.ofTenant().flatMap(Resolved.Artifact::tenant);
         byte[] bytes = tenant.isPresent()
                 ? tenant.get().manifest(digest)
                 : sources.pulls().manifest(digest, blob.source());
@@ -310,17 +310,18 @@ final class ContentCall {
     /** Downloads several blobs of one resolved name into the store, and ends the call. Each is readable when its event is sent. */
     void fetch(Source repository, List<Digest> digests) throws PullFailed, StoreFull, InterruptedException {
         isCopy = true;
-        Optional<Resolved.Artifact> ofPod =
-                granted.blob(repository, digests.getFirst()).ofPod();
+        Optional<Resolved.Artifact> ofTenant =
+                granted.blob(repository, digests.getFirst()).ofTenant();
         Map<ContentPart, Source> parts = new LinkedHashMap<>();
         for (Digest digest : digests) {
             Granted.Blob blob = granted.blob(repository, digest);
-            if (!blob.ofPod().equals(ofPod)) {
+            if (!blob.ofTenant().equals(ofTenant)) {
                 throw Granted.forbidden(digest.toString());
             }
             parts.put(blob.part(), blob.source());
         }
-        Resolved some = ofPod.isPresent() ? ofPod.get().only(List.copyOf(parts.keySet())) : Resolved.FileList.of(parts);
+        Resolved some =
+                ofTenant.isPresent() ? ofTenant.get().only(List.copyOf(parts.keySet())) : Resolved.FileList.of(parts);
         List<PartProgress> ended = download(some, step -> {
             if (hasArrived(step)
                     || step.state() == PartProgress.State.FAILED

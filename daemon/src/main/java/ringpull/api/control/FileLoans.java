@@ -19,6 +19,7 @@ import ringpull.core.blob.FileVersion;
 import ringpull.core.blob.Reason;
 import ringpull.core.config.Config;
 import ringpull.core.limits.Caches;
+import ringpull.core.limits.SingleFlight;
 import ringpull.core.limits.Timeouts;
 import ringpull.core.limits.Wait;
 import ringpull.host.os.Descriptor;
@@ -47,6 +48,7 @@ public final class FileLoans implements AutoCloseable {
     private final FileBlobStore store;
     private final Verifier verifier;
     private final Map<String, Loan> tickets = Caches.map(TICKETS_MAX, TIMEOUT, System::nanoTime);
+    private final SingleFlight<Digest, Verified, IOException> verifications = new SingleFlight<>(IOException.class);
     private @Nullable Path socket;
     private @Nullable UnixServer server;
 
@@ -93,7 +95,10 @@ public final class FileLoans implements AutoCloseable {
                         .orElseThrow(() -> new IOException("it has no ladder"))
                         .pages(0)
                         .forEach(page -> loan.addLadderPages(ByteString.copyFrom(page)));
-            } else if (verifier.verify(blob, _ -> {}).outcome() != Verified.Outcome.SOUND) {
+            } else if (verifications
+                            .run(blob, () -> verifier.verify(blob, _ -> {}))
+                            .outcome()
+                    != Verified.Outcome.SOUND) {
                 throw new IOException("it is damaged");
             }
             String ticket = UUID.randomUUID().toString();

@@ -59,9 +59,9 @@ final class Granted implements AutoCloseable {
 
     /**
      * @param part of a listed file, has its name in the store as its digest
-     * @param ofPod present if the registry must grant the blob to a Pod first
+     * @param ofTenant present if the registry must grant the blob to the caller's own credentials first
      */
-    record Blob(ContentPart part, Source source, Optional<Resolved.Artifact> ofPod) {}
+    record Blob(ContentPart part, Source source, Optional<Resolved.Artifact> ofTenant) {}
 
     private record Permitted(ContentPart stored, Permit permit) {}
 

@@ -11,7 +11,7 @@ import ringpull.store.NamedContent;
 /**
  * Blobs that a caller may use. A manifest can name any digest, including another tenant's private layer. If the node stores that layer,
  * no download asks the registry for it. So reading, unpacking, and the pins of rollouts and prefetching require this type, and only
- * the checks here create it. Immutable.
+ * the checks here create it. A model's files need none, because the hub itself has listed them for the caller. Immutable.
  */
 public final class Permit {
     public static final Permit NONE = new Permit(Set.of());
@@ -39,9 +39,12 @@ public final class Permit {
         return new Permit(blobs);
     }
 
-    /** Permits one blob of a name if the origin's answers so far allow that, and otherwise nothing. Sends no request. */
-    public static Permit forOne(Resolved resolved, Digest stored, CallerIdentity caller) {
-        boolean isTrusted = !(caller instanceof CallerIdentity.User);
+    /**
+     * Permits one of a name's blobs if the origin's answers so far allow that, and otherwise nothing. Sends no request.
+     *
+     * @param isTrusted whether the reader is an administrator or the CSI driver, and not an ordinary user
+     */
+    public static Permit forOne(Resolved resolved, Digest stored, boolean isTrusted) {
         boolean isPermitted = switch (resolved) {
             case Resolved.Artifact image ->
                 image.tenant().map(pull -> pull.wasGranted(stored)).orElse(isTrusted);

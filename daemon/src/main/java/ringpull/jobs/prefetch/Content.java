@@ -158,7 +158,9 @@ record Content(NamedContent named, Permit permit, List<Piece> pieces, String lac
     /** Adds another platform of the image. */
     private Content and(Content other) {
         return new Content(
-                other.named.with(named.and(other.named).parts()),
+                other.named.with(Stream.concat(named.parts().stream(), other.named.parts().stream())
+                        .distinct()
+                        .toList()),
                 Permit.union(List.of(permit, other.permit)),
                 Stream.concat(pieces.stream(), other.pieces.stream()).toList(),
                 lack);

@@ -121,6 +121,12 @@ record ArtifactLayer(
                 && !ARCHIVE.matcher(part.mediaType()).matches();
     }
 
+    /** The same file, once its digest is known. */
+    ArtifactLayer withDigest(Digest digest) {
+        ContentPart known = ContentPart.file(digest, part.sizeBytes());
+        return new ArtifactLayer(known, form, name, mode, reason, List.of(known), original);
+    }
+
     boolean isExecutable() {
         return (mode & EXECUTE_BITS) != 0;
     }

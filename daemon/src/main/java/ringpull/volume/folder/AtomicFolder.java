@@ -84,6 +84,11 @@ public final class AtomicFolder implements AutoCloseable {
         }
     }
 
+    /** Whether this user can only compare the current version. */
+    public static boolean isReadOnly(Path link) {
+        return isOne(link) && !Files.isWritable(directory(link));
+    }
+
     public static boolean isOne(Path link) {
         return current(link).isPresent();
     }
@@ -137,7 +142,7 @@ public final class AtomicFolder implements AutoCloseable {
     public Optional<ArtifactCopy> openUnchanged(
             Digest id, List<ArtifactLayers.Entry> files, Path store, ArtifactCopy.Progress progress)
             throws IOException {
-        boolean isReadOnly = !Files.isWritable(directory);
+        boolean isReadOnly = isReadOnly(link);
         // Release 0.4.0 names the version of a single file after its content.
         Optional<Path> version = isReadOnly && files.size() == 1 ? current(link).map(directory::resolve) : find(id);
         if (version.isPresent()) {
@@ -193,13 +198,14 @@ public final class AtomicFolder implements AutoCloseable {
      * Switches the link to the staged version, whose files must be durable. So is the link when this returns.
      *
      * @param keep the number of versions that stay, including the new one
+     * @param hasTimes whether the mtimes of the files belong to the version
      * @param warnings receives the reason why an old version could not be removed
      */
-    public void commit(int keep, Consumer<String> warnings) throws IOException {
+    public void commit(int keep, boolean hasTimes, Consumer<String> warnings) throws IOException {
         Optional<String> previous = current(link);
         Path partial = directory.resolve(staged + PARTIAL);
         Set<String> files = listing(partial);
-        boolean isNew = previous.isEmpty() || !hasSameFiles(previous.get(), partial, files);
+        boolean isNew = previous.isEmpty() || !hasSameFiles(previous.get(), partial, files, hasTimes);
         if (isNew) {
             TargetFolder.sync(Files.write(directory.resolve(staged + LIST), files));
             versions.checkLock();
@@ -231,14 +237,14 @@ public final class AtomicFolder implements AutoCloseable {
     }
 
     /** Whether the staged version has the same files as the current one. */
-    private boolean hasSameFiles(String current, Path partial, Set<String> files) {
+    private boolean hasSameFiles(String current, Path partial, Set<String> files, boolean hasTimes) {
         try {
             if (!current.endsWith(staged.substring(NUMBER_DIGITS)) || !files.equals(list(current))) {
                 return false;
             }
             for (Path file : tree(partial)) {
                 Path old = directory.resolve(current).resolve(partial.relativize(file));
-                if (!isEqual(file, old)) {
+                if (!isEqual(file, old, hasTimes ? "unix:mode,gid,lastModifiedTime" : "unix:mode,gid")) {
                     return false;
                 }
             }
@@ -249,15 +255,14 @@ public final class AtomicFolder implements AutoCloseable {
     }
 
     /** Only files that could not be linked are read, such as those of archives. */
-    private static boolean isEqual(Path file, Path old) throws IOException {
+    private static boolean isEqual(Path file, Path old, String attributes) throws IOException {
         if (Files.isDirectory(file, NOFOLLOW_LINKS)) {
             return Files.isDirectory(old, NOFOLLOW_LINKS);
         }
         if (Files.isSymbolicLink(file)) {
             return Files.readSymbolicLink(file).equals(Files.readSymbolicLink(old));
         }
-        return Files.readAttributes(file, "unix:mode,gid")
-                        .equals(Files.readAttributes(old, "unix:mode,gid", NOFOLLOW_LINKS))
+        return Files.readAttributes(file, attributes).equals(Files.readAttributes(old, attributes, NOFOLLOW_LINKS))
                 && Files.mismatch(file, old) < 0;
     }
 

@@ -114,7 +114,7 @@ final class FileDigests {
         }
         try (Descriptor open = Descriptor.openItself(file)) {
             FileStatus before = FileStatus.of(open);
-            if (before.modified().getEpochSecond() != wanted.getEpochSecond()) { // some file systems keep only seconds
+            if (!layer.original().hasTimeOf(open.path())) {
                 boolean isRecorded = record.flatMap(copies -> copies.find(file, before, version(layer, digest)))
                         .equals(Optional.of(digest));
                 boolean isUnchanged = FileStatus.of(open).equals(before);

@@ -123,10 +123,12 @@ final class LayerWriter {
                                 target.find(first.path).flatMap(file -> linkable(layer, file, first.content))));
     }
 
+    /** A link shares its mtime with a version that may be in use. Only for a large file is that better than a new copy. */
     private Optional<Found> linkable(ArtifactLayer layer, Path file, ContentPart content) {
         try {
             return layer.hasExecutableBitOf((int) Files.getAttribute(file, "unix:mode", LinkOption.NOFOLLOW_LINKS))
                             && layer.original().allows(file, layer.mode())
+                            && (!WriteQueue.isSmall(layer) || layer.original().hasTimeOf(file))
                     ? identify(layer, file, content).map(digest -> new Found(file, digest))
                     : Optional.empty();
         } catch (IOException e) {
@@ -369,6 +371,13 @@ final class LayerWriter {
         try (NewFile file = NewFile.in(folder, layer.original().modeIn(folder, layer.mode()))) {
             Optional<State> byKernel = isPlain ? fromStore(file, content, part, progress) : Optional.empty();
             Digest digest = byKernel.isPresent() ? part.digest() : stream(file, content, layer, progress);
+            if (isPlain && !digest.equals(part.digest())) { // only now can an earlier version's file be recognized
+                Path there = folder.path().resolve(path.name());
+                if (reuse(layer.withDigest(digest), path, there).isPresent()) {
+                    digests.adoptTime(there, layer, digest);
+                    return placed(layer, path, digest, State.SAME);
+                }
+            }
             Optional<Instant> modified = layer.original().modified();
             Optional<FileStatus> complete =
                     isPlain && (digests.records() || modified.isPresent()) ? file.backdate(modified) : Optional.empty();

@@ -47,11 +47,19 @@ public record LinksAndFolders(List<Map.Entry<String, Path>> links, List<String> 
 
     private static void checkLink(Path top, Map.Entry<String, Path> link) throws IOException {
         Path there = top.resolve(link.getKey());
-        if (ArtifactCopy.exists(top, link.getKey())
-                && !(Files.isSymbolicLink(there)
-                        && Files.readSymbolicLink(there).equals(link.getValue()))) {
+        if (ArtifactCopy.exists(top, link.getKey()) && !standsFor(there, link.getValue())) {
             throw new IOException(link.getKey() + " " + PlacedLayer.State.DIFFERS);
         }
+    }
+
+    /** Without the daemon, release 0.5.0 copied the file behind a link that leaves the shares. */
+    private static boolean standsFor(Path there, Path target) throws IOException {
+        return Files.isSymbolicLink(there)
+                ? Files.readSymbolicLink(there).equals(target)
+                : target.isAbsolute()
+                        && Files.isRegularFile(there)
+                        && Files.isRegularFile(target)
+                        && Files.mismatch(there, target) < 0;
     }
 
     /** Creates those that are missing. */

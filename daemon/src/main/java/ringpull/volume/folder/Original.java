@@ -43,6 +43,13 @@ public record Original(
         return identity.isEmpty() || ((readers & ~mode) == 0 && (readers == 0 || group.isEmpty() || hasGroup(copy)));
     }
 
+    /** Compares whole seconds, because some file systems keep no more. */
+    boolean hasTimeOf(Path copy) throws IOException {
+        return modified.isEmpty()
+                || modified.get().getEpochSecond()
+                        == Files.getLastModifiedTime(copy).toInstant().getEpochSecond();
+    }
+
     private boolean hasGroup(Path path) throws IOException {
         return group.equals(OptionalInt.of((int) Files.getAttribute(path, "unix:gid")));
     }

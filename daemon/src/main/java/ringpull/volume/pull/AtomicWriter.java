@@ -14,6 +14,7 @@ import ringpull.api.client.ControlClient;
 import ringpull.core.blob.Digest;
 import ringpull.volume.folder.ArtifactCopy;
 import ringpull.volume.folder.AtomicFolder;
+import ringpull.volume.folder.LinksAndFolders;
 import ringpull.volume.folder.PlacedLayer;
 
 /** Writes all names as one version of an {@link AtomicFolder}, and switches its link after the last. */
@@ -58,8 +59,13 @@ public final class AtomicWriter extends FolderWriter {
     ArtifactCopy openForListed(Path store, ListedEntries files) throws IOException, InterruptedException {
         if (copy == null) {
             link().lock(progress::waits);
+            // The versions of release 0.5.0 lack the empty folders.
+            Digest id =
+                    AtomicFolder.isReadOnly(folder) && link().find(idOfNames()).isEmpty()
+                            ? idWith(new LinksAndFolders(all.others().links(), List.of()))
+                            : idOfNames();
             Optional<ArtifactCopy> current = areAllListed()
-                    ? link().openUnchanged(idOfNames(), Lists.transform(all.targets(), files::of), store, progress)
+                    ? link().openUnchanged(id, Lists.transform(all.targets(), files::of), store, progress)
                     : Optional.empty();
             isCurrent = current.isPresent();
             copy = current.isPresent() ? current.get() : link().stage(idOfNames(), store, progress);
@@ -118,15 +124,21 @@ public final class AtomicWriter extends FolderWriter {
             finish(Objects.requireNonNull(copy));
             if (!isCurrent) {
                 all.check().run();
-                link().commit(keep, progress::note);
+                link().commit(
+                                keep,
+                                all.targets().stream()
+                                        .allMatch(file -> ListedPath.of(file).isPresent()),
+                                progress::note);
             }
         }
     }
 
     private Digest idOfNames() {
-        return Digest.of(Stream.concat(
-                        all.targets().stream().map(PullTarget::name),
-                        all.others().describe())
+        return idWith(all.others());
+    }
+
+    private Digest idWith(LinksAndFolders others) {
+        return Digest.of(Stream.concat(all.targets().stream().map(PullTarget::name), others.describe())
                 .toList()
                 .toString()
                 .getBytes(StandardCharsets.UTF_8));

@@ -56,7 +56,7 @@ public abstract sealed class FolderWriter implements AutoCloseable permits Atomi
     abstract Optional<List<PlacedLayer>> place(ControlClient daemon, FolderPull pull)
             throws IOException, InterruptedException;
 
-    /** Follows the direct copy of this many targets. */
+    /** Notes that this many more targets are complete. */
     abstract void copied(int targets) throws IOException;
 
     /** Follows the last target, even if some have failed. */

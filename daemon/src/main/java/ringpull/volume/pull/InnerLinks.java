@@ -6,22 +6,37 @@ import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.atomic.AtomicInteger;
 import ringpull.core.files.PathFilter;
 
 /**
  * Decides whether a relative link would work in the copy of a tree: it must stay inside the tree, and its target must be pulled too. Paths
  * are relative to the tree, and an empty one is the tree itself.
- *
- * @param top has no links
  */
-record InnerLinks(Path top, PathFilter filter) {
+final class InnerLinks {
     /** The kernel's limit for the links in one path. */
     static final int HOPS_MAX = 40;
 
     private static final Path TOP = Path.of("");
+
+    /** Has no links. */
+    final Path top;
+
+    private final PathFilter filter;
+
+    /** Many links may lead through one link to a large folder. */
+    private final Map<Path, Boolean> isSelected = new HashMap<>();
+
+    InnerLinks(Path top, PathFilter filter) {
+        this.top = top;
+        this.filter = filter;
+    }
 
     boolean worksInCopy(Path link) {
         try {
@@ -50,26 +65,29 @@ record InnerLinks(Path top, PathFilter filter) {
                 at = isLink(at) ? target(at, hops).orElse(at) : at;
             }
         }
-        return filter.selectsAll() || selectedUnderBoth(link, at) > 0 ? Optional.of(at) : Optional.empty();
+        if (!filter.selectsAll() && !isSelected.containsKey(link)) {
+            isSelected.put(link, selectedUnderBoth(link, at, new HashSet<>()) > 0);
+        }
+        return isSelected.getOrDefault(link, true) ? Optional.of(at) : Optional.empty();
     }
 
     /** Counts the selected entries of a target. Returns -1 if the filter selects others under the link's name. */
-    private long selectedUnderBoth(Path link, Path target) throws IOException {
+    private long selectedUnderBoth(Path link, Path target, Set<Path> followed) throws IOException {
         Path real = top.resolve(target);
         if (!Files.isDirectory(real)) {
             return count(filter.selects(link.toString()), filter.selects(target.toString()));
         }
         long entered = count(
                 filter.maySelectBelow(link.toString()), target.equals(TOP) || filter.maySelectBelow(target.toString()));
-        if (entered <= 0 || isLink(target)) {
-            // The entries behind a further link are not compared, so only exclusions are safe.
-            return entered > 0 && !filter.include().isEmpty() ? -1 : entered;
+        if (entered <= 0 || (isLink(target) && !followed.add(real.toRealPath()))) {
+            return Math.min(entered, 0);
         }
         long selected = 0;
         boolean isEmpty = true;
         try (DirectoryStream<Path> entries = Files.newDirectoryStream(real)) {
             for (Path entry : entries) {
-                long below = selectedUnderBoth(link.resolve(entry.getFileName()), target.resolve(entry.getFileName()));
+                long below = selectedUnderBoth(
+                        link.resolve(entry.getFileName()), target.resolve(entry.getFileName()), followed);
                 if (below < 0) {
                     return below;
                 }

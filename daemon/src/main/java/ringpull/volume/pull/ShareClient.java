@@ -38,6 +38,8 @@ final class ShareClient implements AutoCloseable {
     enum Place {
         INSIDE,
         OUTSIDE,
+        /** Outside, by the list of a daemon that does not run. */
+        UNLISTED,
         UNKNOWN
     }
 
@@ -59,7 +61,7 @@ final class ShareClient implements AutoCloseable {
 
     private static Place locateInList(Path list, Path path) {
         try {
-            return Files.readAllLines(list).stream().anyMatch(path::startsWith) ? Place.INSIDE : Place.OUTSIDE;
+            return Files.readAllLines(list).stream().anyMatch(path::startsWith) ? Place.INSIDE : Place.UNLISTED;
         } catch (IOException e) {
             return Place.UNKNOWN;
         }

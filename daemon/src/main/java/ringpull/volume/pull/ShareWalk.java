@@ -83,8 +83,10 @@ final class ShareWalk {
         resolved.put(top, real);
         Run run = new Run(new InnerLinks(real, filter));
         run.visit(real, new Way(top, new Readers.All(), false));
+        Set<String> names = new HashSet<>();
         return new Tree(
                 run.files.stream()
+                        .filter(file -> names.add(file.name()))
                         .sorted(Comparator.comparing(ListedPath::name))
                         .toList(),
                 new LinksAndFolders(
@@ -258,20 +260,23 @@ final class ShareWalk {
                     || (parent != null && !Files.exists(real) && (Files.isRegularFile(parent) || dangles(parent)));
         }
 
-        /** If the shares are unknown, they are taken to be the tree's file system, below the same top-level folder. */
+        /** Without the daemon, the command can copy from any path. */
         private boolean leavesShares(Path real, boolean wasFollowed) throws IOException {
             Path folder = Files.isDirectory(real) ? real : real.resolveSibling("");
             return switch (places.apply(folder)) {
                 case INSIDE -> false;
                 case OUTSIDE -> true;
-                case UNKNOWN ->
-                    !wasFollowed
-                            && !(inner.top().getNameCount() > 0
-                                    && folder.startsWith("/" + inner.top().getName(0))
-                                    && Files.exists(folder)
-                                    && Files.getAttribute(folder, "unix:dev")
-                                            .equals(Files.getAttribute(inner.top(), "unix:dev")));
+                case UNLISTED -> !wasFollowed && (places.apply(inner.top) == Place.INSIDE || !isNearTree(folder));
+                case UNKNOWN -> !wasFollowed && !isNearTree(folder);
             };
+        }
+
+        /** Stands in for the shares: the tree's file system, below the same top-level folder. */
+        private boolean isNearTree(Path folder) throws IOException {
+            return inner.top.getNameCount() > 0
+                    && folder.startsWith("/" + inner.top.getName(0))
+                    && Files.exists(folder)
+                    && Files.getAttribute(folder, "unix:dev").equals(Files.getAttribute(inner.top, "unix:dev"));
         }
 
         private void addLink(Way way, Path target, String why) throws IOException {
@@ -313,6 +318,20 @@ final class ShareWalk {
             }
         }
 
+        /** A filter can select a file through a link that the copy has already. The file is then compared under its real name. */
+        private String nameInCopy(Path real, Way way) throws IOException {
+            if (copy.isEmpty() || filter.selectsAll() || !real.startsWith(inner.top)) {
+                return name(way);
+            }
+            Path realName = inner.top.relativize(real);
+            Path there = copy.get().resolve(name(way));
+            return !realName.toString().equals(name(way))
+                            && Files.exists(there)
+                            && there.toRealPath().equals(copy.get().toRealPath().resolve(realName))
+                    ? realName.toString()
+                    : name(way);
+        }
+
         private void addFile(Path real, Way way) throws IOException {
             checkAddable(real, way);
             try (Descriptor file = Descriptor.open(real)) {
@@ -323,7 +342,7 @@ final class ShareWalk {
                 files.add(new ListedPath(
                         way.typed,
                         real,
-                        name(way),
+                        nameInCopy(real, way),
                         FileStatus.of(file),
                         consistency,
                         FileStatus.device(file),

@@ -108,7 +108,10 @@ public final class StoreReader implements AutoCloseable {
             @Override
             public InputStream open() throws IOException, InterruptedException {
                 Optional<byte[]> small = readSmall(file, blob);
-                if (small.isEmpty() && blob.sizeBytes() <= DIRECT_BYTES_MAX && Files.isReadable(file)) {
+                if (small.isEmpty()
+                        && blob.sizeBytes() <= DIRECT_BYTES_MAX
+                        && Files.isRegularFile(file, LinkOption.NOFOLLOW_LINKS)
+                        && Files.isReadable(file)) {
                     repair();
                 }
                 return small.isPresent()

@@ -51,7 +51,7 @@ import ringpull.fetch.Fetch;
 import ringpull.origin.OriginStream;
 
 @Timeout(60)
-class ImagesTest {
+class ContentPullsTest {
     private static final Optional<Platform> AMD64 = Optional.of(Platform.parse("linux/amd64"));
     private static final ImageName NAME = ImageName.parse("registry.example/team/image:tag");
 
