@@ -84,6 +84,11 @@ public final class GrantedBlob implements Blobs, AutoCloseable {
     }
 
     @Override
+    public boolean isHeld(Digest digest) {
+        return blobs.isHeld(name);
+    }
+
+    @Override
     public void wrongBytesLeft(Digest digest, String why) {
         blobs.wrongBytesLeft(name, why);
     }

@@ -62,6 +62,24 @@ class ShardTurnsTest {
     }
 
     @Test
+    void aLateStartAndASlowSecondDoNotEndTheOrder(@TempDir Path temp) throws Exception {
+        List<ShardTurns.Turn> shards =
+                IntStream.rangeClosed(1, 8).mapToObj(this::shard).toList();
+        ScriptedFetch link = new ScriptedFetch(temp, content);
+        shards.getFirst().started(link);
+        for (int rate : List.of(100, 800, 800, 200, 800, 800)) {
+            link.release((int) link.receivedBytes() + rate);
+            nanos.addAndGet(TimeUnit.SECONDS.toNanos(1));
+            assertThat(shards.get(3).await(Duration.ZERO)).isFalse();
+        }
+
+        shards.getFirst().close();
+        assertThat(shards.get(3).await(Duration.ZERO))
+                .as("two are enough again")
+                .isFalse();
+    }
+
+    @Test
     void theLowestShardIsNextAndOtherFilesDoNotWait() throws Exception {
         ShardTurns.Turn first = shard(1);
         ShardTurns.Turn third = shard(3);

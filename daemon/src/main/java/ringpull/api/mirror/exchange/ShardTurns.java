@@ -26,6 +26,11 @@ final class ShardTurns {
 
     private static final long SAMPLE_NANOS = TimeUnit.SECONDS.toNanos(1);
 
+    /** Rates, relative to the best so far. */
+    private static final double RISE = 1.4;
+
+    private static final double BUSY = 0.8;
+
     private final LongSupplier nanoTime;
     private final Map<String, Series> all = new HashMap<>();
 
@@ -54,7 +59,7 @@ final class ShardTurns {
         private long sampleStartNanos = nanoTime.getAsLong();
         private long sampleBytes;
         private double bestRate;
-        private double bestRateOfOne;
+        private boolean hasBegun;
 
         Series(String name) {
             this.name = name;
@@ -64,9 +69,16 @@ final class ShardTurns {
             long running =
                     turns.values().stream().filter(turn -> turn.isRunning).count();
             long now = nanoTime.getAsLong();
-            if (now - sampleStartNanos >= SAMPLE_NANOS) {
-                turns.values().forEach(Turn::count);
-                adjust((double) sampleBytes / (now - sampleStartNanos), Math.max(running, limit));
+            turns.values().forEach(Turn::count);
+            boolean isFirstByte = !hasBegun && sampleBytes > 0;
+            if (isFirstByte || now - sampleStartNanos >= SAMPLE_NANOS) {
+                hasBegun |= isFirstByte;
+                if (!isFirstByte) { // the wait for it says nothing about the rate
+                    limit = Math.clamp(
+                            nextLimit((double) sampleBytes / (now - sampleStartNanos), running),
+                            2,
+                            Math.max(2, turns.size()));
+                }
                 sampleStartNanos = now;
                 sampleBytes = 0;
             }
@@ -78,16 +90,14 @@ final class ShardTurns {
             }
         }
 
-        /** Allows twice the downloads that this rate needs. So their number doubles until it no longer raises the rate. */
-        private void adjust(double rate, long downloads) {
-            if (rate < bestRate / 2) { // the link is not what limits these shards
-                bestRate = 0;
-                bestRateOfOne = 0;
+        /** Doubles the downloads while that raises the rate. Then it tries one fewer while the link stays busy, and else one more. */
+        private long nextLimit(double rate, long running) {
+            double before = bestRate;
+            bestRate = Math.max(before, rate);
+            if (rate > RISE * before) {
+                return 2 * Math.max(running, limit);
             }
-            bestRate = Math.max(bestRate, rate);
-            bestRateOfOne = Math.max(bestRateOfOne, rate / downloads);
-            limit = Math.clamp(
-                    rate == 0 ? downloads + 1 : Math.round(2 * rate / bestRateOfOne), 2, Math.max(2, turns.size()));
+            return rate > BUSY * before ? limit - 1 : Math.max(running, limit) + 1;
         }
     }
 
