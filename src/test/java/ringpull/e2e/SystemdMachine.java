@@ -20,7 +20,9 @@ import java.util.stream.Stream;
 final class SystemdMachine implements AutoCloseable {
     private static final Path SHIPPED = Path.of(System.getProperty("ringpull.root", "."), "systemd");
     private static final Path MODPROBE = Path.of("/usr/lib/systemd/system/modprobe@.service");
-    private static final Duration CEILING = Duration.ofSeconds(90);
+
+    /** A wait can span two starts of the daemon. */
+    static final Duration CEILING = Duration.ofMinutes(3);
 
     /** An emulated CPU can need more than systemd's timeouts to start Java, and frequent polls would take half of it. */
     private static final Duration GUEST_CEILING = Duration.ofMinutes(5);
@@ -291,7 +293,7 @@ final class SystemdMachine implements AutoCloseable {
 
         String java() {
             return Path.of(System.getProperty("java.home"), "bin", "java")
-                    + " -XX:+UseSerialGC -Xmx256m --enable-native-access=ALL-UNNAMED"
+                    + " -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -Xmx256m --enable-native-access=ALL-UNNAMED"
                     + " --add-opens=java.base/sun.nio.ch=ALL-UNNAMED -cp " + String.join(":", entries);
         }
     }

@@ -21,6 +21,7 @@ import org.junit.jupiter.api.Test;
 import ringpull.LongRun;
 import ringpull.api.mirror.RawClient;
 import ringpull.cli.Ran;
+import ringpull.core.limits.Timeouts;
 import ringpull.core.pki.RingSecret;
 import ringpull.demo.NodeConfig;
 import ringpull.demo.NodeProcess;
@@ -30,12 +31,10 @@ import ringpull.store.TestBlob;
 @NeedsRoot
 @NeedsPrograms({"systemctl", "unshare", "nsenter"})
 class SystemdTest extends UnitFixture {
-    /** Of which a busy machine's daemon uses a half, and not all. */
-    private static final int WATCHDOG_SECONDS = 10;
 
     /** How each life ended: what systemd says of the unit itself is gone as soon as the next one begins. */
-    private static final String SETTINGS = "WatchdogSec=" + WATCHDOG_SECONDS
-            + "\nExecStopPost=+/bin/sh -c 'echo $$SERVICE_RESULT $$EXIT_STATUS >> /run/ends'\n";
+    private static final String SETTINGS =
+            "ExecStopPost=+/bin/sh -c 'echo $$SERVICE_RESULT $$EXIT_STATUS >> /run/ends'\n";
 
     private static final String CONFIGURATION = """
         [node]
@@ -66,6 +65,12 @@ class SystemdTest extends UnitFixture {
             return http.send(HttpRequest.newBuilder(url).build(), HttpResponse.BodyHandlers.discarding())
                     .statusCode();
         }
+    }
+
+    /** Adds a line to the unit's section Service. */
+    private void set(String line) throws IOException, InterruptedException {
+        machine.inside(List.of("sh", "-c", "echo " + line + " >> /run/units/ringpull.service.d/test.conf"));
+        machine.systemctl("daemon-reload");
     }
 
     private void awaitEnd(String how) throws Exception {
@@ -139,13 +144,16 @@ class SystemdTest extends UnitFixture {
 
     @Test
     void connectionsWaitAfterACrashButNotAfterAFailedStartOrAStop() throws Exception {
+        // This daemon has no AOT cache. Beside other tests, its start can take longer than the 25 s for which it holds
+        // a port.
+        set("Environment=JAVA_TOOL_OPTIONS=-D" + Timeouts.PROPERTY + "=stretched");
         InetSocketAddress address = freeAddress();
         machine.configure(withPort(address.getPort()));
         start();
 
         machine.kill("KILL");
         awaitEnd("signal KILL");
-        try (RawClient waiting = new RawClient(address)) {
+        try (RawClient waiting = new RawClient(address, (int) SystemdMachine.CEILING.toMillis(), 0)) {
             assertThat(waiting.get("/v2/").readHead().status()).isEqualTo(200);
         }
         awaitRestart();
@@ -173,8 +181,7 @@ class SystemdTest extends UnitFixture {
         InetSocketAddress address = freeAddress();
         machine.configure(withPort(address.getPort()));
         start();
-        machine.inside(List.of("sh", "-c", "echo ReadWritePaths=/missing >> /run/units/ringpull.service.d/test.conf"));
-        machine.systemctl("daemon-reload");
+        set("ReadWritePaths=/missing");
         assertThat(machine.property("NFileDescriptorStore")).isEqualTo("1");
 
         assertThat(machine.systemctl("restart", "ringpull.service").code()).isNotZero();
@@ -242,6 +249,7 @@ class SystemdTest extends UnitFixture {
     @Test
     @LongRun
     void aDaemonThatHangsIsKilledByTheWatchdogAndStartedAgain() throws Exception {
+        set("WatchdogSec=10");
         start();
         String first = machine.property("MainPID");
 

@@ -10,7 +10,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A machine for each test, with one unit of those that ship, which the test starts. */
-@Timeout(300)
+@Timeout(600)
 abstract class UnitFixture {
     @TempDir
     Path directory;
