@@ -133,7 +133,6 @@ public final class LocalNode {
         client.take(this::mirror, LocalRing.REPOSITORY, blob, 0, blob.sizeBytes(), new ComparingClient.Witness() {
             @Override
             public void refused(KnownBlob blob, String reason, String detail) {
-
                 if (!isAlive() || System.nanoTime() - deadline >= 0) {
                     throw new AssertionError(name() + " has refused " + blob + ": " + detail);
                 }

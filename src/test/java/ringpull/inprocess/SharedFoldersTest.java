@@ -242,6 +242,22 @@ class SharedFoldersTest {
     }
 
     @Test
+    void aDamagedFileOfTheStoreIsNamedAndReadAgainByTheNextPull() throws IOException, InterruptedException {
+        LocalNode node = grow(1, "").getFirst();
+        node.ringpull("pull", "file://" + weights);
+        try (Stream<Path> blobs = Files.list(MountFixture.state(node).resolve("private/blobs"))) {
+            Files.writeString(blobs.findAny().orElseThrow(), "damage", StandardOpenOption.WRITE);
+        }
+
+        assertThat(node.run("pull", "--to", to("model"), "file://" + weights).err())
+                .contains("in the store was damaged");
+        assertThat(temp.resolve("model")).isEmptyDirectory();
+        node.awaitIdle();
+        node.ringpull("pull", "--to", to("model"), "file://" + weights);
+        assertThat(temp.resolve("model/weights.safetensors")).hasBinaryContent(WEIGHTS.bytes());
+    }
+
+    @Test
     void oldWeightsThatWouldHideTheShardsStopThePull() throws IOException, InterruptedException {
         Files.writeString(share.resolve("model.safetensors.index.json"), "{}");
         Path model = Files.createDirectory(temp.resolve("model"));

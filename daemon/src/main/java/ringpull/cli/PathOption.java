@@ -23,7 +23,6 @@ final class PathOption {
 
     /** Gives the targets their path. An option that was ignored would download much more than the user asked for. */
     List<PullTarget> applyTo(List<PullTarget> targets, boolean writesFiles) throws CommandFailed {
-
         if (!path.isEmpty() && !writesFiles) {
             throw new CommandFailed(ExitCode.WRONG_USAGE, "--path needs --to");
         }

@@ -119,7 +119,6 @@ final class PinCommand extends ControlCommand {
         PinRequest.Builder request = PinRequest.newBuilder().setName(NameArgument.of(name));
         if (reference instanceof Reference.Model && !filter.selectsAll()) {
             if (daemon.isBefore050()) { // it would pin all files that it has
-
                 throw new CommandFailed(
                         ExitCode.FAILED,
                         "the daemon runs an earlier release, which cannot pin selected files: update and restart it");

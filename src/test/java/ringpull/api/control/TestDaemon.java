@@ -87,7 +87,6 @@ public final class TestDaemon implements AutoCloseable {
     private final OriginTags tags;
     private final Fetcher fetcher;
     private final Verifier verifier;
-
     private final ControlServer server;
 
     public TestDaemon(Path directory) throws IOException {
@@ -221,7 +220,6 @@ public final class TestDaemon implements AutoCloseable {
     private void closeParts() {
         names.close();
         verifier.close();
-
         fetcher.close();
         tags.close();
         store.close();

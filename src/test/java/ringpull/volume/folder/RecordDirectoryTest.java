@@ -41,9 +41,9 @@ class RecordDirectoryTest {
                 Files.createDirectory(temp.resolve("linked")).resolve(NAME), directoryIn("elsewhere", 0700));
         Files.createFile(temp.resolve("file"));
 
-        assertThat(write("open", "linked", "file", "new"))
-                .hasParent(temp.resolve("new").resolve(NAME));
-        assertThat((int) Files.getAttribute(temp.resolve("new").resolve(NAME), "unix:mode") & 0777)
+        assertThat(write("open", "linked", "file", "new/cache"))
+                .hasParent(temp.resolve("new/cache").resolve(NAME));
+        assertThat((int) Files.getAttribute(temp.resolve("new/cache").resolve(NAME), "unix:mode") & 0777)
                 .isEqualTo(0700);
     }
 

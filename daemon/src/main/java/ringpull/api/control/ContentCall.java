@@ -181,7 +181,6 @@ final class ContentCall {
 
     /** Lets the connection read a blob of a name that it has resolved, if it gets a permit. */
     private void allowRead(Resolved resolved, ContentPart stored) {
-
         granted.allowRead(stored, Permit.forOne(resolved, stored.digest(), user.isEmpty()));
     }
 
@@ -248,7 +247,6 @@ final class ContentCall {
     /** Pins and downloads blobs, and returns how each ended. The blobs of a copy, and an administrator's private ones, become readable as they arrive. */
     private List<PartProgress> download(Resolved resolved, Consumer<PartProgress> progress)
             throws PullFailed, StoreFull, InterruptedException {
-
         boolean isOfTenant = resolved instanceof Resolved.Artifact artifact
                 && artifact.tenant().isPresent();
         Set<ContentPart> pinned = resolved.blobs().keySet();

@@ -52,7 +52,6 @@ final class SignatureService extends SignatureCheckGrpc.SignatureCheckImplBase {
 
     private SignatureReply image(ImageName name, SignatureRequest request, Signatures signatures)
             throws PullFailed, InterruptedException {
-
         if (!(name.source() instanceof Repository repository)
                 || !signatures.images().covers(repository)) {
             throw uncovered(name);
@@ -70,7 +69,6 @@ final class SignatureService extends SignatureCheckGrpc.SignatureCheckImplBase {
 
     private static SignatureReply model(ModelName name, SignatureRequest request, Signatures signatures)
             throws HubFailed, InterruptedException {
-
         if (!name.file().isEmpty()) {
             throw ControlService.invalid("a signature covers a whole model: leave out /" + name.file());
         }

@@ -76,7 +76,6 @@ final class PartPull {
 
     private PartProgress attempt(BlobRequest request, List<Journal.Entry> before)
             throws PullFailed, InterruptedException {
-
         String what = PullFailed.blob(
                 Grant.origin(source) instanceof Source.Hub
                         ? "file"

@@ -193,7 +193,6 @@ public final class NamePattern {
 
     /** Whether a pull of this text is recorded as that content. The text may select further names of the same version. */
     public boolean isRecordedAs(NamedContent content) {
-
         return selects(content)
                 && switch (reference) {
                     case Reference.Blob _ -> content.isAdded();

@@ -37,7 +37,6 @@ public sealed interface Reference {
             case "hf" -> new Model(text);
             case "ring" -> new Published(text.strip());
             case "file" -> new Shared(text);
-
             case "http", "https" -> {
                 boolean isPage = Model.page(text).matches()
                         && !SafeText.withoutQuery(text).contains("/resolve/");

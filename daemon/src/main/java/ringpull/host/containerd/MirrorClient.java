@@ -23,7 +23,6 @@ public final class MirrorClient implements AutoCloseable {
     private static final int ERROR_BYTES_MAX = 1000;
 
     private final URI mirror;
-
     private final boolean isCounted;
     private final HttpClient client = HttpClient.newBuilder()
             .version(HttpClient.Version.HTTP_1_1)

@@ -214,7 +214,6 @@ public final class ArtifactCopy implements AutoCloseable {
      * @throws IOException if the files cannot fit on the target's file system
      */
     public List<PlacedLayer> run(List<Entry> entries, ArtifactSource source) throws IOException, InterruptedException {
-
         return inTurn(entries, () -> write(entries, source));
     }
 
@@ -224,7 +223,6 @@ public final class ArtifactCopy implements AutoCloseable {
      * @param entry its digest may be {@link ContentPart#UNKNOWN_DIGEST}; the result then has the real one
      */
     public PlacedLayer run(Entry entry, ArtifactSource.Content content) throws IOException, InterruptedException {
-
         LayerWriter.Written done = early.remove(entry.layer().name());
         if (done != null
                 && done.layer().digest().equals(PlacedLayer.digest(entry.layer().part()))) {

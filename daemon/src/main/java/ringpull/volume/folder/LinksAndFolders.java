@@ -48,7 +48,8 @@ public record LinksAndFolders(List<Map.Entry<String, Path>> links, List<String> 
     private static void checkLink(Path top, Map.Entry<String, Path> link) throws IOException {
         Path there = top.resolve(link.getKey());
         if (ArtifactCopy.exists(top, link.getKey()) && !standsFor(there, link.getValue())) {
-            throw new IOException(link.getKey() + " " + PlacedLayer.State.DIFFERS);
+            throw new IOException(link.getKey() + " " + PlacedLayer.State.DIFFERS + ". In the source it is a link to "
+                    + link.getValue());
         }
     }
 

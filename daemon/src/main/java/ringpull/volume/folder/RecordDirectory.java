@@ -47,8 +47,7 @@ final class RecordDirectory implements AutoCloseable {
         for (Path parent : parents) {
             Path path = parent.resolve("ringpull-copies-" + Integer.toUnsignedString(Mounts.user()));
             try {
-                if (Files.isDirectory(parent)
-                        || isOwn(parent.resolveSibling(""))) { // sudo -E must not leave root's ~/.cache
+                if (Files.isDirectory(parent) || mayCreate(parent)) {
                     Files.createDirectories(
                             path, PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------")));
                 }
@@ -62,6 +61,12 @@ final class RecordDirectory implements AutoCloseable {
             }
         }
         return Optional.empty();
+    }
+
+    /** After sudo -E, root must not create the user's ~/.cache. */
+    private static boolean mayCreate(Path folder) throws IOException {
+        Path above = folder.getParent();
+        return above != null && (Files.exists(above) ? Mounts.user() != 0 || isOwn(above) : mayCreate(above));
     }
 
     private static boolean isOwn(Path path) throws IOException {

@@ -34,7 +34,6 @@ public final class DaemonLayers implements ArtifactSource, AutoCloseable {
     private final ControlClient daemon;
     private final StoreReader reader;
     private final Path store;
-
     private final Map<Digest, Layer> expected = new LinkedHashMap<>();
     private final List<LayerBatch> ahead = new ArrayList<>();
 
@@ -118,7 +117,6 @@ public final class DaemonLayers implements ArtifactSource, AutoCloseable {
 
     @Override
     public Content get(Layer layer) throws IOException {
-
         Digest digest = layer.part().digest();
         expected.remove(digest);
         LayerBatch batch =

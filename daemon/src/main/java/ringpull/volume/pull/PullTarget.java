@@ -126,7 +126,6 @@ public record PullTarget(String name, Reference reference, String file, Optional
 
     /** Advice to append to the message of a failed pull, pin or rollout; may be empty. */
     public String advice(CommandFailed failure, boolean hasToken) {
-
         if (isModel()) {
             if (!failure.is(Reason.DENIED)) {
                 return "";

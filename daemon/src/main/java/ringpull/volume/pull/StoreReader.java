@@ -77,6 +77,7 @@ public final class StoreReader implements AutoCloseable {
         ContentPart blob = layer.part();
         return new ArtifactSource.Content() {
             private boolean isClosed;
+            private boolean isLost;
 
             @Override
             public Optional<Path> stored() {
@@ -100,7 +101,7 @@ public final class StoreReader implements AutoCloseable {
                             daemon.fetch(DaemonLayers.request(layer).build(), _ -> {})) {
                         call.checkArrived();
                     } catch (CommandFailed e) {
-                        // The file of a URL or a share needs a new pull, which the next read asks for.
+                        isLost = true; // the file of a URL or a share needs a new pull
                     }
                 }
             }
@@ -113,6 +114,10 @@ public final class StoreReader implements AutoCloseable {
                         && Files.isRegularFile(file, LinkOption.NOFOLLOW_LINKS)
                         && Files.isReadable(file)) {
                     repair();
+                }
+                if (isLost) {
+                    throw new IOException(
+                            "its file in the store was damaged: check the node's disk, and run the command again");
                 }
                 return small.isPresent()
                         ? new ByteArrayInputStream(small.get())
