@@ -296,6 +296,21 @@ class LoaderAnswerTest {
         }
     }
 
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aGetOfACommitWithoutAHeadIsAStreamOnlyAfterARequestToTheApi(boolean isStream) throws Exception {
+        String commit = "a".repeat(40);
+        try (TestMirror mirror = mirror();
+                RawClient loader = mirror.connect()) {
+            ScriptedFetch fetch = arriving(mirror, weights).release(MIB);
+            mirror.head("/hf/api/models/team/" + (isStream ? "model" : "other") + "/revision/" + commit);
+
+            loader.get(FILE.replace("main", commit), NEWEST).readThrough(isStream ? WAITING : "\r\n\r\n");
+
+            assertThat(fetch.handedOff()).isNotEqualTo(isStream);
+        }
+    }
+
     @Test
     void aStreamOfAModelWaitsAndResumes() throws Exception {
         try (TestMirror mirror = mirror();

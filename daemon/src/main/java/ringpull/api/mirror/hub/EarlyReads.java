@@ -11,6 +11,7 @@ import ringpull.api.mirror.exchange.RequestedRange;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.Reason;
 import ringpull.core.limits.Caches;
+import ringpull.origin.hub.HubScope;
 
 /** Decides what huggingface_hub may receive of a file before it is verified. Thread-safe. */
 final class EarlyReads {
@@ -28,11 +29,16 @@ final class EarlyReads {
     /** The readers of a model's file that began without a HEAD, and so have received only verified bytes. */
     private final Set<Digest> streams = Caches.set(READERS_MAX, REMEMBERED, System::nanoTime);
 
+    /** The hosts that have asked the API about a repository, as HfFileSystem does before it opens a stream. */
+    private final Set<Digest> listers = Caches.set(READERS_MAX, REMEMBERED, System::nanoTime);
+
     private final Map<Digest, Integer> restarts = Caches.map(READERS_MAX, REMEMBERED, System::nanoTime);
 
     void requested(HubRequest request, Exchange exchange) {
         if (request.head() && request.path().isFile()) {
             downloaders.add(reader(request, exchange));
+        } else if (request.path().isApi()) {
+            listers.add(lister(request, exchange));
         }
     }
 
@@ -57,6 +63,10 @@ final class EarlyReads {
         }
         if (!canStartOver(request, exchange)) {
             return Loader.Early.NOTHING;
+        }
+        if (!range.isRange() && request.path().isFixed() && !listers.contains(lister(request, exchange))) {
+            downloaders.add(
+                    reader); // a worker of snapshot_download, whose earlier requests have reached another daemon
         }
         if (!downloaders.contains(reader) && (!range.isRange() || streams.contains(reader))) {
             streams.add(reader);
@@ -89,6 +99,12 @@ final class EarlyReads {
                     "this download was interrupted too often: see the daemon's log, and load the file again");
         }
         restarts.put(reader, earlier + 1);
+    }
+
+    private static Digest lister(HubRequest request, Exchange exchange) {
+        String repository =
+                HubScope.of(request.path()).map(HubScope::repository).orElse("");
+        return Digest.of((exchange.reply().client() + " " + repository).getBytes(StandardCharsets.UTF_8));
     }
 
     private static Digest reader(HubRequest request, Exchange exchange) {
