@@ -15,6 +15,8 @@ import java.util.concurrent.Future;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import ringpull.LongRun;
 import ringpull.api.control.TestImages;
 import ringpull.cli.Ran;
@@ -161,6 +163,40 @@ class DrainTest extends LocalRingFixture {
         assertThat(drain.json().path("left_bytes").asLong()).isEqualTo(2L * MIB);
         assertThat(full.storedFile(added.digest())).exists();
         assertThat(full.storedFile(oldest.digest())).exists();
+    }
+
+    /** The blob looks replaceable, but the added file cannot be pulled without it. */
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void anAddedFileKeepsABlobThatIsAlsoCachedOrInAnOldVersion(boolean isCached) throws Exception {
+        LocalNode full = ring.grow(1, config -> config.quota("3 MiB")).getFirst();
+        KnownBlob shared = ring.blob(2 * MIB);
+        LocalNode leaving = ring.grow(1).getFirst();
+        if (isCached) {
+            ring.awaitHolder(full, full.pull(shared));
+            leaving.add(shared);
+            leaving.ringpull("drain");
+            leaving.ringpull("resume");
+        } else {
+            full.add(shared);
+            for (byte[] step : List.of(shared.bytes(), new byte[1], new byte[2])) {
+                full.ringpull(
+                        "add",
+                        "--name=policy",
+                        "--keep=1",
+                        Files.write(temp.resolve("step"), step).toString());
+            }
+        }
+        leaving.ringpull(
+                "add",
+                "--pin",
+                Files.write(
+                                temp.resolve("other"),
+                                KnownBlob.random(101, 2 * MIB).bytes())
+                        .toString());
+
+        assertEnds(leaving.run("drain"), 1, "not saved: " + temp.resolve("other"));
+        assertThat(full.storedFile(shared.digest())).exists();
     }
 
     @Test

@@ -226,15 +226,6 @@ final class Handover {
                 .toList();
     }
 
-    /** Old versions of a published name fill a store like a cache. Those that the publisher wants to keep are pinned. */
-    private boolean isReplaced(NamedContent content) {
-        return Reference.parse(content.name()) instanceof Reference.Published
-                && published
-                        .record(content.name())
-                        .filter(newest -> !newest.getRoot().equals(content.version()))
-                        .isPresent();
-    }
-
     /** Collects batches, and delivers them whenever there are enough. */
     private final class Window {
         private final List<HandoverBatch> batches = new ArrayList<>();
@@ -270,9 +261,10 @@ final class Handover {
                 .map(pin -> pin.content().id())
                 .collect(Collectors.toSet());
         Predicate<NamedContent> isPinned = header -> pinned.contains(header.id());
+        // Old versions of a published name fill a store like a cache, unless they are pinned.
         Iterator<Holdings.Entry> entries = Iterators.concat(
                 holdings.entries(isPinned).iterator(),
-                holdings.withHidden(isPinned.or(this::isReplaced).negate()).iterator());
+                holdings.withHidden(isPinned.or(published::isReplaced).negate()).iterator());
         Set<String> delivered = new HashSet<>();
         Window window = new Window(true);
         while (entries.hasNext()) {

@@ -58,7 +58,7 @@ public final class Intake {
             RecordTransfer records,
             Cordon cordon) {
         this.cordon = cordon;
-        this.space = new IntakeSpace(store, ring);
+        this.space = new IntakeSpace(store, ring, published);
         this.store = store;
         this.pulls = pulls;
         this.ring = ring;

@@ -5,10 +5,13 @@ import com.google.common.collect.HashMultiset;
 import com.google.common.collect.Multiset;
 import java.io.IOException;
 import java.util.Comparator;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import ringpull.catalog.publish.PublishedNames;
 import ringpull.cluster.ring.MemberId;
 import ringpull.cluster.ring.wire.RingNode;
 import ringpull.core.blob.Digest;
@@ -16,6 +19,7 @@ import ringpull.core.manifest.ContentPart;
 import ringpull.store.BlobStore;
 import ringpull.store.BlobSummary;
 import ringpull.store.FileBlobStore;
+import ringpull.store.NamedContent;
 
 /** Makes space for what other members hand over. The store's own eviction would also take last copies that have no origin. Thread-safe. */
 final class IntakeSpace {
@@ -24,15 +28,17 @@ final class IntakeSpace {
 
     private final FileBlobStore store;
     private final RingNode ring;
+    private final Supplier<PublishedNames> published;
 
     /** The blobs that running calls will store. Guarded by the monitor. */
     private final Multiset<ContentPart> promised = HashMultiset.create();
 
     private record Victim(BlobSummary blob, boolean isLastCopy) {}
 
-    IntakeSpace(FileBlobStore store, RingNode ring) {
+    IntakeSpace(FileBlobStore store, RingNode ring, Supplier<PublishedNames> published) {
         this.store = store;
         this.ring = ring;
+        this.published = published;
     }
 
     /**
@@ -81,13 +87,15 @@ final class IntakeSpace {
     }
 
     /** Copies come before last copies, and in each group the least recently used first. */
-    private List<Victim> victims(boolean replacesCache) {
+    private List<Victim> victims(boolean replacesCache) throws IOException {
+        Set<Digest> added = blobsOfAddedFiles();
         Set<MemberId> staying = Handover.staying(ring);
         return store.blobs()
                 // The other holders of a blob without an origin may give it up at the same moment, or a drain may rely
                 // on this copy.
                 .filter(blob ->
                         store.isEvictable(blob.digest()) && store.evictions().isReplaceable(blob.digest()))
+                .filter(blob -> !added.contains(blob.digest()))
                 .map(blob -> new Victim(
                         blob,
                         ring.confirmed(blob.digest()).stream()
@@ -97,5 +105,18 @@ final class IntakeSpace {
                 .collect(Comparators.least(
                         EVICTED_MAX,
                         Comparator.comparing(Victim::isLastCopy).thenComparing(victim -> victim.blob.lastUse())));
+    }
+
+    /** Such a blob may also belong to an image or to an old version, and then looks replaceable. */
+    private Set<Digest> blobsOfAddedFiles() throws IOException {
+        Set<Digest> blobs = new HashSet<>();
+        for (NamedContent header : store.names().headers()) {
+            if (header.kind() == NamedContent.Kind.FILES && !published.get().isReplaced(header)) {
+                store.names()
+                        .find(header.id())
+                        .ifPresent(content -> content.parts().forEach(part -> blobs.add(part.digest())));
+            }
+        }
+        return blobs;
     }
 }

@@ -25,6 +25,7 @@ import ringpull.cluster.ring.wire.RingNode;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.ImageName;
 import ringpull.core.blob.Reason;
+import ringpull.core.blob.Reference;
 import ringpull.core.blob.Source;
 import ringpull.core.hash.HashThreads;
 import ringpull.core.limits.Caches;
@@ -34,6 +35,7 @@ import ringpull.core.limits.Wait;
 import ringpull.core.text.Problem;
 import ringpull.fetch.Recipes;
 import ringpull.store.FileBlobStore;
+import ringpull.store.NamedContent;
 import ringpull.store.Pins;
 import ringpull.v1.NewestReply;
 import ringpull.v1.PublishedVersion;
@@ -248,6 +250,14 @@ public final class PublishedNames implements Tags, AutoCloseable {
         old.removeAll(current);
         store.evictions().supersede(old);
         store.evictions().reinstate(current);
+    }
+
+    /** Whether a newer version has replaced this content under its published name. */
+    public boolean isReplaced(NamedContent content) {
+        return Reference.parse(content.name()) instanceof Reference.Published
+                && record(content.name())
+                        .filter(newest -> !newest.getRoot().equals(content.version()))
+                        .isPresent();
     }
 
     /** Announces that this node has a record of the name. */
