@@ -297,9 +297,8 @@ final class History {
             log.add("  " + node + ": a client loads " + name);
             double spaceBytes = node.metric("ringpull_store_limit_bytes", Map.of())
                     - node.metric("ringpull_store_pinned_bytes", Map.of());
-            // The origin has no TLS, so a blob that does not fit is refused.
-            assertThat(site.loads(node, name) || spaceBytes < 2 * HistorySite.FILE_BYTES)
-                    .isTrue();
+            // The origin has no TLS, so a blob that does not fit is refused, also for the next 30 s.
+            Await.until("the load", () -> site.loads(node, name) || spaceBytes < 2 * HistorySite.FILE_BYTES);
         }
     }
 
