@@ -299,6 +299,7 @@ final class History {
                     - node.metric("ringpull_store_pinned_bytes", Map.of());
             // The origin has no TLS, so a blob that does not fit is refused, also for the next 30 s.
             Await.until("the load", () -> site.loads(node, name) || spaceBytes < 2 * HistorySite.FILE_BYTES);
+            node.awaitIdle();
         }
     }
 
@@ -330,11 +331,14 @@ final class History {
 
     private void endOutage() throws IOException, InterruptedException {
         for (Row row : before.stream().filter(this::keepsName).toList()) {
-            // A node may believe for a moment that another still has a newer version.
+            // For a moment, a node may reuse the last answer, or believe that another still has a newer version.
             Await.until("a load of the pinned " + row, () -> site.loads(site.ring.node(row.node()), row.name()));
         }
         log.add("  the origin is back");
         site.origin.restart();
+        for (LocalNode node : site.nodes) {
+            node.awaitIdle(); // the download of a failed attempt has waited for the origin
+        }
         outageSteps = 0;
         checkPins();
     }

@@ -176,7 +176,6 @@ final class HistorySite implements AutoCloseable {
             }
             assertThat(Digest.of(answer.body())).isEqualTo(file.getValue().digest());
         }
-        node.awaitIdle();
         return version.isPresent();
     }
 

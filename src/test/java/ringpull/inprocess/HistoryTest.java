@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Random;
 import java.util.stream.LongStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
@@ -12,7 +13,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import ringpull.LongRun;
 
-/** Runs {@link History random histories}. {@code -Dringpull.seed=N} repeats one with 250 steps. */
+/** Runs {@link History random histories}. {@code -Dringpull.seed=N,...} repeats some with 250 steps. */
 class HistoryTest {
     private static final int LONG_STEPS = 250;
 
@@ -20,8 +21,10 @@ class HistoryTest {
     Path temp;
 
     static LongStream newSeeds() {
-        Long chosen = Long.getLong("ringpull.seed");
-        return chosen == null ? new Random().longs(20, 0, 1_000_000) : LongStream.of(chosen);
+        String chosen = System.getProperty("ringpull.seed");
+        return chosen == null
+                ? new Random().longs(20, 0, 1_000_000)
+                : Stream.of(chosen.split(",", -1)).mapToLong(Long::parseLong);
     }
 
     @ParameterizedTest
@@ -45,6 +48,7 @@ class HistoryTest {
                 site.open();
                 history.run(seed, steps);
             } catch (Exception | AssertionError e) {
+                site.nodes.forEach(node -> history.log.add(node.run("status").out()));
                 throw new AssertionError(
                         "-Dringpull.seed=" + seed + " has failed after these steps:\n" + String.join("\n", history.log)
                                 + "\n" + e,
