@@ -6,6 +6,7 @@ import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import ringpull.demo.Programs;
@@ -21,6 +22,9 @@ public final class Python {
     private static final String IMPORTS =
             "from huggingface_hub import (dataset_info, get_paths_info, get_session, hf_hub_download,"
                     + " hf_hub_url, snapshot_download, upload_file, whoami)\n";
+
+    /** On a busy machine, vLLM takes minutes to start. */
+    private static final Duration CEILING = Duration.ofMinutes(8);
 
     private Python() {}
 
@@ -41,7 +45,7 @@ public final class Python {
         command.addAll(List.of("HF_HUB_DISABLE_PROGRESS_BARS=1", "HF_UPDATE_DOWNLOAD_COUNTS=0"));
         command.addAll(List.of(variables));
         command.addAll(List.of(interpreter, "-c", IMPORTS + program));
-        return Programs.run(home.resolve("log"), Cluster.CEILING, command);
+        return Programs.run(home.resolve("log"), CEILING, command);
     }
 
     /** The last line that a successful program has printed. */
