@@ -2,9 +2,6 @@ package ringpull.catalog.resolve;
 
 /** Whose rights apply when a name is resolved. No {@code toString} shows credentials. */
 public sealed interface CallerIdentity {
-    /** This node without a login. */
-    CallerIdentity NODE = new Node("");
-
     /** The Docker configuration with the caller's logins; may be empty. */
     String dockerConfig();
 

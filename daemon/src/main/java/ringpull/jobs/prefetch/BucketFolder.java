@@ -110,8 +110,8 @@ final class BucketFolder {
     private NamedContent.Part download(BucketObject file, PinOwner owner)
             throws PullFailed, OriginException, FileDoesNotFit, IOException, InterruptedException {
         Caller.Link link = new Caller.Link(file.url(), Optional.of(file::renewedUrl));
-        Caller caller =
-                new Caller(CallerIdentity.NODE, Optional.empty(), listing.filter(), "", Optional.of(link), _ -> {});
+        Caller caller = new Caller(
+                new CallerIdentity.Node(""), Optional.empty(), listing.filter(), "", Optional.of(link), _ -> {});
         try (Resolved resolved = catalog.resolve(new Reference.Bucket(file.name()), caller)) {
             RemoteFile remote = ((Resolved.Web) resolved).file();
             Optional<Digest> digest = file.digest();
