@@ -1,18 +1,17 @@
 package ringpull.host.setup;
 
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.TimeUnit;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.tomlj.Toml;
 import org.tomlj.TomlParseResult;
+import ringpull.core.limits.Subprocess;
 
 /**
  * The installed containerd binary. Only it knows how the configuration files combine: 1.x takes a plugin's entire table
@@ -57,37 +56,14 @@ record ContainerdProgram(Path path, String version) {
     }
 
     private static String output(List<String> command) throws IOException {
-        Path errors = Files.createTempFile("containerd", ".err");
-        try {
-            Process process =
-                    new ProcessBuilder(command).redirectError(errors.toFile()).start();
-            process.getOutputStream().close();
-            Thread end = Thread.startVirtualThread(() -> killAfterTimeout(process));
-            String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
-            int exit = process.waitFor();
-            end.interrupt();
-            if (exit != 0) {
-                List<String> lines = new ArrayList<>(Files.readAllLines(errors, StandardCharsets.ISO_8859_1));
-                lines.removeIf(String::isBlank);
-                throw new IOException(lines.isEmpty() ? "it exited with code " + exit : lines.getLast());
-            }
-            return output;
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-            throw new IOException("interrupted", e);
-        } finally {
-            Files.delete(errors);
+        Subprocess.Result result =
+                Subprocess.run(command, System.getenv(), "", 16 << 20, Duration.ofSeconds(SECONDS_MAX));
+        if (result.exitCode() != 0) {
+            throw new IOException(result.errors()
+                    .strip()
+                    .lines()
+                    .reduce("it exited with code " + result.exitCode(), (_, last) -> last));
         }
-    }
-
-    private static void killAfterTimeout(Process process) {
-        try {
-            // Only after the timeout: destroying a process also closes its output, which may be unread.
-            if (!process.waitFor(SECONDS_MAX, TimeUnit.SECONDS)) {
-                process.destroyForcibly();
-            }
-        } catch (InterruptedException e) {
-            // The process has exited.
-        }
+        return result.output();
     }
 }
