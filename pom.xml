@@ -45,7 +45,10 @@
     <bouncycastle.version>1.87</bouncycastle.version>
     <sigstore.version>2.0.0</sigstore.version>
     <canonical.json.version>1.1</canonical.json.version>
-    <google.http.version>2.1.0</google.http.version>
+    <google.http.version>2.2.0</google.http.version>
+    <google.auth.version>1.58.0</google.auth.version>
+    <google.api.version>2.74.0</google.api.version>
+    <opencensus.version>0.31.1</opencensus.version>
     <immutables.version>2.10.1</immutables.version>
     <slf4j.version>2.0.20</slf4j.version>
     <jspecify.version>1.0.1</jspecify.version>

@@ -107,18 +107,19 @@ finish_clients() {
   clients
 }
 
-# Puts the clients of model hubs on the PATH, containerd 2 as containerd2, and rclone, whose "serve s3" is the tests' object store. Debian's rclone is too old.
+# Puts the clients of model hubs on the PATH, containerd 2 as containerd2, and the object stores. Debian's rclone is too old.
 clients() {
   local folder=$PWD/daemon/target/hub-client wanted program
   PATH=$PATH:$folder/bin
   type -P datasets-cli transformers > /dev/null ||
     { python3 -m venv "$folder" && "$folder/bin/pip" -q install --no-compile huggingface_hub==2.9.0 hf_xet==1.8.2 datasets transformers; } || return
   signers "$folder/bin" || return
+  emulators "$folder/bin" || return
   old_loader "$folder" 0.26.5 huggingface-cli hf_transfer==0.1.9 || return
   old_loader "$folder" 0.36.2 huggingface-cli hf_transfer==0.1.9 hf_xet==1.8.2 || return
   old_loader "$folder" 1.10.2 hf hf_xet==1.8.2 || return
   program=$(.ci/containerd) && ln -sf "$program/containerd" "$folder/bin/containerd2" || return
-  for wanted in rclone:rclone git-lfs:git-lfs 'ollama:ollama=*=cpu*' 'llama-completion:llama.cpp=9222=cpu*'; do
+  for wanted in rclone:rclone minio:minio-server git-lfs:git-lfs 'ollama:ollama=*=cpu*' 'llama-completion:llama.cpp=9222=cpu*'; do
     program=$(packaging/program "${wanted%%:*}" "${wanted#*:}") && PATH=$PATH:${program%/*} || return
   done
 }
@@ -152,6 +153,18 @@ signers() {
   [[ -x $cache/model-signing/bin/model_signing ]] ||
     { python3 -m venv "$cache/model-signing" && "$cache/model-signing/bin/pip" -q install --no-compile model-signing certifi pyopenssl; } || return
   ln -sf "$cache/model-signing/bin/model_signing" "$1/"
+}
+
+# Puts the emulators of Google's and Azure's storage into a folder. Azurite needs a newer Node.js than Debian has.
+emulators() {
+  local cache=${RINGPULL_TEST_CACHE:-${XDG_CACHE_HOME:-$HOME/.cache}/ringpull-test} bin
+  bin=$cache/fake-gcs-server/bin
+  [[ -x $bin/fake-gcs-server ]] || GOBIN=$bin CGO_ENABLED=0 packaging/go install -gcflags='all=-N -l -dwarf=false' -ldflags=-s github.com/fsouza/fake-gcs-server@v1.56.1 || return
+  ln -sf "$bin/fake-gcs-server" "$1/"
+  bin=$cache/azurite/bin
+  [[ -x $bin/node ]] || micromamba create --yes --quiet --prefix "${bin%/*}" --channel conda-forge nodejs=22 >&2 || return
+  [[ -x $bin/azurite-blob ]] || PATH=$bin:$PATH npm install --silent --global --prefix "${bin%/*}" --ignore-scripts azurite@3.37.0 || return
+  printf '#!/usr/bin/env bash\nexec %q %q "$@"\n' "$bin/node" "$bin/azurite-blob" > "$1/azurite-blob" && chmod +x "$1/azurite-blob"
 }
 
 # Downloads and builds what the tests of the packages and the chart need.

@@ -57,7 +57,7 @@
       <exclusions><exclusion><groupId>*</groupId><artifactId>*</artifactId></exclusion></exclusions>
     </dependency>
     <dependency>
-      <groupId>com.google.http-client</groupId><artifactId>google-http-client</artifactId><version>${google.http.version}</version><scope>runtime</scope>
+      <groupId>com.google.http-client</groupId><artifactId>google-http-client</artifactId><version>${google.http.version}</version>
       <exclusions><exclusion><groupId>*</groupId><artifactId>*</artifactId></exclusion></exclusions>
     </dependency>
     <!-- The compiler warns without the annotations of sigstore-java's classes. -->
@@ -76,7 +76,32 @@
       </exclusions>
     </dependency>
     <dependency>
-      <groupId>software.amazon.awssdk</groupId><artifactId>sts</artifactId><version>${aws.version}</version><scope>runtime</scope>
+      <groupId>software.amazon.awssdk</groupId><artifactId>sts</artifactId><version>${aws.version}</version>
+      <exclusions><exclusion><groupId>*</groupId><artifactId>*</artifactId></exclusion></exclusions>
+    </dependency>
+    <!-- For gs://: Google's credentials, with the libraries that they need. -->
+    <dependency>
+      <groupId>com.google.auth</groupId><artifactId>google-auth-library-oauth2-http</artifactId><version>${google.auth.version}</version>
+      <exclusions><exclusion><groupId>*</groupId><artifactId>*</artifactId></exclusion></exclusions>
+    </dependency>
+    <dependency>
+      <groupId>com.google.auth</groupId><artifactId>google-auth-library-credentials</artifactId><version>${google.auth.version}</version>
+      <exclusions><exclusion><groupId>*</groupId><artifactId>*</artifactId></exclusion></exclusions>
+    </dependency>
+    <dependency>
+      <groupId>com.google.api</groupId><artifactId>api-common</artifactId><version>${google.api.version}</version>
+      <exclusions><exclusion><groupId>*</groupId><artifactId>*</artifactId></exclusion></exclusions>
+    </dependency>
+    <dependency>
+      <groupId>com.google.http-client</groupId><artifactId>google-http-client-gson</artifactId><version>${google.http.version}</version><scope>runtime</scope>
+      <exclusions><exclusion><groupId>*</groupId><artifactId>*</artifactId></exclusion></exclusions>
+    </dependency>
+    <dependency>
+      <groupId>io.opencensus</groupId><artifactId>opencensus-api</artifactId><version>${opencensus.version}</version><scope>runtime</scope>
+      <exclusions><exclusion><groupId>*</groupId><artifactId>*</artifactId></exclusion></exclusions>
+    </dependency>
+    <dependency>
+      <groupId>io.opencensus</groupId><artifactId>opencensus-contrib-http-util</artifactId><version>${opencensus.version}</version><scope>runtime</scope>
       <exclusions><exclusion><groupId>*</groupId><artifactId>*</artifactId></exclusion></exclusions>
     </dependency>
     <dependency><groupId>com.github.luben</groupId><artifactId>zstd-jni</artifactId><version>${zstd.version}</version></dependency>

@@ -18,6 +18,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
+import ringpull.origin.bucket.TokenServers;
 import ringpull.v1.kubelet.NodeGrpc;
 import ringpull.v1.kubelet.NodePublishVolumeRequest;
 import ringpull.v1.kubelet.NodeUnpublishVolumeRequest;
@@ -35,6 +36,11 @@ public final class TestKubelet implements AutoCloseable {
 
     /** The next driver releases a volume's space before it answers, unless a test shortens this. */
     public Duration releaseWait = Duration.ofMinutes(1);
+
+    /** The settings of the next driver. */
+    public TokenServers servers = TokenServers.STANDARD;
+
+    public Map<String, String> environment = Map.of();
 
     private final Path root;
     private final EventLoopGroup eventLoop = new MultiThreadIoEventLoopGroup(1, NioIoHandler.newFactory());
@@ -58,7 +64,12 @@ public final class TestKubelet implements AutoCloseable {
         CsiServer server = CsiServer.start(
                 new CsiServer.Settings(root, "node-1", "1.2.3", releaseWait),
                 new CsiVolumes(
-                        socket, state, AllowList.parse(List.of(allowed)), new NamespaceLimits(limitBytes), Map.of()));
+                        socket,
+                        state,
+                        AllowList.parse(List.of(allowed)),
+                        new NamespaceLimits(limitBytes),
+                        servers,
+                        environment));
         channel.enterIdle();
         return server;
     }

@@ -107,7 +107,8 @@ class S3Test extends ClusterFixture {
                 1,
                 "check the credentials");
         assertEnds(run(second, List.of(endpoint), "pull", object), 1, "no credentials");
-        assertEnds(run(second, keys, "pull", "s3://models/llama"), 5, "ends with a slash");
+        assertEnds(run(second, keys, "pull", "s3://models/llama"), 0, "shards/a b+c.bin");
+        assertEnds(run(second, keys, "pull", "s3://models/lla"), 5, "there is no s3://models/lla");
     }
 
     @Test

@@ -32,7 +32,9 @@ import ringpull.cli.Ran;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.Reference;
 import ringpull.core.config.Config;
+import ringpull.core.files.PathFilter;
 import ringpull.origin.OriginContract;
+import ringpull.origin.bucket.BucketFiles;
 import ringpull.origin.bucket.BucketObject;
 import ringpull.origin.s3.S3Session;
 import ringpull.transport.Await;
@@ -109,7 +111,8 @@ class ObjectStoresTest extends LocalRingFixture {
     private static List<BucketObject> list(String name, Map<String, String> environment)
             throws IOException, InterruptedException {
         try (S3Session session = new S3Session(environment, false)) {
-            return session.list(new Reference.Bucket(name));
+            Reference.Bucket bucket = new Reference.Bucket(name);
+            return BucketFiles.of(bucket, PathFilter.ALL, session.open(bucket)).files();
         }
     }
 
@@ -591,7 +594,13 @@ class ObjectStoresTest extends LocalRingFixture {
         assertThat(pull(node, 1, FOLDER + "a").err())
                 .contains(Digest.of(utf8("a")).toString());
         try (S3Session session = new S3Session(Map.of(), false)) {
-            assertThat(session.list(new Reference.Bucket(FOLDER)).getLast().digest())
+            assertThat(BucketFiles.of(
+                                    new Reference.Bucket(FOLDER),
+                                    PathFilter.ALL,
+                                    session.open(new Reference.Bucket(FOLDER)))
+                            .files()
+                            .getLast()
+                            .digest())
                     .contains(Digest.of(utf8("b")));
         }
     }
@@ -618,14 +627,14 @@ class ObjectStoresTest extends LocalRingFixture {
     void theBucketIsInTheHostNameIfTheProfileOrTheStoreSaysSo() throws Exception {
         System.setProperty("aws.endpointUrlS3", "http://store.test");
         Map<String, String> proxy = Map.of("HTTP_PROXY", store.host());
-        assertThat(list(FOLDER, proxy).getFirst().url()).startsWith("http://store.test/models/m/a?");
+        assertThat(list(FOLDER, proxy).getFirst().link().url()).startsWith("http://store.test/models/m/a?");
 
         Files.writeString(temp.resolve("config"), "[default]\ns3 =\n  addressing_style = virtual\n");
-        assertThat(list(FOLDER, proxy).getFirst().url()).startsWith("http://models.store.test/m/a?");
+        assertThat(list(FOLDER, proxy).getFirst().link().url()).startsWith("http://models.store.test/m/a?");
 
         store.rule = request -> request.host().startsWith("models.") ? "" : "400 PathStyleRequestNotAllowed";
         Files.delete(temp.resolve("config"));
-        assertThat(list(FOLDER + "a", proxy).getFirst().url()).startsWith("http://models.store.test/m/a?");
+        assertThat(list(FOLDER + "a", proxy).getFirst().link().url()).startsWith("http://models.store.test/m/a?");
 
         Files.writeString(temp.resolve("config"), "[default]\ns3 =\n  addressing_style = path\n");
         assertThatThrownBy(() -> list(FOLDER, proxy)).hasMessageContaining("addressing_style = virtual");
@@ -676,7 +685,7 @@ class ObjectStoresTest extends LocalRingFixture {
         Files.write(
                 file, (Character.toString(0xfeff) + Files.readString(file).replace("\n", "\r\n")).getBytes(charset));
 
-        assertThat(list(FOLDER, Map.of()).getFirst().url()).contains("Credential=first");
+        assertThat(list(FOLDER, Map.of()).getFirst().link().url()).contains("Credential=first");
     }
 
     @Test

@@ -11,6 +11,7 @@ import ringpull.core.blob.Reference;
 import ringpull.core.files.PathFilter;
 import ringpull.v1.HoldersRequest;
 import ringpull.volume.pull.BucketLister;
+import ringpull.volume.pull.Listing;
 import ringpull.volume.pull.PassedFolder;
 
 /** A command that asks the daemon about a blob, or about the blobs of a name. */
@@ -25,7 +26,7 @@ abstract class BlobQueryCommand extends ControlCommand {
                 "A digest: sha256:<64 hex digits>, or the first 12.",
                 "An image: [registry/]path[:tag][@digest].",
                 "A model: hf://org/model[@revision][/file].",
-                "An S3 folder, s3://bucket/folder/, or the URL of a file that a node has pulled."
+                "A bucket's folder, such as s3://bucket/folder/, or the URL of a file that a node has pulled."
             })
     private String reference = "";
 
@@ -67,7 +68,7 @@ abstract class BlobQueryCommand extends ControlCommand {
         try {
             switch (Reference.parseName(name)) {
                 case Reference.Model _ -> request.setHubToken(hubToken(environment));
-                case Reference.Bucket objects -> describe(daemon, objects);
+                case Reference.Bucket objects -> request.setReference(describe(daemon, objects));
                 default -> {}
             }
         } catch (IllegalArgumentException e) {
@@ -76,12 +77,12 @@ abstract class BlobQueryCommand extends ControlCommand {
         return request.build();
     }
 
-    /** The ring knows the last version of a single public file, so the bucket is optional for that. */
-    private void describe(ControlClient daemon, Reference.Bucket objects) throws CommandFailed {
+    /** Returns the name to ask about. The ring knows the last version of a single public file, so the bucket is optional for that. */
+    private String describe(ControlClient daemon, Reference.Bucket objects) throws CommandFailed {
         if (!objects.isFolder()) {
             try {
                 var _ = daemon.holders(objects.text(), "");
-                return;
+                return objects.text();
             } catch (CommandFailed e) {
                 if (e.exitCode() != ExitCode.NOT_FOUND) {
                     throw e;
@@ -89,7 +90,9 @@ abstract class BlobQueryCommand extends ControlCommand {
             }
         }
         try (BucketLister lister = buckets.lister(environment)) {
-            new PassedFolder(lister.list(objects, PathFilter.ALL)).describeTo(daemon);
+            Listing listing = lister.list(objects, PathFilter.ALL);
+            new PassedFolder(listing).describeTo(daemon);
+            return listing.name();
         }
     }
 

@@ -5,7 +5,7 @@ import java.util.Optional;
 import picocli.CommandLine.Option;
 import ringpull.api.client.CommandFailed;
 import ringpull.api.client.ExitCode;
-import ringpull.origin.s3.S3Session;
+import ringpull.origin.cloud.BucketProviders;
 import ringpull.volume.pull.BucketLister;
 
 /** The option for the names of buckets. */
@@ -18,13 +18,11 @@ final class BucketOption {
 
     /** Uses the caller's own settings and credentials. */
     BucketLister lister(Map<String, String> environment) {
-        return new BucketLister(provider -> {
+        return new BucketLister(environment, provider -> {
             if (payer.filter(name -> !name.equals("requester")).isPresent()) {
                 throw new CommandFailed(ExitCode.WRONG_USAGE, "--request-payer takes only the value requester");
             }
-            return switch (provider) {
-                case S3 -> new S3Session(environment, payer.isPresent());
-            };
+            return BucketProviders.ofHost(provider, environment, payer.isPresent());
         });
     }
 }

@@ -16,6 +16,7 @@ import picocli.CommandLine.Spec;
 import ringpull.api.client.CommandFailed;
 import ringpull.api.client.ExitCode;
 import ringpull.core.config.Units;
+import ringpull.origin.bucket.TokenServers;
 import ringpull.volume.csi.AllowList;
 import ringpull.volume.csi.CsiServer;
 import ringpull.volume.csi.CsiVolumes;
@@ -31,8 +32,8 @@ import ringpull.volume.mount.Mounter;
                 + " ringpull for inline volumes and as ringpull-pv for PersistentVolumes, and mounts them as ringpull"
                 + " mount does. Mounts stay when it stops. The Helm chart runs it if csi.enabled is set.",
             "",
-            "A volume may name any model of the hub and any artifact in a registry, and uses only its own secret. Other"
-                    + " sources need --allow."
+            "A volume may name any model of the hub and any artifact in a registry, and uses only its own secret or"
+                    + " identity. Other sources need --allow."
         },
         footer = "  ringpull csi --node node-1 --allow 'team-a=s3://models/*'")
 final class CsiCommand implements Callable<Integer> {
@@ -71,10 +72,9 @@ final class CsiCommand implements Callable<Integer> {
     @Option(
             names = "--allow",
             paramLabel = "NAMESPACE=PATTERN",
-            description =
-                    "Let Pods in a namespace, or in all with *, name a digest, a ring:// name, a URL, an s3:// source"
-                        + " or an S3 endpoint. The pattern is the whole text, or its beginning followed by *. May be"
-                        + " repeated.")
+            description = "Let Pods in a namespace, or in all with *, name a digest, a ring:// name, a URL, a bucket"
+                    + " or an S3 endpoint. The pattern is the whole text, or its beginning followed by *. May be"
+                    + " repeated.")
     private List<String> allowed = new ArrayList<>();
 
     @Option(
@@ -84,6 +84,30 @@ final class CsiCommand implements Callable<Integer> {
                     "Limit the space that the volumes of a namespace take on this node. With *, this is the limit of"
                             + " each namespace that has none of its own. May be repeated.")
     private List<String> limited = new ArrayList<>();
+
+    @Option(
+            names = "--aws-region",
+            paramLabel = "REGION",
+            description = "The cluster's region, for STS and as the default of volumes. Default: us-east-1.")
+    private String awsRegion = "";
+
+    @Option(
+            names = "--gke-cluster",
+            paramLabel = "NAME",
+            description =
+                    "The cluster, as projects/PROJECT/locations/LOCATION/clusters/NAME, for identities at Google.")
+    private String gkeCluster = "";
+
+    @Option(names = "--azure-tenant", paramLabel = "ID", description = "The tenant, for identities in Azure.")
+    private String azureTenant = "";
+
+    @Option(
+            names = "--token-server",
+            paramLabel = "KIND=URL",
+            description =
+                    "Exchange the tokens of Pods at another address. KIND is aws, eks, google, google-iam or azure."
+                            + " May be repeated.")
+    private Map<String, String> tokenServers = new HashMap<>();
 
     @Option(names = "--probe", description = "Only check that a running driver answers. Exits with code 1 if not.")
     private boolean probe;
@@ -112,9 +136,11 @@ final class CsiCommand implements Callable<Integer> {
             return ExitCode.DONE;
         }
         AllowList allowList;
+        TokenServers servers;
         NamespaceLimits limits = limits();
         try {
             allowList = AllowList.parse(allowed);
+            servers = new TokenServers(awsRegion, gkeCluster, azureTenant, tokenServers);
         } catch (IllegalArgumentException e) {
             throw new CommandFailed(ExitCode.WRONG_USAGE, String.valueOf(e.getMessage()));
         }
@@ -125,7 +151,7 @@ final class CsiCommand implements Callable<Integer> {
         CsiServer.Settings settings =
                 new CsiServer.Settings(kubelet.toAbsolutePath().normalize(), node, CommandLineApp.version());
         try (CsiServer server =
-                CsiServer.start(settings, new CsiVolumes(socket, state, allowList, limits, System.getenv()))) {
+                CsiServer.start(settings, new CsiVolumes(socket, state, allowList, limits, servers, System.getenv()))) {
             Runtime.getRuntime()
                     .addShutdownHook(Thread.ofPlatform().name("stop").unstarted(server::close));
             spec.commandLine().getOut().println("ready: csi=" + server.socket());

@@ -19,9 +19,11 @@ final class NameArgument {
 
     private NameArgument() {}
 
-    /** Makes a path absolute, as {@code add} records it. */
+    /** Makes a path absolute, as {@code add} records it, and adds the account to a name in Azure. */
     static String of(String typed) {
-        return PullTarget.withAbsolutePath(typed);
+        return Reference.parse(typed) instanceof Reference.Bucket objects
+                ? objects.withAccount(System.getenv()).text()
+                : PullTarget.withAbsolutePath(typed);
     }
 
     private static String absolute(String path) {

@@ -14,6 +14,7 @@ import ringpull.api.client.ExitCode;
 import ringpull.core.blob.Reason;
 import ringpull.core.blob.Reference;
 import ringpull.core.files.PathFilter;
+import ringpull.v1.ListRequest;
 import ringpull.v1.PinReply;
 import ringpull.v1.PinRequest;
 import ringpull.v1.ResolveRequest;
@@ -126,7 +127,7 @@ final class PinCommand extends ControlCommand {
             request.addAllInclude(filter.include()).addAllExclude(filter.exclude());
         }
         Optional<CommandFailed> notPulled = Optional.empty();
-        if (isListed(reference)) {
+        if (isListed(reference) && !isPulledUrl(daemon, reference)) {
             notPulled = pullFromBucket(name, store, request, filter.selectsAll());
         }
         Optional<PullReport> pulled = Optional.empty();
@@ -159,11 +160,10 @@ final class PinCommand extends ControlCommand {
             throw new CommandFailed(ExitCode.FAILED, "it is pinned, but --unpack needs a pull that succeeds");
         }
         if (notPulled.isPresent()
-                && reference instanceof Reference.Bucket objects
-                && objects.isFolder()
+                && Reference.parse(request.getName()) instanceof Reference.Bucket objects
                 && reply.getEntriesList().stream()
-                        .noneMatch(entry -> entry.getName()
-                                .equals(objects.withKey(objects.key()).text()))) {
+                        .map(entry -> Reference.parse(entry.getName()))
+                        .noneMatch(List.of(objects, objects.canonical(), objects.asFolder())::contains)) {
             err().println("ringpull: these single files may be incomplete, or of several versions:"
                     + " pin the folder again when it can be listed");
             return ExitCode.ACTION_NEEDED;
@@ -210,7 +210,7 @@ final class PinCommand extends ControlCommand {
             try {
                 Reference reference = checked(name);
                 PinRequest.Builder stored = PinRequest.newBuilder().setName(NameArgument.of(name));
-                if (isListed(reference)) {
+                if (isListed(reference) && !isPulledUrl(daemon, reference)) {
                     var _ = pullFromBucket(name, store, stored, false);
                 }
                 boolean isStored = !isPulled(reference);
@@ -244,6 +244,14 @@ final class PinCommand extends ControlCommand {
                             + (reference.versioned().isPresent() ? "@VERSION" : "--dry-run"));
         }
         return reference;
+    }
+
+    /** A file in Azure that was pulled by its URL is pinned like that of any other URL, whose signature the name lacks. */
+    private static boolean isPulledUrl(ControlClient daemon, Reference name) throws CommandFailed {
+        return name.text().startsWith("https:")
+                && !name.text().endsWith("/")
+                && daemon.list(ListRequest.newBuilder().setName(name.text()).build()).getEntriesList().stream()
+                        .anyMatch(entry -> entry.getName().equals(name.text()));
     }
 
     /** Whether this command lists and downloads the name's objects. */

@@ -64,7 +64,9 @@ import ringpull.volume.pull.ShareLister;
                     + " configuration.",
             "",
             "s3://bucket/key is a file, too, and s3://bucket/folder/ all files below that folder. Credentials, region"
-                    + " and endpoint are those that the AWS command line would use.",
+                    + " and endpoint are those that the AWS command line would use. gs://bucket/folder/ uses Google's"
+                    + " default credentials, and https://ACCOUNT.blob.core.windows.net/CONTAINER/folder/ uses"
+                    + " AZURE_STORAGE_SAS_TOKEN, a workload identity or az login.",
             "",
             "file:///PATH is a file or a folder on a shared file system that the configuration lists in [[share]]. It"
                     + " is read about once for all nodes. If the daemon is not running, --to copies it directly.",
@@ -462,7 +464,8 @@ final class PullCommand extends ControlCommand {
             Digest digest = PullRequests.sha256(sha256)
                     .orElseThrow(() -> new CommandFailed(ExitCode.WRONG_USAGE, "--sha256 takes 64 hex digits"));
             if (!target.isFile()) {
-                throw new CommandFailed(ExitCode.WRONG_USAGE, "--sha256 belongs to a URL: http://, https:// or s3://");
+                throw new CommandFailed(
+                        ExitCode.WRONG_USAGE, "--sha256 belongs to a URL: http://, https://, or an object in a bucket");
             }
             return digest.toString();
         }

@@ -16,7 +16,7 @@ import ringpull.core.blob.Source;
  * One version of a name, and the blobs that it consists of. Images, models, URLs and added files all have this form.
  *
  * @param name as the user writes it. Files that were pulled by their digest alone have that digest as their name
- * @param version the digest of the root manifest or of the file, a model's commit, or the version of an S3 folder
+ * @param version the digest of the root manifest or of the file, a model's commit, or the version of a bucket's folder
  * @param recordedAt when a part was last added to the record
  */
 public record NamedContent(String name, Kind kind, String version, List<Part> parts, Instant recordedAt) {
@@ -44,7 +44,7 @@ public record NamedContent(String name, Kind kind, String version, List<Part> pa
 
     /**
      * @param digest the blob's digest, or the internal name of a private blob
-     * @param path of a file in a model or an S3 folder; empty for parts that a manifest describes
+     * @param path of a file in a model or a bucket's folder; empty for parts that a manifest describes
      * @param source the {@link Source#wireName} of the origin that has the blob; empty if only members have it
      */
     public record Part(Digest digest, long sizeBytes, String path, String source) {

@@ -228,7 +228,7 @@ public final class TestDaemon implements AutoCloseable {
 
     private static UrlOrigin noWeb() {
         return new UrlOrigin(
-                host -> {
+                (host, _) -> {
                     throw new IllegalArgumentException("this test has no web server " + host);
                 },
                 HttpEnvironment.real().with(Timeouts.STRETCHED));

@@ -49,7 +49,8 @@ class NamePatternTest {
         hf://datasets/org                       | hf://datasets/org/set           | false
         https://me:secret@host/a.bin?sig=secret | https://host/a.bin              | true
         s3://bucket/dir/                        | s3://bucket/dir/a.bin           | true
-        s3://bucket/dir                         | s3://bucket/dir/a.bin           | false
+        s3://bucket/dir                         | s3://bucket/dir/a.bin           | true
+        s3://bucket/dir                         | s3://bucket/dir-hf/a.bin           | false
         /models                                 | /models/llama                   | false
         /models/a@ffffffffffff                  | /models/a@ffffffffffff          | true
         """)

@@ -4,9 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.net.URI;
 import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class ReferenceTest {
     @ParameterizedTest
@@ -67,5 +69,24 @@ class ReferenceTest {
     @Test
     void aUrlIsPrintedWithoutCredentials() {
         assertThat(Reference.parse("https://me:secret@host/a?sig=secret")).hasToString("https://host/a");
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "https://Team.blob.core.windows.net/models/a%20b+c/",
+                "https://team.blob.core.windows.net/models/a b%2Bc",
+                "azure://models@team.blob.core.windows.net/a b+c",
+                "abfss://models@team.dfs.core.windows.net/a b+c/",
+                "az://models/a b+c/"
+            })
+    void aFolderInAzureHasOneName(String typed) {
+        Reference.Bucket name = ((Reference.Bucket) Reference.parse(typed))
+                .withAccount(Map.of("AZURE_STORAGE_ACCOUNT_NAME", "team"))
+                .asFolder();
+
+        assertThat(List.of(name.text(), name.bucket(), name.key()))
+                .containsExactly("https://team.blob.core.windows.net/models/a%20b+c/", "models", "a b+c/");
+        assertThat(Reference.parse(name.text() + "file?sig=x")).isInstanceOf(Reference.Url.class);
     }
 }

@@ -52,7 +52,7 @@ class SharesTest {
     private Path root;
 
     private final UrlOrigin origin = new UrlOrigin(
-            host -> {
+            (host, _) -> {
                 throw new AssertionError(host);
             },
             HttpEnvironment.real());

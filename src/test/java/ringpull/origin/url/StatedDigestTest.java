@@ -25,6 +25,7 @@ import ringpull.core.limits.Timeouts;
 import ringpull.origin.OriginException;
 import ringpull.origin.http.HttpEnvironment;
 import ringpull.origin.http.HttpPools;
+import ringpull.origin.http.Reach;
 
 /** Digest headers and checksum files, against a web server. */
 class StatedDigestTest {
@@ -69,8 +70,11 @@ class StatedDigestTest {
 
     private Optional<Digest> digest() throws OriginException, InterruptedException {
         UrlOrigin origin =
-                new UrlOrigin(_ -> pools.named(), HttpEnvironment.real().with(Timeouts.STRETCHED));
-        return origin.file("http://127.0.0.1:" + server.getAddress().getPort() + "/my%20data.tar", Optional.empty())
+                new UrlOrigin((_, _) -> pools.named(), HttpEnvironment.real().with(Timeouts.STRETCHED));
+        return origin.file(
+                        new FileLink("http://127.0.0.1:" + server.getAddress().getPort() + "/my%20data.tar"),
+                        Reach.PUBLIC,
+                        Optional.empty())
                 .digest();
     }
 

@@ -28,6 +28,7 @@ import ringpull.origin.OriginStream;
 import ringpull.origin.http.HttpEnvironment;
 import ringpull.origin.http.HttpPools;
 import ringpull.origin.http.HttpUrl;
+import ringpull.origin.http.Reach;
 import ringpull.origin.hub.ModelHub;
 import ringpull.origin.oci.OciOrigin;
 import ringpull.transport.Await;
@@ -47,7 +48,7 @@ class UrlOriginTest {
     void open() throws IOException {
         server = new ModelHub().with("data.bin", BYTES);
         url = server.url() + "/" + ModelHub.MODEL + "/resolve/main/data.bin";
-        origin = new UrlOrigin(_ -> pools.named(), HttpEnvironment.real().with(Timeouts.STRETCHED));
+        origin = new UrlOrigin((_, _) -> pools.named(), HttpEnvironment.real().with(Timeouts.STRETCHED));
     }
 
     @AfterEach
@@ -57,7 +58,7 @@ class UrlOriginTest {
     }
 
     private WebFile file(String text) {
-        return origin.file(text, Optional.empty());
+        return origin.file(new FileLink(text), Reach.PUBLIC, Optional.empty());
     }
 
     private static byte[] read(OriginStream stream) throws IOException {
@@ -129,7 +130,8 @@ class UrlOriginTest {
                         new UrlOrigin(none::pool, HttpEnvironment.real().with(Timeouts.STRETCHED))) {
             assertThatThrownBy(() -> another.open(file(url).name(), ContentKind.BLOB, DIGEST, 0))
                     .isInstanceOf(OriginException.NotFound.class);
-            assertThatThrownBy(() -> another.file(url, Optional.empty()).version())
+            assertThatThrownBy(() -> another.file(new FileLink(url), Reach.PUBLIC, Optional.empty())
+                            .version())
                     .isInstanceOf(OriginException.Forbidden.class)
                     .hasMessageContaining("[[registry]]");
         }

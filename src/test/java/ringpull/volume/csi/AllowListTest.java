@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
+import java.net.URI;
 import java.util.List;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -44,5 +45,18 @@ class AllowListTest {
     @ValueSource(strings = {"a", "a=", "=x", "a=https://*.example/", "team-*=x"})
     void aMalformedEntryIsRejected(String entry) {
         assertThatIllegalArgumentException().isThrownBy(() -> AllowList.parse(List.of(entry)));
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "a=https://h:9, true",
+        "*=https://h:9*, true",
+        "b=https://h:9, false",
+        "a=*, false",
+        "a=https://*, false"
+    })
+    void aWildcardOpensNoPrivateServer(String entry, boolean isNamed) {
+        assertThat(AllowList.parse(List.of(entry)).namesServer("a", URI.create("https://h:9")))
+                .isEqualTo(isNamed);
     }
 }

@@ -173,7 +173,7 @@ final class RingListing {
                 .build();
     }
 
-    /** A node that has got an S3 folder as a whole has no names for its files, and would seem to lack them. */
+    /** A node that has got a bucket's folder as a whole has no names for its files, and would seem to lack them. */
     private void dropFilesOfFolders() {
         List<String> folders = rows.values().stream()
                 .map(ListEntry.Builder::getName)

@@ -142,6 +142,7 @@ public final class ControlClient implements AutoCloseable {
     private final Path socket;
     private final EventLoopGroup eventLoop;
     private final ManagedChannel channel;
+    private volatile boolean knowsPrivateUrls;
     private volatile boolean wasConnected;
     private volatile boolean hasOneConnection;
     private volatile boolean isAborted;
@@ -358,6 +359,16 @@ public final class ControlClient implements AutoCloseable {
         return status().getVersion().matches("0\\.[0-4]\\..*");
     }
 
+    /** Fails if the daemon would ignore that a URL is private, and store its file for all clients. */
+    public void requirePrivateUrls() throws CommandFailed {
+        if (!knowsPrivateUrls && status().getVersion().matches("0\\.[0-5]\\..*")) {
+            throw new CommandFailed(
+                    ExitCode.FAILED,
+                    "the daemon runs an earlier release, which cannot keep these files private: update and restart it");
+        }
+        knowsPrivateUrls = true;
+    }
+
     /** Borrows a blob that this client may read, with its ladder or else verified. Empty if the daemon cannot lend it, or is too old. */
     public Optional<LendReply> lend(Digest digest, boolean wantsLadder) {
         LendRequest request = LendRequest.newBuilder()
@@ -458,10 +469,9 @@ public final class ControlClient implements AutoCloseable {
     }
 
     /** Answers a pull's request for a new URL. */
-    public void renewUrl(String id, String url) {
+    public void renewUrl(RenewUrlRequest request) {
         try {
-            var _ = unary(stub -> stub.renewUrl(
-                    RenewUrlRequest.newBuilder().setId(id).setUrl(url).build()));
+            var _ = unary(stub -> stub.renewUrl(request));
         } catch (CommandFailed e) {
             // The pull reports the failure.
         }

@@ -37,6 +37,7 @@ import ringpull.core.blob.Source;
 import ringpull.core.files.PathFilter;
 import ringpull.core.manifest.ContentPart;
 import ringpull.origin.OriginException;
+import ringpull.origin.url.FileLink;
 import ringpull.origin.url.RemoteFile;
 import ringpull.origin.url.UrlNames;
 import ringpull.origin.url.WebFile;
@@ -125,7 +126,11 @@ final class ContentCall {
                 request.getHubToken(),
                 Optional.of(request.getUrl())
                         .filter(url -> !url.isEmpty())
-                        .map(url -> new Caller.Link(url, Optional.of(renewal).filter(_ -> request.getRenews()))),
+                        .map(url -> new Caller.Link(
+                                new FileLink(url, request.getBearer(), request.getPrivateUrl()),
+                                user.isEmpty()
+                                        && (!request.hasTenantDockerConfig() || request.getTenantServerAllowed()),
+                                Optional.of(renewal).filter(_ -> request.getRenews()))),
                 this::whileResolving);
     }
 

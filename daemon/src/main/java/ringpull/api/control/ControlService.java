@@ -25,6 +25,7 @@ import ringpull.core.blob.Reference;
 import ringpull.core.blob.Source;
 import ringpull.core.manifest.ContentPart;
 import ringpull.core.manifest.Platform;
+import ringpull.origin.url.FileLink;
 import ringpull.store.StoreFull;
 import ringpull.v1.CheckPortsReply;
 import ringpull.v1.CheckPortsRequest;
@@ -453,7 +454,8 @@ final class ControlService extends ControlGrpc.ControlImplBase {
     @Override
     public void renewUrl(RenewUrlRequest request, StreamObserver<RenewUrlReply> observer) {
         unary(observer, localCalls, () -> {
-            renewals.answer(request.getId(), request.getUrl());
+            renewals.answer(
+                    request.getId(), new FileLink(request.getUrl(), request.getBearer(), request.getPrivateUrl()));
             return RenewUrlReply.getDefaultInstance();
         });
     }

@@ -6,7 +6,7 @@ import ringpull.catalog.url.ObjectListing;
 import ringpull.core.blob.Reason;
 
 /**
- * The files that {@code holders} or {@code trace} is asked about: those of a model or of an S3 folder.
+ * The files that {@code holders} or {@code trace} is asked about: those of a model or of a bucket's folder.
  *
  * @param note may be empty
  */

@@ -64,7 +64,7 @@ public final class MountPinsService extends MountPinsGrpc.MountPinsImplBase {
                 throw new IOException("the daemon was restarted during the download: run the command again");
             }
             // Listed before the pin, which syncs them: the mount must not link a file that arrives later.
-            MountPinReply.Builder reply = MountPinReply.newBuilder();
+            MountPinReply.Builder reply = MountPinReply.newBuilder().setBlobsVersion(version(pulled.keySet()));
             pulled.keySet().stream()
                     .filter(digest -> store.summary(digest).isPresent())
                     .forEach(digest -> reply.putFiles(digest.toString(), digest.fileName()));
@@ -76,7 +76,7 @@ public final class MountPinsService extends MountPinsGrpc.MountPinsImplBase {
         });
     }
 
-    /** The pulled blobs, under the name that the pull has recorded. A folder of S3 and a single blob have none yet. */
+    /** The pulled blobs, under the name that the pull has recorded. A shared folder and a single blob have none yet. */
     private NamedContent content(MountPinRequest request, Map<Digest, Long> pulled) throws IOException {
         String name = NamePattern.recorded(request.getName());
         NamedContent recorded = names.holdings()
@@ -117,8 +117,13 @@ public final class MountPinsService extends MountPinsGrpc.MountPinsImplBase {
         if (!version.isEmpty()) {
             return new NamedContent(version, NamedContent.Kind.FILES, version, List.of(), Instant.now());
         }
-        Digest all = Digest.of(blobs.stream().sorted().toList().toString().getBytes(StandardCharsets.UTF_8));
-        return new NamedContent(name, NamedContent.Kind.URL, all.toString(), List.of(), Instant.now());
+        return new NamedContent(name, NamedContent.Kind.URL, version(blobs), List.of(), Instant.now());
+    }
+
+    /** The records of volumes have this value, so it must not change between releases. */
+    private static String version(Set<Digest> blobs) {
+        return Digest.of(blobs.stream().sorted().toList().toString().getBytes(StandardCharsets.UTF_8))
+                .toString();
     }
 
     @Override

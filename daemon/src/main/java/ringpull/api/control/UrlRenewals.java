@@ -8,22 +8,24 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import ringpull.origin.url.FileLink;
 
 /** Asks commands to sign their URLs again, because only they have the credentials. Thread-safe. */
 final class UrlRenewals {
     /** The command may have to request credentials first. */
     private static final long WAIT_SECONDS = 120;
 
-    private final Map<String, CompletableFuture<String>> waiting = new ConcurrentHashMap<>();
+    private final Map<String, CompletableFuture<FileLink>> waiting = new ConcurrentHashMap<>();
 
     /** Returns the URL that the caller of this pull sends; empty if it has none, or is gone. */
-    Optional<String> ask(PullCall call) throws InterruptedException {
+    Optional<FileLink> ask(PullCall call) throws InterruptedException {
         String id = UUID.randomUUID().toString();
-        CompletableFuture<String> answer = new CompletableFuture<>();
+        CompletableFuture<FileLink> answer = new CompletableFuture<>();
         waiting.put(id, answer);
         try {
             return call.expired(id)
-                    ? Optional.of(answer.get(WAIT_SECONDS, TimeUnit.SECONDS)).filter(url -> !url.isEmpty())
+                    ? Optional.of(answer.get(WAIT_SECONDS, TimeUnit.SECONDS))
+                            .filter(link -> !link.url().isEmpty())
                     : Optional.empty();
         } catch (ExecutionException | TimeoutException e) {
             return Optional.empty();
@@ -32,10 +34,10 @@ final class UrlRenewals {
         }
     }
 
-    void answer(String id, String url) {
-        CompletableFuture<String> answer = waiting.get(id);
+    void answer(String id, FileLink link) {
+        CompletableFuture<FileLink> answer = waiting.get(id);
         if (answer != null) {
-            answer.complete(url);
+            answer.complete(link);
         }
     }
 }

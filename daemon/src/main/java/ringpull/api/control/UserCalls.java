@@ -56,7 +56,7 @@ final class UserCalls extends HandlerRegistry {
         HoldersReply.Blob digest size_bytes role platform note holders holders_total file
         HoldersReply.Holder member id rack zone size_bytes present_bytes complete self
         ResolveRequest name platform url digest renews include exclude hub_token tenant_docker_config copy
-        ResolveRequest wants_url_version
+        ResolveRequest wants_url_version bearer private_url
         Contents id name version note files repository manifests available_bytes url_version
         Contents.UrlVersion size_bytes validator
         Contents.ManifestsEntry key value
@@ -74,7 +74,7 @@ final class UserCalls extends HandlerRegistry {
         SpaceRequest needed_bytes
         SpaceReply available_bytes
         UnpinRequest digest closing more_digests
-        RenewUrlRequest id url
+        RenewUrlRequest id url bearer private_url
         ImagePullEvent blob result queued unstored data expired private_file contents file
         ImagePullEvent.Blob digest size_bytes received_bytes role platform state source note reason
         ImagePullEvent.Blob peer_bytes origin_bytes reused_bytes

@@ -28,7 +28,7 @@ public interface Arrivals {
     /** Like {@link #url}, under a {@link NamedContent.Kind#HIDDEN} name. */
     void hidden(String url, Digest digest, long sizeBytes);
 
-    /** All files of an S3 folder were pulled. */
+    /** All files of a bucket's folder were pulled. */
     void folder(NamedContent content);
 
     /** Writes the names that have arrived, before a crash or the eviction of a manifest can lose them. Blocks. */

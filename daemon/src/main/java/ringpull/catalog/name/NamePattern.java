@@ -21,7 +21,7 @@ import ringpull.store.NamedContent;
  *   <li>{@code NAME:TAG@DIGEST} also selects {@code NAME@DIGEST}, because clients request it without the tag.
  *   <li>{@code PATH@DIGEST} selects those added files under any path, or under their digest.
  *   <li>A model without a revision also selects its other revisions and its single files.
- *   <li>A URL that ends with a slash, or a folder of a share, selects everything below it.
+ *   <li>A URL that ends with a slash, or a folder of a bucket or a share, selects everything below it.
  *   <li>A digest selects the names of which it is the version.
  * </ul>
  */
@@ -97,7 +97,11 @@ public final class NamePattern {
             case Reference.Published published -> exactly(ImageName.checkPublished(published.text()));
             case Reference.Image image -> image(image, anyTag);
             case Reference.Model model -> model.isPage() ? model(model).or(file(model)) : model(model);
-            case Reference.Bucket bucket -> file(bucket);
+            case Reference.Bucket objects -> {
+                String folder = withSlash(objects);
+                yield content -> Reference.parse(content.name()) instanceof Reference.Bucket recorded
+                        && withSlash(recorded).startsWith(folder);
+            }
             case Reference.Url url -> {
                 // Depending on its options, pull takes a URL as a file, as a model, or as an image.
                 try {
@@ -112,6 +116,11 @@ public final class NamePattern {
                         || content.version().startsWith("sha256:" + digits);
             }
         };
+    }
+
+    private static String withSlash(Reference.Bucket objects) {
+        String name = withLowerCaseHost(objects.canonical().text());
+        return name.endsWith("/") ? name : name + "/";
     }
 
     private static Predicate<NamedContent> exactly(String name) {

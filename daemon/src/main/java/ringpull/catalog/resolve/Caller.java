@@ -6,6 +6,7 @@ import ringpull.catalog.image.PartProgress;
 import ringpull.catalog.image.PullFailed;
 import ringpull.core.files.PathFilter;
 import ringpull.core.manifest.Platform;
+import ringpull.origin.url.FileLink;
 import ringpull.origin.url.WebFile;
 
 /**
@@ -25,11 +26,16 @@ public record Caller(
         Optional<Link> link,
         Consumer<PartProgress> progress) {
     /**
-     * The URL to request. For S3, the command has signed it, and keeps its credentials.
+     * The URL to request. For a bucket, the command has signed it or got a token, and keeps its keys.
      *
+     * @param isAllowed whether an administrator has chosen the server, so that a bucket may have a private address
      * @param renewal returns a new URL when this one has expired
      */
-    public record Link(String url, Optional<WebFile.Renewal> renewal) {}
+    public record Link(FileLink file, boolean isAllowed, Optional<WebFile.Renewal> renewal) {
+        String url() {
+            return file.url();
+        }
+    }
 
     /** Parses the value of {@code --platform}. The result is empty for all platforms. */
     public static Optional<Platform> platform(String text) throws PullFailed {

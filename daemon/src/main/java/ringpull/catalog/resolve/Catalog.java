@@ -122,13 +122,12 @@ public final class Catalog {
     }
 
     private static PullFailed unsupported(String scheme) {
-        String fix = switch (scheme) {
-            case "gs", "az" ->
-                "use s3:// for Google, or a SAS URL for Azure; see"
-                        + " docs/reference/other-sources.md#google-cloud-and-azure";
-            default -> "write an image's name, hf://org/model, s3://bucket/key, a URL, ring://NAME or a digest";
-        };
-        return new PullFailed(Reason.NAME_INVALID, "names with " + scheme + ":// are not supported: " + fix);
+
+        return new PullFailed(
+                Reason.NAME_INVALID,
+                "names with " + scheme
+                        + ":// are not supported: write an image's name, hf://org/model, s3://bucket/key, a URL,"
+                        + " ring://NAME or a digest");
     }
 
     /** Downloads what {@link Resolved.Web} names. */

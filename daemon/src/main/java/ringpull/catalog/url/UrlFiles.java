@@ -17,6 +17,8 @@ import ringpull.core.blob.Reference;
 import ringpull.core.blob.Source;
 import ringpull.core.manifest.ContentPart;
 import ringpull.origin.OriginException;
+import ringpull.origin.http.Reach;
+import ringpull.origin.url.FileLink;
 import ringpull.origin.url.RemoteFile;
 import ringpull.origin.url.UrlNames;
 import ringpull.origin.url.UrlOrigin;
@@ -100,13 +102,13 @@ public final class UrlFiles {
         return file.isPrivate() ? records.blob(file.versionName(), digest) : digest;
     }
 
-    /** See {@link UrlOrigin#file}. */
-    public WebFile file(String url, Optional<WebFile.Renewal> renewal) {
-        return origin.file(url, renewal);
+    /** See {@link UrlOrigin#file}. A trusted server may have a private address. */
+    public WebFile file(FileLink link, boolean isTrusted, Optional<WebFile.Renewal> renewal) {
+        return origin.file(link, isTrusted ? Reach.SITE : Reach.PUBLIC, renewal);
     }
 
     /**
-     * @param typed the name that the user entered: the file's URL, or one with {@code s3://}
+     * @param typed the name that the user entered: the file's URL, or the name of an object
      * @param owner pins the file
      * @throws IllegalArgumentException if that name is not a URL
      */

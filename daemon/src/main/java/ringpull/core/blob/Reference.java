@@ -4,6 +4,7 @@ import java.net.URI;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.regex.MatchResult;
@@ -37,12 +38,17 @@ public sealed interface Reference {
             case "hf" -> new Model(text);
             case "ring" -> new Published(text.strip());
             case "file" -> new Shared(text);
+            case "s3", "gs" -> new Bucket(text);
+            case "az", "azure", "abfs", "abfss" -> new Bucket(text).canonical();
             case "http", "https" -> {
+                if (AzureName.parse(text).isPresent()) {
+                    yield new Bucket(text);
+                }
                 boolean isPage = Model.page(text).matches()
                         && !SafeText.withoutQuery(text).contains("/resolve/");
                 yield isPage ? new Model(text) : new Url(text);
             }
-            default -> Bucket.Provider.of(name).isPresent() ? new Bucket(text) : new Other(name, text);
+            default -> new Other(name, text);
         };
     }
 
@@ -246,18 +252,26 @@ public sealed interface Reference {
         }
     }
 
-    /** {@code s3://bucket/key}, or all objects below {@code s3://bucket/folder/}. */
+    /**
+     * {@code s3://bucket/key}, or all objects below {@code s3://bucket/folder/}, and the same with {@code gs://}. A name in Azure is
+     * converted to its URL, if it has its account.
+     */
     record Bucket(String text) implements Reference {
         private static final Pattern FORM = Pattern.compile("(?s)\\w+://([A-Za-z0-9._-]{1,255})(?:/|\\z)(.*)");
 
-        /** The kinds of object stores, each named like its scheme. */
+        /** The kinds of object stores. */
         public enum Provider {
-            S3;
+            S3,
+            GOOGLE,
+            AZURE;
 
-            static Optional<Provider> of(String scheme) {
-                return Stream.of(values())
-                        .filter(provider -> provider.name().equalsIgnoreCase(scheme))
-                        .findAny();
+            public static final String GOOGLE_HOST = "storage.googleapis.com";
+
+            /** The provider whose bearer tokens this host may receive. */
+            public static Optional<Provider> ofHost(String host) {
+                return host.equals(GOOGLE_HOST)
+                        ? Optional.of(GOOGLE)
+                        : Optional.of(AZURE).filter(_ -> AzureName.isHost(host));
             }
         }
 
@@ -266,25 +280,47 @@ public sealed interface Reference {
         }
 
         public Provider provider() {
-            return Provider.of(scheme()).orElseThrow();
+            return switch (scheme()) {
+                case "s3" -> Provider.S3;
+                case "gs" -> Provider.GOOGLE;
+                default -> Provider.AZURE;
+            };
+        }
+
+        /** The one spelling of a name in Azure. Other names stay as they are. */
+        public Bucket canonical() {
+            return AzureName.parse(text).map(AzureName::bucket).orElse(this);
+        }
+
+        /** Completes {@code az://CONTAINER/PATH} from the environment or a Secret. Other names stay as they are. */
+        public Bucket withAccount(Map<String, String> variables) {
+            return AzureName.withAccount(text, variables).map(AzureName::bucket).orElse(this);
         }
 
         /** An object or a folder of the same bucket. */
         public Bucket withKey(String key) {
-            return new Bucket(scheme() + "://" + bucket() + "/" + key);
+            return provider() == Provider.AZURE
+                    ? AzureName.of(text).withKey(key).bucket()
+                    : new Bucket(scheme() + "://" + bucket() + "/" + key);
         }
 
+        /** The name with a final slash. */
+        public Bucket asFolder() {
+            return withKey(isFolder() ? key() : key() + "/");
+        }
+
+        /** Whether the name can only be a folder. */
         public boolean isFolder() {
             return key().isEmpty() || key().endsWith("/");
         }
 
         public String bucket() {
-            return part(1);
+            return provider() == Provider.AZURE ? AzureName.of(text).container() : part(1);
         }
 
         /** Empty for the whole bucket. */
         public String key() {
-            return part(2);
+            return provider() == Provider.AZURE ? AzureName.of(text).key() : part(2);
         }
 
         private String part(int group) {

@@ -104,8 +104,7 @@ final class PrefetchReader {
         Reference name = Reference.parse(text);
         return MODEL.matcher(name.withoutScheme()).matches()
                 && switch (name) {
-                    case Reference.Model _, Reference.Published _ -> true;
-                    case Reference.Bucket _ -> text.endsWith("/");
+                    case Reference.Model _, Reference.Published _, Reference.Bucket _ -> true;
                     case Reference.Url url -> !url.hubPaths(List.of()).isEmpty();
                     default -> false;
                 };

@@ -22,8 +22,6 @@ import ringpull.core.blob.Source;
 import ringpull.origin.OriginException;
 import ringpull.origin.bucket.BucketFiles;
 import ringpull.origin.bucket.BucketObject;
-import ringpull.origin.bucket.BucketSession;
-import ringpull.origin.s3.S3Session;
 import ringpull.origin.url.RemoteFile;
 import ringpull.store.BlobStore;
 import ringpull.store.NamedContent;
@@ -37,17 +35,14 @@ final class BucketFolder {
     private final Catalog catalog;
 
     BucketFolder(BucketFiles listing, Catalog catalog) throws IOException {
+        if (!listing.isFolder()) {
+            throw new IOException("it is a single object: name its folder, and select it with [prefetch] include");
+        }
         if (listing.files().isEmpty()) {
             throw new IOException("[prefetch] include and exclude select none of its files");
         }
         this.listing = listing;
         this.catalog = catalog;
-    }
-
-    static BucketSession session(Reference.Bucket.Provider provider) throws IOException {
-        return switch (provider) {
-            case S3 -> new S3Session(System.getenv(), false);
-        };
     }
 
     String version() {
@@ -109,7 +104,7 @@ final class BucketFolder {
 
     private NamedContent.Part download(BucketObject file, PinOwner owner)
             throws PullFailed, OriginException, FileDoesNotFit, IOException, InterruptedException {
-        Caller.Link link = new Caller.Link(file.url(), Optional.of(file::renewedUrl));
+        Caller.Link link = new Caller.Link(file.link(), true, Optional.of(file::renewedLink));
         Caller caller = new Caller(
                 new CallerIdentity.Node(""), Optional.empty(), listing.filter(), "", Optional.of(link), _ -> {});
         try (Resolved resolved = catalog.resolve(new Reference.Bucket(file.name()), caller)) {

@@ -27,7 +27,7 @@ import ringpull.core.manifest.Platform;
 import ringpull.store.NamedContent;
 
 /**
- * The distinct blobs of an image, a model or an S3 folder.
+ * The distinct blobs of an image, a model or a bucket's folder.
  *
  * @param named the record that is pinned
  * @param lack describes a file that cannot be downloaded; empty if there is none

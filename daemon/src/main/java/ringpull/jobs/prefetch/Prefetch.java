@@ -30,6 +30,7 @@ import ringpull.core.limits.Job;
 import ringpull.core.text.Problem;
 import ringpull.origin.bucket.BucketFiles;
 import ringpull.origin.bucket.BucketSession;
+import ringpull.origin.cloud.BucketProviders;
 import ringpull.store.BlobStore;
 import ringpull.store.NamedContent;
 import ringpull.store.PinOwner;
@@ -183,7 +184,7 @@ public final class Prefetch implements AutoCloseable {
         for (String name : names) {
             turn.awaitRing(why -> waiting = why);
             if (Reference.parse(name) instanceof Reference.Bucket bucket) {
-                again |= !refreshFolder(name, bucket.provider());
+                again |= !refreshFolder(name, bucket.withAccount(System.getenv()));
                 continue;
             }
             Optional<Content> earlier = Optional.ofNullable(contents.get(name));
@@ -225,17 +226,18 @@ public final class Prefetch implements AutoCloseable {
     }
 
     /** Returns false if a retry may help. The previous version stays pinned until the current one is complete, if both fit. */
-    private boolean refreshFolder(String name, Reference.Bucket.Provider provider) throws InterruptedException {
+    private boolean refreshFolder(String name, Reference.Bucket bucket) throws InterruptedException {
         if (leavesToOthers(name)) {
             return true;
         }
         store.pins().of(PinOwner.Kind.PREFETCH).stream()
                 .filter(pin -> pin.key().equals(name))
                 .forEach(pin -> contents.put(name, Content.of(pin.content())));
-        try (BucketSession session = BucketFolder.session(provider);
+        try (BucketSession session = BucketProviders.ofHost(bucket.provider(), System.getenv(), false);
                 PinOwner owner = store.pinOwner()) {
             owner.exempt();
-            BucketFolder folder = new BucketFolder(BucketFiles.of(name, settings.files(), session), catalog);
+            BucketFolder folder =
+                    new BucketFolder(BucketFiles.of(bucket, settings.files(), session.open(bucket)), catalog);
             refusals.remove(name);
             Content content = contents.get(name);
             if (content == null || !content.version().equals(folder.version()) || !isHere(name)) {

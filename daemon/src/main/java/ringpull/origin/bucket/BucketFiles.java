@@ -8,18 +8,34 @@ import ringpull.core.blob.Digest;
 import ringpull.core.blob.Reference;
 import ringpull.core.files.PathFilter;
 
-/** One version of the objects of a name that a filter selects. */
-public record BucketFiles(String name, PathFilter filter, BucketSession session, List<BucketObject> files) {
-    /** The filter may select no file. */
-    public static BucketFiles of(String name, PathFilter filter, BucketSession session)
+/**
+ * One version of the objects of a name that a filter selects.
+ *
+ * @param name that of a folder has its final slash
+ * @param wholeVersion the version without the filter
+ */
+public record BucketFiles(
+        String name, PathFilter filter, BucketStore store, List<BucketObject> files, String wholeVersion) {
+    /**
+     * The filter may select no file.
+     *
+     * @throws java.io.FileNotFoundException if there is no such object or folder
+     */
+    public static BucketFiles of(Reference.Bucket name, PathFilter filter, BucketStore store)
             throws IOException, InterruptedException {
+        BucketContents all = BucketContents.of(name, store);
         return new BucketFiles(
-                name,
+                all.name().text(),
                 filter,
-                session,
-                session.list(new Reference.Bucket(name)).stream()
+                store,
+                all.objects().stream()
                         .filter(file -> filter.selects(file.fileName()))
-                        .toList());
+                        .toList(),
+                version(all.objects()));
+    }
+
+    public boolean isFolder() {
+        return name.endsWith("/");
     }
 
     public String version() {
@@ -27,7 +43,7 @@ public record BucketFiles(String name, PathFilter filter, BucketSession session,
     }
 
     /** The version of a folder with these files. It is no digest of a blob. */
-    public static String version(List<BucketObject> files) {
+    private static String version(List<BucketObject> files) {
         String text = files.stream()
                 .map(file -> file.fileName() + "\0" + file.sizeBytes() + " " + file.validator() + "\0")
                 .sorted()
@@ -37,8 +53,8 @@ public record BucketFiles(String name, PathFilter filter, BucketSession session,
 
     /** Lists a folder again. A single object is one version anyway. */
     public boolean hasChanged() throws IOException, InterruptedException {
-        return files.stream().noneMatch(file -> file.name().equals(name))
-                && !of(name, filter, session).version().equals(version());
+        return isFolder()
+                && !of(new Reference.Bucket(name), filter, store).version().equals(version());
     }
 
     /** The message for a file or a folder that is no longer as it was listed. */

@@ -1,25 +1,28 @@
 package ringpull.origin.bucket;
 
 import java.io.IOException;
-import java.util.List;
 import ringpull.core.blob.Reference;
 
-/** One caller's credentials and connections for one provider. Its objects can sign their URLs until it is closed. Thread-safe. */
+/** One caller's credentials and connections for one provider. Its objects can make links until it is closed. Thread-safe. */
 public interface BucketSession extends AutoCloseable {
-    /** The store does not accept the credentials. */
+    /** The store or a token server does not accept the credentials. */
     final class Refused extends IOException {
-        public Refused(IOException cause) {
-            super(cause.getMessage(), cause);
+        public Refused(String message) {
+            super(message);
         }
     }
 
     /**
-     * Returns one object, or all below a folder.
+     * Sends no request.
      *
-     * @throws java.io.FileNotFoundException if there is none
      * @throws IllegalArgumentException if the name is malformed
      */
-    List<BucketObject> list(Reference.Bucket name) throws IOException, InterruptedException;
+    BucketStore open(Reference.Bucket name) throws IOException;
+
+    /** For a name that is a URL: whether the daemon should download it like any other, without a listing or credentials. */
+    default boolean isPlainUrl(Reference.Bucket name) {
+        return false;
+    }
 
     @Override
     void close();

@@ -40,8 +40,9 @@ public final class HttpContent {
             throws OriginException, InterruptedException {
         Map<String, String> range = Map.of("Range", "bytes=" + run.offset() + "-" + (run.end() - 1));
         EndpointAnswer reached = get.send("GET", range, Purpose.CONTENT);
-        if (reached.answer().status() == 416
-                && run.offset() == 0) { // some servers reject a range that ends beyond the blob
+        // Some servers reject a range that ends beyond the blob, and some invent one for an empty blob.
+        boolean isEmpty = reached.answer().header("Content-Range").orElse("").endsWith("/0");
+        if ((reached.answer().status() == 416 || isEmpty) && run.offset() == 0) {
             reached.answer().discard();
             reached = get.send("GET", Map.of(), Purpose.CONTENT);
         }
@@ -116,7 +117,13 @@ public final class HttpContent {
         ahead.reset();
         OptionalLong size = length > AHEAD_BYTES ? sizeAlone(get) : OptionalLong.of(length);
         if (size.isEmpty()) {
-            throw reached.answer().malformed("a blob without its size");
+            boolean isTranscoded =
+                    reached.answer().header("x-goog-stored-content-encoding").equals(Optional.of("gzip"));
+            throw reached.answer()
+                    .malformed("a blob without its size"
+                            + (isTranscoded
+                                    ? ", because it is stored with Content-Encoding: gzip. Upload it without that"
+                                    : ""));
         }
         return stream(reached, ahead, size.getAsLong(), 0, Long.MAX_VALUE, offset, end);
     }

@@ -30,6 +30,7 @@ import ringpull.origin.http.HttpEnvironment;
 import ringpull.origin.http.HttpPool;
 import ringpull.origin.http.HttpPools;
 import ringpull.origin.http.HttpUrl;
+import ringpull.origin.http.Reach;
 
 /**
  * OCI registries. {@link Registries} decides how each is reached.
@@ -96,12 +97,9 @@ public final class OciOrigin
         };
     }
 
-    /**
-     * The connection pool for URLs of a host, with the CAs and the proxy of its table. A host without a table needs a public
-     * address and TLS.
-     */
-    public HttpPool pool(String hostAndPort) {
-        return registries.pool(hostAndPort.toLowerCase(Locale.ROOT));
+    /** The pool for URLs of a host. The reach applies unless a {@code [[registry]]} table has exactly its name. */
+    public HttpPool pool(String hostAndPort, Reach reach) {
+        return registries.pool(hostAndPort.toLowerCase(Locale.ROOT), reach);
     }
 
     private OptionalLong size(Digest digest) {

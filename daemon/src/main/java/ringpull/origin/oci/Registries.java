@@ -104,13 +104,13 @@ final class Registries {
                         : Optional.empty());
     }
 
-    /** The pool for URLs. Unlike a registry, a host without a table of exactly its name needs a public address. */
-    HttpPool pool(String hostAndPort) {
+    /** The pool for URLs. The reach applies to a host without a table of exactly its name. */
+    HttpPool pool(String hostAndPort, Reach reach) {
         Optional<Config.Registry> table =
                 RegistryPattern.table(tables, hostAndPort).filter(Registries::isExact);
         return pools.get(key(
                 table,
-                table.isPresent() ? Reach.ANY : Reach.PUBLIC,
+                table.isPresent() ? Reach.ANY : reach,
                 table.map(this::tls).orElse(Tls.STANDARD)));
     }
 

@@ -4,6 +4,7 @@ import java.net.URI;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.function.Function;
+import ringpull.origin.bucket.CloudHttp;
 import ringpull.origin.url.UrlOrigin;
 import software.amazon.awssdk.awscore.AwsRequestOverrideConfiguration;
 import software.amazon.awssdk.core.exception.SdkException;
@@ -29,6 +30,7 @@ final class S3Bucket {
 
     private Region region;
     private boolean isInPath;
+    private boolean isLocated;
     private S3Client client;
     private S3Presigner signer;
 
@@ -87,8 +89,16 @@ final class S3Bucket {
         return S3Configuration.builder().pathStyleAccessEnabled(isInPath).build();
     }
 
-    /** Sends the first request, after it has found the settings that the store accepts. */
-    <T> T first(Function<S3Client, T> request) throws InterruptedException {
+    /** Before the first request, this finds the settings that the store accepts. */
+    <T> T send(Function<S3Client, T> request) throws InterruptedException {
+        if (isLocated) {
+            return call(request);
+        }
+        isLocated = true;
+        return first(request);
+    }
+
+    private <T> T first(Function<S3Client, T> request) throws InterruptedException {
         locate();
         try {
             return call(request);
@@ -123,7 +133,7 @@ final class S3Bucket {
     }
 
     /** Sends a request, and repeats it while the store is overloaded. */
-    <T> T call(Function<S3Client, T> request) throws InterruptedException {
+    private <T> T call(Function<S3Client, T> request) throws InterruptedException {
         return session.httpEnvironment().retry(UrlOrigin.OVERLOAD, () -> request.apply(client), S3Bucket::retryAfter);
     }
 
@@ -135,7 +145,7 @@ final class S3Bucket {
     /** Returns a URL with which anyone can read the object. */
     String url(String key) {
         if (session.login().isAnonymous()) {
-            return AwsHttp.keepingDots(client.utilities()
+            return CloudHttp.keepingDots(client.utilities()
                     .getUrl(object -> object.bucket(name).key(key))
                     .toString());
         }
@@ -146,7 +156,7 @@ final class S3Bucket {
                 .ifPresent(payer -> request.overrideConfiguration(AwsRequestOverrideConfiguration.builder()
                         .putRawQueryParameter("x-amz-request-payer", payer)
                         .build()));
-        return AwsHttp.keepingDots(signer.presignGetObject(
+        return CloudHttp.keepingDots(signer.presignGetObject(
                         signing -> signing.signatureDuration(SIGNATURE_LASTS).getObjectRequest(request.build()))
                 .url()
                 .toString());

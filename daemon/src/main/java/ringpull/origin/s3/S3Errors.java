@@ -4,6 +4,7 @@ import java.io.FileNotFoundException;
 import java.io.IOException;
 import java.util.Objects;
 import java.util.Set;
+import ringpull.origin.bucket.BucketSession;
 import software.amazon.awssdk.awscore.exception.AwsServiceException;
 import software.amazon.awssdk.core.exception.SdkException;
 
@@ -51,25 +52,34 @@ final class S3Errors {
         return text.length() > MESSAGE_CHARS_MAX ? text.substring(0, MESSAGE_CHARS_MAX) + "…" : text;
     }
 
-    /** @param name of the object or folder */
-    static IOException failed(String name, SdkException e, AwsLogin login) {
-        int status = status(e);
-        if (code(e).equals("NoSuchBucket")) {
-            return new FileNotFoundException(
-                    "the bucket of " + name + " does not exist: check its name, and AWS_ENDPOINT_URL");
-        }
-        if (status == 404) {
-            return new FileNotFoundException(
-                    "there is no " + name + (name.endsWith("/") ? "" : "; the name of a folder ends with a slash"));
-        }
-        if (status == 0) {
-            return new IOException(
-                    name + ": " + describe(e) + ". Check AWS_ENDPOINT_URL, HTTPS_PROXY, and the network", e);
-        }
-        return new IOException(name + " is refused (" + describe(e) + "): " + remedy(e, login), e);
+    static boolean isRefusal(SdkException e) {
+        return status(e) >= 400 && status(e) <= 403;
     }
 
-    private static String remedy(SdkException e, AwsLogin login) {
+    /** @param name of the object or folder */
+    static IOException failed(String name, SdkException e, S3Session session) {
+        boolean isOfPod = session.pod().isPresent();
+        String endpoint = isOfPod ? "the attribute endpoint" : "AWS_ENDPOINT_URL";
+        if (code(e).equals("NoSuchBucket")) {
+            return new FileNotFoundException(
+                    "the bucket of " + name + " does not exist: check its name, and " + endpoint);
+        }
+        if (status(e) == 404) {
+            return new FileNotFoundException("there is no " + name);
+        }
+        if (status(e) == 0) {
+            return new IOException(
+                    name + ": " + describe(e) + ". Check " + endpoint
+                            + (isOfPod
+                                    ? ", and env and ca in Ringpull's Helm values"
+                                    : ", HTTPS_PROXY, and the network"),
+                    e);
+        }
+        String message = name + " is refused (" + describe(e) + "): " + remedy(e, session.login(), isOfPod);
+        return isRefusal(e) ? new BucketSession.Refused(message) : new IOException(message, e);
+    }
+
+    private static String remedy(SdkException e, AwsLogin login, boolean isOfPod) {
         if (needsVirtualHost(e)) {
             return "the store needs the bucket in the host name. Set addressing_style = virtual under s3 in the"
                     + " profile";
@@ -77,20 +87,24 @@ final class S3Errors {
         if (status(e) == 429 || status(e) >= 500) {
             return "try again later";
         }
-        if (status(e) < 400 || status(e) > 403) {
-            return "check AWS_REGION and AWS_ENDPOINT_URL";
+        if (!isRefusal(e)) {
+            return isOfPod ? "check the attributes region and endpoint" : "check AWS_REGION and AWS_ENDPOINT_URL";
         }
         if (!login.problem().isEmpty()) {
             return login.problem();
         }
         if (login.isAnonymous()) {
-            return "no credentials were found. Set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or AWS_PROFILE; sudo"
-                    + " drops them without -E";
+            return isOfPod
+                    ? "the volume has no credentials. Set its attribute identity, or name a Secret with"
+                            + " AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY in its nodePublishSecretRef"
+                    : "no credentials were found. Set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or AWS_PROFILE; sudo"
+                            + " drops them without -E";
         }
         return switch (code(e)) {
             case "RequestTimeTooSkewed" -> "set this node's clock";
             case "ExpiredToken" -> "renew the credentials";
             case "InvalidObjectState" -> "restore the object from its archive first";
+            case String _ when isOfPod -> "check that the credentials allow s3:ListBucket and s3:GetObject";
             case "AccessDenied" ->
                 "check the credentials and their permissions. If the requester pays for this bucket, use a"
                         + " command with --request-payer requester";

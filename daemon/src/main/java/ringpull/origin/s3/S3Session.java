@@ -6,15 +6,15 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Supplier;
 import ringpull.core.blob.Reference;
-import ringpull.origin.bucket.BucketObject;
 import ringpull.origin.bucket.BucketSession;
+import ringpull.origin.bucket.BucketStore;
+import ringpull.origin.bucket.PodCredentials;
+import ringpull.origin.bucket.TokenServers;
 import ringpull.origin.http.HttpEnvironment;
-import software.amazon.awssdk.auth.credentials.AnonymousCredentialsProvider;
-import software.amazon.awssdk.auth.credentials.AwsBasicCredentials;
 import software.amazon.awssdk.auth.credentials.AwsCredentialsProvider;
-import software.amazon.awssdk.auth.credentials.AwsSessionCredentials;
-import software.amazon.awssdk.auth.credentials.StaticCredentialsProvider;
+import software.amazon.awssdk.core.exception.SdkException;
 import software.amazon.awssdk.http.SdkHttpClient;
 import software.amazon.awssdk.profiles.ProfileFile;
 
@@ -27,41 +27,29 @@ public final class S3Session implements BucketSession {
     private final AwsHttp http;
 
     private final Optional<Account> account;
+    private final Optional<AwsPodLogin> pod;
     private volatile AwsLogin login;
 
     /** Other threads may still use these. Guarded by the monitor. */
     private final List<AwsLogin> replaced = new ArrayList<>();
 
-    /** A tenant's settings. Without a key, access is anonymous. */
-    public record Account(
-            String keyId, String secretKey, String token, Optional<String> region, Optional<URI> endpoint) {
-        private AwsCredentialsProvider credentials() {
-            if (keyId.isEmpty() != secretKey.isEmpty()) {
-                throw new IllegalArgumentException("the Secret needs both AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY");
-            }
-            return keyId.isEmpty()
-                    ? AnonymousCredentialsProvider.create()
-                    : StaticCredentialsProvider.create(
-                            token.isEmpty()
-                                    ? AwsBasicCredentials.create(keyId, secretKey)
-                                    : AwsSessionCredentials.create(keyId, secretKey, token));
-        }
-
-        @Override
-        public String toString() {
-            return "Account[…]";
-        }
-    }
+    /** The attributes of a volume. */
+    public record Account(Optional<String> region, Optional<URI> endpoint) {}
 
     /** A session that never looks for this host's keys, profiles or role. */
-    public S3Session(Map<String, String> variables, Account tenant) {
+    public S3Session(
+            Map<String, String> variables, Account tenant, TokenServers servers, Supplier<PodCredentials> credentials) {
         AwsHttpService.install();
         profiles = ProfileFile.aggregator().build();
         payer = Optional.empty();
         httpEnvironment = AwsHttp.environment(variables);
-        account = Optional.of(tenant);
-        login = new AwsLogin(tenant.credentials(), "");
+        account = Optional.of(new Account(
+                tenant.region.or(() -> Optional.of(servers.awsRegion())
+                        .filter(region -> !region.isEmpty() && tenant.endpoint.isEmpty())),
+                tenant.endpoint));
         http = new AwsHttp(httpEnvironment);
+        pod = Optional.of(new AwsPodLogin(servers, credentials, http));
+        login = new AwsLogin(pod.get().provider(), "");
     }
 
     /**
@@ -75,13 +63,28 @@ public final class S3Session implements BucketSession {
         payer = requesterPays ? Optional.of("requester") : Optional.empty();
         httpEnvironment = AwsHttp.environment(variables);
         account = Optional.empty();
+        pod = Optional.empty();
         login = AwsLogin.find(files, profiles);
         http = new AwsHttp(httpEnvironment);
     }
 
     @Override
-    public List<BucketObject> list(Reference.Bucket name) throws IOException, InterruptedException {
-        return S3Objects.list(name, this);
+    public BucketStore open(Reference.Bucket name) throws IOException {
+        try {
+            return new S3Objects(this, name);
+        } catch (SdkException e) {
+            throw S3Errors.failed(name.text(), e, this);
+        }
+    }
+
+    Optional<AwsPodLogin> pod() {
+        return pod;
+    }
+
+    /** Replaces the credentials that are in use now. */
+    BucketStore.Renewal renewal() throws IOException {
+        AwsLogin used = login;
+        return pod.isPresent() ? pod.get().renewal() : () -> renew(used);
     }
 
     ProfileFile profiles() {
@@ -117,8 +120,9 @@ public final class S3Session implements BucketSession {
      * Refreshes the credentials, unless that was done since these were used. A role's credentials are renewed, and the profile is read
      * again, because another program may keep its keys fresh.
      */
-    synchronized void renew(AwsLogin refused) throws IOException {
-        if (account.isEmpty() && login.equals(refused)) {
+    private synchronized void renew(AwsLogin refused) throws IOException {
+        if (login.equals(refused)
+                && (!refused.isAnonymous() || !refused.problem().isEmpty())) {
             login = AwsLogin.find(files, files.read());
             replaced.add(refused);
         }

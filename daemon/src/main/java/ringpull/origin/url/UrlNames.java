@@ -20,19 +20,22 @@ public final class UrlNames {
     private static final Pattern SIGNATURE = Pattern.compile(
             "(?i:x-amz-[^=]*|x-goog-[^=]*|signature)=.*|(?:AWSAccessKeyId|GoogleAccessId|Expires|Policy|Key-Pair-Id)=.*");
 
-    private static final Pattern AZURE = Pattern.compile("(?:sig|s[eiprstv]|sip|spr|srt|sk[estv]|sk[ot]id)=.*");
+    private static final Pattern AZURE =
+            Pattern.compile("(?:sig|s[eiprstv]|sip|spr|srt|sk[estv]|sk[ot]id|sdd|ses|scid|s[au]oid)=.*");
 
     private UrlNames() {}
 
     /**
      * Returns the name of the most recently downloaded version.
      *
-     * @param url {@code http://}, {@code https://}, {@code s3://} or {@code file://}
+     * @param url {@code http://}, {@code https://}, {@code file://}, or the name of an object
      * @throws IllegalArgumentException if the URL is invalid
      */
     public static ImageName latest(String url) {
         Reference name = Reference.parse(url);
-        boolean isPlain = name instanceof Reference.Bucket || name instanceof Reference.Shared;
+        boolean isPlain =
+                (name instanceof Reference.Bucket objects && objects.provider() != Reference.Bucket.Provider.AZURE)
+                        || name instanceof Reference.Shared;
         return new ImageName(source(isPlain ? url : unsigned(HttpUrl.typed(url))), "latest");
     }
 

@@ -6,7 +6,8 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.function.Function;
+import java.util.function.BiFunction;
+import java.util.function.Predicate;
 import ringpull.core.blob.ByteRange;
 import ringpull.core.blob.ContentKind;
 import ringpull.core.blob.Digest;
@@ -19,6 +20,7 @@ import ringpull.origin.OriginStream;
 import ringpull.origin.http.HttpEnvironment;
 import ringpull.origin.http.HttpPool;
 import ringpull.origin.http.HttpUrl;
+import ringpull.origin.http.Reach;
 
 /**
  * The origin for URLs that a user on this host has supplied. Members refer to such a file by a hash of its URL, so a
@@ -33,7 +35,7 @@ public final class UrlOrigin implements Origin {
     /** Only the most recent URLs are kept. A repeated request registers its URL again. */
     private static final int FILES_MAX = 10_000;
 
-    private final Function<String, HttpPool> pools;
+    private final BiFunction<String, Reach, HttpPool> pools;
     private final HttpEnvironment httpEnvironment;
     private final boolean keepsPrivate;
     private final Map<Source, RemoteFile.Opener> files = Caches.map(FILES_MAX);
@@ -42,15 +44,15 @@ public final class UrlOrigin implements Origin {
     private final Map<Source, RemoteFile.Opener> registered = new ConcurrentHashMap<>();
 
     /** An origin whose files are all public. */
-    public UrlOrigin(Function<String, HttpPool> pools, HttpEnvironment httpEnvironment) {
+    public UrlOrigin(BiFunction<String, Reach, HttpPool> pools, HttpEnvironment httpEnvironment) {
         this(pools, httpEnvironment, false);
     }
 
     /**
-     * @param pools returns the connection pool for a host and port; the caller closes the pools
+     * @param pools returns the connection pool for a host and port, with this reach unless the host is configured; the caller closes the pools
      * @param keepsPrivate whether a file is private if its URL may have a credential: a user or a query
      */
-    public UrlOrigin(Function<String, HttpPool> pools, HttpEnvironment httpEnvironment, boolean keepsPrivate) {
+    public UrlOrigin(BiFunction<String, Reach, HttpPool> pools, HttpEnvironment httpEnvironment, boolean keepsPrivate) {
         this.keepsPrivate = keepsPrivate;
         this.pools = pools;
         this.httpEnvironment = httpEnvironment;
@@ -59,20 +61,31 @@ public final class UrlOrigin implements Origin {
     /**
      * Returns the file at a URL, without a request. The caller closes it.
      *
+     * @param reach applies if the host is not configured
      * @param renewal present if the URL can be signed again
      * @throws IllegalArgumentException if the URL is invalid
      */
-    public WebFile file(String text, Optional<WebFile.Renewal> renewal) {
+    public WebFile file(FileLink link, Reach reach, Optional<WebFile.Renewal> renewal) {
+        String text = link.url();
+        boolean isPrivate = isPrivate(link);
         HttpUrl url = HttpUrl.typed(text);
         // Two commands can have the same URL, and each renews it for its own pull only.
-        String key = renewal.isPresent() ? text + "#" + UUID.randomUUID() : text;
+        String key = renewal.isPresent() || link.isPrivate() ? text + "#" + UUID.randomUUID() : text;
+        // Credentials that appear later must not fill a public file.
+        Predicate<FileLink> mayReplace = next -> isPrivate || !isPrivate(next);
         return new WebFile(
                 key,
-                keepsPrivate && !(url.userInfo().isEmpty() && url.query().isEmpty()),
-                new UrlRequests(url, pools.apply(url.hostAndPort()), httpEnvironment, renewal),
+                isPrivate,
+                new UrlRequests(link, pools.apply(url.hostAndPort(), reach), httpEnvironment, renewal, mayReplace),
                 renewal.isPresent() ? Instant.MAX : UrlExpiry.of(url),
                 httpEnvironment.clock(),
                 files::put);
+    }
+
+    private boolean isPrivate(FileLink link) {
+        HttpUrl url = HttpUrl.typed(link.url());
+        return link.isPrivate()
+                || (keepsPrivate && !(url.userInfo().isEmpty() && url.query().isEmpty()));
     }
 
     /** Returns the name under which this node reads a file of a server that is no web server, until {@link #unregister}. */

@@ -8,6 +8,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.Predicate;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import ringpull.origin.OriginException;
@@ -34,6 +35,7 @@ final class UrlRequests {
     private final Failover<HttpEndpoint> site;
     private final HttpEnvironment httpEnvironment;
     private final Optional<WebFile.Renewal> renewal;
+    private final Predicate<FileLink> mayReplace;
     private final ReentrantLock renewing = new ReentrantLock();
 
     private volatile Signed current;
@@ -42,18 +44,31 @@ final class UrlRequests {
     private volatile boolean isWorthWaiting;
 
     /** @param mayExpire false for a new signature until it has worked: if that is refused, another would be refused too */
-    private record Signed(HttpUrl url, AtomicBoolean mayExpire) {}
+    private record Signed(HttpUrl url, Map<String, String> headers, AtomicBoolean mayExpire) {}
 
     interface Call<T> {
         T run() throws OriginException, InterruptedException;
     }
 
-    UrlRequests(HttpUrl url, HttpPool pool, HttpEnvironment httpEnvironment, Optional<WebFile.Renewal> renewal) {
+    UrlRequests(
+            FileLink link,
+            HttpPool pool,
+            HttpEnvironment httpEnvironment,
+            Optional<WebFile.Renewal> renewal,
+            Predicate<FileLink> mayReplace) {
+        HttpUrl url = HttpUrl.typed(link.url());
+        this.mayReplace = mayReplace;
         this.endpoint = new HttpEndpoint(url.at("/"), pool, true);
         this.site = new Failover<>(List.of(endpoint), httpEnvironment);
         this.httpEnvironment = httpEnvironment;
         this.renewal = renewal;
-        this.current = new Signed(url, new AtomicBoolean(true));
+        boolean isOfBucket = renewal.isPresent() || link.isPrivate();
+        this.current = new Signed(url, isOfBucket ? link.headers() : Map.of(), new AtomicBoolean(true));
+    }
+
+    /** Whether the URL has a query or a token, which are meant for this file alone. */
+    boolean isSigned() {
+        return !url().query().isEmpty() || current.headers.containsKey("Authorization");
     }
 
     HttpUrl url() {
@@ -79,7 +94,7 @@ final class UrlRequests {
             throws OriginException, InterruptedException {
         while (true) {
             Signed used = current;
-            EndpointAnswer reached = send(used.url, "", method, headers, purpose);
+            EndpointAnswer reached = send(used, "", method, headers, purpose);
             int status = reached.answer().status();
             if (status < 400 || status == 416) {
                 used.mayExpire.set(true);
@@ -98,12 +113,15 @@ final class UrlRequests {
 
     /** Requests the file whose name has this suffix in addition. */
     EndpointAnswer sibling(String suffix) throws OriginException, InterruptedException {
-        return send(url(), suffix, "GET", Map.of(), Purpose.ANSWER);
+        return send(current, suffix, "GET", Map.of(), Purpose.ANSWER);
     }
 
-    private EndpointAnswer send(HttpUrl url, String suffix, String method, Map<String, String> headers, Purpose purpose)
+    private EndpointAnswer send(
+            Signed signed, String suffix, String method, Map<String, String> headers, Purpose purpose)
             throws OriginException, InterruptedException {
         Map<String, String> all = new LinkedHashMap<>(headers);
+        all.putAll(signed.headers);
+        HttpUrl url = signed.url;
         url.basic().ifPresent(login -> all.put("Authorization", login));
         EndpointAnswer reached = endpoint.send(method, url.path().substring(1) + suffix + url.query(), all, purpose);
         // Messages omit the query, because it may contain a signature.
@@ -136,10 +154,7 @@ final class UrlRequests {
         renewing.lockInterruptibly();
         try {
             if (current.equals(refused) && renewal.isPresent() && refused.mayExpire.getAndSet(false)) {
-                renewal.get()
-                        .next()
-                        .flatMap(this::sameFile)
-                        .ifPresent(url -> current = new Signed(url, new AtomicBoolean()));
+                renewal.get().next().flatMap(this::sameFile).ifPresent(next -> current = next);
             }
             return !current.equals(refused);
         } finally {
@@ -147,10 +162,12 @@ final class UrlRequests {
         }
     }
 
-    private Optional<HttpUrl> sameFile(String text) {
+    private Optional<Signed> sameFile(FileLink link) {
         try {
-            return Optional.of(HttpUrl.typed(text))
-                    .filter(url -> url.site().equals(url().site()) && url.path().equals(url().path()));
+            return Optional.of(HttpUrl.typed(link.url()))
+                    .filter(url ->
+                            url.site().equals(url().site()) && url.path().equals(url().path()) && mayReplace.test(link))
+                    .map(url -> new Signed(url, link.headers(), new AtomicBoolean()));
         } catch (IllegalArgumentException e) {
             return Optional.empty();
         }

@@ -46,7 +46,7 @@ public final class WebFile implements RemoteFile {
     /** Signs the URL again. */
     public interface Renewal {
         /** Blocks. Empty if there is no new URL. */
-        Optional<String> next() throws InterruptedException;
+        Optional<FileLink> next() throws InterruptedException;
     }
 
     /** @param answer to the request for the first byte; only its headers can be read */
@@ -169,7 +169,7 @@ public final class WebFile implements RemoteFile {
     public Optional<Digest> digest() throws OriginException, InterruptedException {
         Probe first = probe();
         Optional<Digest> stated = StatedDigest.inHeaders(first.answer);
-        if (stated.isPresent() || !requests.url().query().isEmpty()) { // a signature is valid for only one request
+        if (stated.isPresent() || requests.isSigned()) {
             return stated;
         }
         if (first.answer.header("x-amz-request-id").isPresent()

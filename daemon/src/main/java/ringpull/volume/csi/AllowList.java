@@ -2,6 +2,7 @@ package ringpull.volume.csi;
 
 import io.grpc.Status;
 import io.grpc.StatusException;
+import java.net.URI;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -57,13 +58,31 @@ public final class AllowList {
             }
             String[] parts = text.split("=", 2);
             entries.add(new Entry(parts[0], parts[1]));
+            String name = parts[1].replace("*", "");
+            if (Reference.parse(name) instanceof Reference.Bucket objects
+                    && objects.provider() == Reference.Bucket.Provider.AZURE) {
+                // Sources are compared as URLs. This fails for a name that lacks its account.
+                entries.add(
+                        new Entry(parts[0], objects.withKey(objects.key()).text() + parts[1].substring(name.length())));
+            }
         }
         return new AllowList(entries);
     }
 
+    boolean allows(String namespace, String text) {
+        return entries.stream().anyMatch(entry -> entry.allows(namespace, text));
+    }
+
+    /** Whether the operator has named this very server, and not all servers. */
+    boolean namesServer(String namespace, URI endpoint) {
+        return entries.stream()
+                .anyMatch(entry -> entry.allows(namespace, endpoint.toString())
+                        && entry.pattern.contains("://" + endpoint.getRawAuthority()));
+    }
+
     /** @param text a source or an S3 endpoint */
     public void check(String namespace, String text) throws StatusException {
-        if (entries.stream().noneMatch(entry -> entry.allows(namespace, text))) {
+        if (!allows(namespace, text)) {
             throw Status.PERMISSION_DENIED
                     .withDescription("Pods in the namespace " + namespace + " may not name " + text
                             + " in a volume: an operator must add it to csi.allow in Ringpull's Helm values")

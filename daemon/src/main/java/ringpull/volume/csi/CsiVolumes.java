@@ -7,6 +7,7 @@ import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
@@ -19,6 +20,10 @@ import ringpull.core.blob.Digest;
 import ringpull.core.blob.Reason;
 import ringpull.core.blob.Reference;
 import ringpull.host.os.Mounts;
+import ringpull.origin.bucket.BucketFiles;
+import ringpull.origin.bucket.PodCredentials;
+import ringpull.origin.bucket.TokenServers;
+import ringpull.origin.cloud.BucketProviders;
 import ringpull.origin.s3.S3Session;
 import ringpull.v1.ImagePullEvent;
 import ringpull.v1.ResolveRequest;
@@ -52,10 +57,17 @@ public final class CsiVolumes {
     private final Path state;
     private final AllowList allowList;
     private final NamespaceLimits limits;
+    private final TokenServers servers;
     private final Map<String, String> environment;
 
     /** Receives the progress of a download, and may delay the steps of a mount. */
     interface Steps extends Consumer<ImagePullEvent> {
+        /** The newest that kubelet has sent. */
+        PodCredentials credentials();
+
+        /** Reports the size of all files, if a listing has told it. */
+        void listed(long totalBytes);
+
         void beforeDownload() throws InterruptedException;
 
         void beforeMount() throws InterruptedException;
@@ -63,7 +75,13 @@ public final class CsiVolumes {
 
     /** @param environment only its proxies and CAs are used */
     public CsiVolumes(
-            Path socket, Path state, AllowList allowList, NamespaceLimits limits, Map<String, String> environment) {
+            Path socket,
+            Path state,
+            AllowList allowList,
+            NamespaceLimits limits,
+            TokenServers servers,
+            Map<String, String> environment) {
+        this.servers = servers;
         this.limits = limits;
         this.socket = socket;
         this.state = state;
@@ -78,38 +96,79 @@ public final class CsiVolumes {
 
     /** Fails if the Pod may not name this source. Asks no server. */
     void check(Volume volume) throws StatusException {
+        var _ = allowedName(volume);
+    }
+
+    /** The name to download. */
+    private String allowedName(Volume volume) throws StatusException {
         String name = volume.source();
         Reference source = Reference.parse(name);
-        if (!(source instanceof Reference.Bucket)
+        if (!(source instanceof Reference.Bucket bucket && bucket.provider() == Reference.Bucket.Provider.S3)
                 && (volume.endpoint().isPresent() || volume.region().isPresent())) {
-            throw Status.INVALID_ARGUMENT
-                    .withDescription("endpoint and region need a source with s3://")
-                    .asException();
+            throw Volume.invalid("endpoint and region need a source with s3://");
+        }
+        if (source instanceof Reference.Bucket objects) {
+            return allowedObjects(
+                    volume, objects.withAccount(volume.credentials().secrets()));
+        }
+        if (volume.version().isPresent() || !volume.credentials().identity().isEmpty()) {
+            throw Volume.invalid(
+                    "identity and version need a bucket as the source. For a model or an image, write NAME@VERSION");
         }
         if (source instanceof Reference.Model || (source instanceof Reference.Image image && image.isInRegistry())) {
-            return; // the origin decides, with the Pod's own secret
+            return name; // the origin decides, with the Pod's own secret
         }
         if (!canBeAllowed(source, name)) {
-            throw Status.INVALID_ARGUMENT
-                    .withDescription(
-                            "the source must be hf://org/model, registry/repository:tag, s3://bucket/folder/, a URL,"
-                                    + " ring://NAME or a whole digest")
-                    .asException();
+            throw Volume.invalid(
+                    "the source must be hf://org/model, registry/repository:tag, a bucket's folder, a URL, ring://NAME"
+                            + " or a whole digest");
         }
+        allowList.check(volume.namespace(), name);
+        return name;
+    }
+
+    /** If only the folder is allowed, a name without a final slash cannot mean an object. */
+    private String allowedObjects(Volume volume, Reference.Bucket objects) throws StatusException {
+        String folder;
+        try {
+            folder = objects.asFolder().text();
+        } catch (IllegalArgumentException e) {
+            throw Volume.invalid(String.valueOf(e.getMessage()));
+        }
+        String name =
+                allowList.allows(volume.namespace(), objects.text()) || !allowList.allows(volume.namespace(), folder)
+                        ? objects.text()
+                        : folder;
         allowList.check(volume.namespace(), name);
         if (volume.endpoint().isPresent()) {
             allowList.check(volume.namespace(), volume.endpoint().get().toString());
+        }
+        return name;
+    }
+
+    /** Checks what the name has turned out to be, before a file is downloaded. */
+    private void checkListed(Volume volume, MountSource source) throws StatusException, IOException {
+        Optional<BucketFiles> folder = source.listing().objects().filter(BucketFiles::isFolder);
+        if (folder.isPresent() && !new Reference.Bucket(source.name()).isFolder()) {
+            allowList.check(volume.namespace(), folder.get().name());
+        }
+        if (volume.version().isPresent()) {
+            String wanted = volume.version().get();
+            BucketFiles files =
+                    folder.orElseThrow(() -> Volume.invalid("version needs a folder. For one file, use sha256"));
+            if (!files.version().startsWith(wanted) && !files.wholeVersion().startsWith(wanted)) {
+                throw new IOException("the folder has the version " + files.version() + " instead of " + wanted
+                        + ": change the attribute version, or name a folder that has the wanted files");
+            }
         }
     }
 
     /** The allow list compares text, so a source has only one spelling, and is never abbreviated. */
     private static boolean canBeAllowed(Reference source, String typed) {
         return switch (source) {
-            case Reference.Bucket _, Reference.Url _, Reference.Published _ ->
-                source.text().equals(typed) && typed.matches("\\w+://.+");
+            case Reference.Url _, Reference.Published _ -> source.text().equals(typed) && typed.matches("\\w+://.+");
             case Reference.Blob _ -> Digest.tryParse(typed).isPresent();
-            case Reference.Image _, Reference.Model _, Reference.Added _, Reference.Shared _, Reference.Other _ ->
-                false;
+            default -> false;
         };
     }
 
@@ -142,19 +201,23 @@ public final class CsiVolumes {
     }
 
     private String download(Volume volume, Optional<String> earlier, Mounter.Readers readers, Steps steps)
-            throws IOException, InterruptedException {
+            throws IOException, StatusException, InterruptedException {
+        String allowed = allowedName(volume);
+        S3Session.Account attributes = new S3Session.Account(volume.region(), volume.endpoint());
         try (ControlClient daemon = ControlClient.open(socket);
                 Mounter mounter = new Mounter(daemon, socket, state, SCOPE);
-                BucketLister buckets = new BucketLister(provider -> switch (provider) {
-                    case S3 -> new S3Session(environment, account(volume));
-                });
+                BucketLister buckets = new BucketLister(
+                        Map.of(),
+                        provider ->
+                                BucketProviders.ofPod(provider, environment, attributes, servers, steps::credentials));
                 VolumeSize size = new VolumeSize(limits, volume.namespace())) {
             ResolveRequest options = ResolveRequest.newBuilder()
                     .setTenantDockerConfig(volume.secret(".dockerconfigjson").orElse(""))
                     .setTenantNamespace(volume.namespace())
+                    .setTenantServerAllowed(volume.endpoint().stream()
+                            .allMatch(server -> allowList.namesServer(volume.namespace(), server)))
                     .build();
-            String name = earlier.map(version -> ExactName.of(volume.source(), version))
-                    .orElse(volume.source());
+            String name = earlier.map(version -> ExactName.of(allowed, version)).orElse(allowed);
             PullRequests requests = new PullRequests(
                     options, volume.filter(), () -> token(volume).orElse(""));
             MountSource source = MountSource.of(
@@ -164,22 +227,31 @@ public final class CsiVolumes {
                             buckets,
                             new ShareLister(socket, Optional.empty(), _ -> {}))
                     .withPath(volume.path());
+            checkListed(volume, source);
             size.expect(source.targets());
+            steps.listed(source.targets().stream()
+                    .mapToLong(file -> file.listedBytes().orElse(0L))
+                    .sum());
             AtomicReference<String> mounted = new AtomicReference<>("");
-            var _ = mounter.mount(source, volume.layout(), volume.point(), readers, steps.andThen(size), () -> {
-                String version = mounter.version(volume.point());
-                if (!earlier.orElse(version).equals(version)) {
-                    throw new IOException(
-                            "it has changed since this Pod started, and the node has lost the Pod's version "
-                                    + earlier.orElseThrow()
-                                    + ": delete the Pod, so that a new one gets the current files");
-                }
-                steps.beforeMount();
-                VolumeRecord record = new VolumeRecord(volume.namespace(), version, size.blobs());
-                record.write(volume.recordFile());
-                limits.keep(volume.recordFile(), record);
-                mounted.set(version);
-            });
+            var _ = mounter.mount(
+                    source, volume.layout(), volume.point(), readers, steps.andThen(size), (version, ofContent) -> {
+                        if (!List.of(version, ofContent).contains(earlier.orElse(version))) {
+                            throw new IOException(
+                                    ofContent.isEmpty()
+                                            ? "the daemon runs an earlier release than the driver: update and restart"
+                                                    + " it"
+                                            : "it has changed since this Pod started, and the node has lost the Pod's"
+                                                    + " version "
+                                                    + earlier.orElseThrow()
+                                                    + ": delete the Pod, so that a new one gets the current files");
+                        }
+                        steps.beforeMount();
+                        VolumeRecord record = new VolumeRecord(
+                                volume.namespace(), ofContent.isEmpty() ? version : ofContent, size.blobs());
+                        record.write(volume.recordFile());
+                        limits.keep(volume.recordFile(), record);
+                        mounted.set(version);
+                    });
             return Objects.requireNonNull(mounted.get());
         }
     }
@@ -188,22 +260,19 @@ public final class CsiVolumes {
         return volume.secret("HF_TOKEN").or(() -> volume.secret("token"));
     }
 
-    private static S3Session.Account account(Volume volume) {
-        return new S3Session.Account(
-                volume.secret("AWS_ACCESS_KEY_ID").orElse(""),
-                volume.secret("AWS_SECRET_ACCESS_KEY").orElse(""),
-                volume.secret("AWS_SESSION_TOKEN").orElse(""),
-                volume.region(),
-                volume.endpoint());
-    }
-
     private StatusException failure(Volume volume, IOException e) {
         String message = Mounter.describe(e);
         CommandFailed failure =
                 e instanceof CommandFailed failed ? failed : new CommandFailed(ExitCode.FAILED, message);
         int exitCode = failure.exitCode();
         // These failures name what was refused or is missing.
-        String cause = failure.is(Reason.DENIED) || exitCode == ExitCode.NOT_FOUND ? message : volume + ": " + message;
+        String cause =
+                failure.is(Reason.DENIED) || exitCode == ExitCode.NOT_FOUND || message.startsWith(volume.source())
+                        ? message
+                        : volume + ": " + message;
+        if (!volume.credentials().identity().isEmpty()) {
+            cause = "with " + volume.credentials() + ": " + cause;
+        }
         if (exitCode == ExitCode.NO_DAEMON) {
             return Status.UNAVAILABLE
                     .withDescription(volume + ": the Ringpull daemon on this node is not running")

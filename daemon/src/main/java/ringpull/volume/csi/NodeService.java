@@ -153,6 +153,7 @@ final class NodeService extends NodeGrpc.NodeImplBase implements AutoCloseable {
                     .noneMatch(other -> other.volume().id().equals(volume.id()));
             limit = isOnRecord ? CALL_ON_RECORD : isFirst ? FIRST_CALL : CALL_MAX;
             publication = known == null || isNew ? start(volume, isOnRecord) : known;
+            publication.renew(volume);
         }
         Files.createDirectories(volume.target());
         Duration allowed = beforeDeadline(limit);

@@ -14,6 +14,7 @@ import org.slf4j.LoggerFactory;
 import ringpull.core.limits.Tasks;
 import ringpull.core.text.Quantities;
 import ringpull.core.text.SafeText;
+import ringpull.origin.bucket.PodCredentials;
 import ringpull.v1.ImagePullEvent;
 
 /**
@@ -26,7 +27,9 @@ final class Publication implements CsiVolumes.Steps {
     private static final Duration POLL = Duration.ofMillis(250);
     private static final Status CANCELLED = Status.FAILED_PRECONDITION.withDescription("the download was cancelled");
 
-    private final Volume volume;
+    /** Of the latest call, which has the newest credentials. */
+    private volatile Volume volume;
+
     private final Optional<Publication> leader;
     private final Thread thread;
     private final CountDownLatch downloaded = new CountDownLatch(1);
@@ -37,6 +40,7 @@ final class Publication implements CsiVolumes.Steps {
     private final Map<String, ImagePullEvent.Blob> blobs = new HashMap<>();
 
     private String phase = "asking the origin";
+    private long listedBytes;
     private int openCalls;
     private long lastCallNanos = beganNanos;
     private boolean isCancelled;
@@ -62,6 +66,20 @@ final class Publication implements CsiVolumes.Steps {
 
     Volume volume() {
         return volume;
+    }
+
+    void renew(Volume latest) {
+        volume = latest;
+    }
+
+    @Override
+    public PodCredentials credentials() {
+        return volume.credentials();
+    }
+
+    @Override
+    public synchronized void listed(long totalBytes) {
+        listedBytes = totalBytes;
     }
 
     boolean isDownloading() {
@@ -124,7 +142,7 @@ final class Publication implements CsiVolumes.Steps {
             phase = event.getQueued().getReader().isEmpty()
                     ? "waiting for other downloads on this node"
                     : "waiting for " + event.getQueued().getReader() + ", which downloads it first";
-        } else if (event.hasResult()) {
+        } else if (event.hasResult() && listedBytes == 0) {
             phase = "linking and unpacking the files";
         }
     }
@@ -215,6 +233,7 @@ final class Publication implements CsiVolumes.Steps {
             totalBytes += blob.getSizeBytes();
             hereBytes += isHere ? blob.getSizeBytes() : blob.getReceivedBytes();
         }
+        totalBytes = Math.max(totalBytes, listedBytes);
         String figures =
                 totalBytes == 0 ? "" : ", " + Quantities.bytes(hereBytes) + " of " + Quantities.bytes(totalBytes);
         return phase + figures + " after " + Quantities.age(age())

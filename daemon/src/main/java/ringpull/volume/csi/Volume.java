@@ -12,8 +12,10 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import ringpull.core.blob.Reference;
 import ringpull.core.files.PathFilter;
 import ringpull.core.text.SafeText;
+import ringpull.origin.bucket.PodCredentials;
 import ringpull.v1.kubelet.NodePublishVolumeRequest;
 import ringpull.volume.mount.MountLayout;
 import ringpull.volume.mount.Mounter;
@@ -28,6 +30,7 @@ import ringpull.volume.mount.Mounter;
  * @param namespace the Pod's
  * @param readOnly whether kubelet tells the container runtime to keep the mount read-only
  * @param sha256 may be empty
+ * @param version that a bucket's folder must have, or its first digits
  * @param path a folder of an image; may be empty
  */
 public record Volume(
@@ -45,9 +48,10 @@ public record Volume(
         MountLayout layout,
         Optional<URI> endpoint,
         Optional<String> region,
-        Map<String, String> secrets) {
-    private static final List<String> ATTRIBUTES =
-            List.of("source", "include", "exclude", "sha256", "path", "layout", "endpoint", "region");
+        Optional<String> version,
+        PodCredentials credentials) {
+    private static final List<String> ATTRIBUTES = List.of(
+            "source", "include", "exclude", "sha256", "path", "layout", "endpoint", "region", "identity", "version");
     private static final String OF_KUBELET = "csi.storage.k8s.io/";
     private static final Pattern TARGET =
             Pattern.compile("([^\\x00]{0,255})/pods/[\\w-]+/volumes/kubernetes\\.io~csi/[\\w.~-]+/mount");
@@ -97,15 +101,40 @@ public record Volume(
                     matching(attributes, "endpoint", "https?://[\\w.:\\[\\]-]{1,260}/?", "https://host:port")
                             .map(URI::create),
                     matching(attributes, "region", "[a-z0-9-]{1,32}", "eu-west-1"),
-                    Map.copyOf(request.getSecretsMap()));
+                    matching(
+                            attributes,
+                            "version",
+                            "[0-9a-f]{" + Reference.Versioned.DIGITS_MIN + ",64}",
+                            "that ringpull ls shows"),
+                    credentials(request));
         } catch (IllegalArgumentException e) {
             throw invalid(String.valueOf(e.getMessage()));
         }
     }
 
+    private static PodCredentials credentials(NodePublishVolumeRequest request) {
+        String identity = matching(
+                        request.getVolumeContextMap(),
+                        "identity",
+                        "\\p{Graph}{0,640}",
+                        "of a role's ARN, an address or a client ID, or be pod")
+                .orElse("");
+        // From Kubernetes 1.35 on, the tokens can be among the secrets.
+        String key = OF_KUBELET + "serviceAccount.tokens";
+        return new PodCredentials(
+                ofPod(request, "namespace") + "/" + ofKubelet(request, "serviceAccount.name"),
+                identity,
+                identity.isEmpty() ? "" : request.getSecretsOrDefault(key, request.getVolumeContextOrDefault(key, "")),
+                Map.copyOf(request.getSecretsMap()));
+    }
+
     /** The Pod's {@code name} or {@code namespace}. */
     static String ofPod(NodePublishVolumeRequest request, String key) {
-        String value = SafeText.line(request.getVolumeContextOrDefault(OF_KUBELET + "pod." + key, ""));
+        return ofKubelet(request, "pod." + key);
+    }
+
+    private static String ofKubelet(NodePublishVolumeRequest request, String key) {
+        String value = SafeText.line(request.getVolumeContextOrDefault(OF_KUBELET + key, ""));
         return value.substring(0, Math.min(value.length(), NAME_CHARS_MAX));
     }
 
@@ -168,13 +197,13 @@ public record Volume(
                 .toList();
     }
 
-    private static StatusException invalid(String why) {
+    static StatusException invalid(String why) {
         return Status.INVALID_ARGUMENT.withDescription(why).asException();
     }
 
     /** A value of the Secret, without the newline that {@code echo} adds. */
     public Optional<String> secret(String key) {
-        return Optional.ofNullable(secrets.get(key)).map(String::strip).filter(value -> !value.isEmpty());
+        return Optional.of(credentials.secret(key)).filter(value -> !value.isEmpty());
     }
 
     /** Is equal for the volumes of one namespace that need the same files. */

@@ -25,13 +25,16 @@ import ringpull.core.manifest.ContentPart;
 import ringpull.core.manifest.ManifestJson;
 import ringpull.host.os.Descriptor;
 import ringpull.v1.ImagePullEvent;
+import ringpull.v1.MountPinReply;
 import ringpull.v1.MountPinRequest;
+import ringpull.v1.PinRequest;
 import ringpull.v1.SpaceRequest;
 import ringpull.volume.folder.ArtifactLayers.Entry;
 import ringpull.volume.folder.ArtifactLinks;
 import ringpull.volume.folder.ArtifactSource;
 import ringpull.volume.pull.DaemonLayers;
 import ringpull.volume.pull.FilesAhead;
+import ringpull.volume.pull.PassedFolder;
 import ringpull.volume.pull.PullReport;
 import ringpull.volume.pull.PullTarget;
 import ringpull.volume.pull.ShareLister;
@@ -55,8 +58,8 @@ final class MountBlobs implements ArtifactSource, ArtifactLinks.Originals, AutoC
 
     private record Pending(PullTarget target, PullReport report) {}
 
-    /** @param version empty for a folder of S3 */
-    record Downloaded(List<Entry> entries, String version, String note) {}
+    /** See {@link Mounter.Downloads} for the versions. */
+    record Downloaded(List<Entry> entries, String version, String contentVersion, String note) {}
 
     MountBlobs(
             ControlClient daemon,
@@ -78,6 +81,7 @@ final class MountBlobs implements ArtifactSource, ArtifactLinks.Originals, AutoC
     Downloaded download() throws IOException, InterruptedException {
         List<PullReport> reports = new ArrayList<>();
         List<Entry> entries = new ArrayList<>();
+        Map<String, String> digests = new HashMap<>();
         ShareLister.check(daemon, source.targets());
         // A check of a folder's total size would count the files that another mount has pinned twice.
         try (FilesAhead ahead = FilesAhead.of(daemon, source.targets(), true, source.options())) {
@@ -86,16 +90,23 @@ final class MountBlobs implements ArtifactSource, ArtifactLinks.Originals, AutoC
                 List<Entry> listed = List.of();
                 ahead.advance();
                 if (!ahead.await(events.andThen(report::add))) {
-                    resolve(target, report);
-                    listed = mountable(target, report);
-                    fetchPending();
+                    try {
+                        resolve(target, report);
+                        listed = mountable(target, report);
+                        fetchPending();
+                    } catch (CommandFailed e) {
+                        throw source.listing().objects().isEmpty()
+                                ? e
+                                : e.with(" (" + target.name() + ")" + target.advice(e, false));
+                    }
                 }
                 // The digest of a URL's file is known only now.
                 entries.addAll(report.isSingleFile() ? mountable(target, report) : listed);
                 reports.add(report);
+                digests.put(target.name(), report.root());
             }
         }
-        source.listing().check().run();
+
         PullReport first = reports.getFirst();
         if (source.sha256()
                 .filter(digest -> !digest.toString().equals(first.root()))
@@ -105,16 +116,23 @@ final class MountBlobs implements ArtifactSource, ArtifactLinks.Originals, AutoC
                     "the file has the digest " + first.root() + " instead of "
                             + source.sha256().get());
         }
-        // The resolved name of NAME:TAG@DIGEST has no tag.
-        pin.setName(
-                        first.image().isEmpty() || Reference.parse(source.name()) instanceof Reference.Image
-                                ? source.name()
-                                : first.image())
-                .setVersion(reports.size() == 1 ? first.root() : "");
+        String root = reports.size() == 1 ? first.root() : "";
+        if (source.listing().objects().isPresent()) {
+            PinRequest recorded = new PassedFolder(source.listing()).record(daemon, digests);
+            pin.setName(recorded.getName()).setVersion(recorded.getVersion());
+        } else {
+            source.listing().check().run();
+            // The resolved name of NAME:TAG@DIGEST has no tag.
+            pin.setName(
+                            first.image().isEmpty() || Reference.parse(source.name()) instanceof Reference.Image
+                                    ? source.name()
+                                    : first.image())
+                    .setVersion(root);
+        }
         // No timeout: the daemon syncs the blobs in this call.
-        fileNames =
-                daemon.mounts(stub -> stub.withDeadline(null).pin(pin.build())).getFilesMap();
-        return new Downloaded(entries, pin.getVersion(), first.note());
+        MountPinReply reply = daemon.mounts(stub -> stub.withDeadline(null).pin(pin.build()));
+        fileNames = reply.getFilesMap();
+        return new Downloaded(entries, pin.getVersion(), root.isEmpty() ? reply.getBlobsVersion() : root, first.note());
     }
 
     private void resolve(PullTarget target, PullReport report) throws CommandFailed {

@@ -16,7 +16,7 @@ import ringpull.volume.pull.ShareLister;
  * What a mount shows.
  *
  * @param name as the user wrote it
- * @param targets one, or the files of an S3 folder or a shared one
+ * @param targets one, or the files of a bucket's folder or a shared one
  * @param options the fields that all of its pulls share
  * @param sha256 the digest that a single file must have
  */
@@ -34,7 +34,7 @@ public record MountSource(
         if (!first.isModel() && first.listed().isEmpty() && !requests.filter().selectsAll()) {
             throw new CommandFailed(
                     ExitCode.WRONG_USAGE,
-                    "include and exclude need a model, hf://org/model, or an S3 folder. For an image, use path");
+                    "include and exclude need a model, hf://org/model, or a bucket's folder. For an image, use path");
         }
         Optional<Digest> digest = PullRequests.sha256(sha256);
         if (!sha256.isEmpty() && (digest.isEmpty() || !first.isFile() || targets.size() > 1)) {

@@ -45,12 +45,21 @@ public final class Mounter implements AutoCloseable {
      */
     public record Readers(Optional<UserPrincipal> user, boolean ifPrivate, boolean asOverlay) {}
 
-    /** @param version empty for a folder of S3 */
+    /** @param version empty for a shared folder */
     public record Mounted(String version, long files, long sizeBytes, Optional<UserPrincipal> reader, String note) {}
 
     /** Runs when a folder is complete, and may delay or prevent its mount. */
     public interface Ready {
         void run() throws IOException, InterruptedException;
+    }
+
+    /** Like {@link Ready}, after a download. */
+    public interface Downloads {
+        /**
+         * @param version as {@code ringpull ls} shows it
+         * @param contentVersion the same, except for a folder, where it depends on the bytes alone. Empty if the daemon is too old
+         */
+        void complete(String version, String contentVersion) throws IOException, InterruptedException;
     }
 
     /** @param scope see {@link MountFolders#open} */
@@ -103,7 +112,7 @@ public final class Mounter implements AutoCloseable {
     public Mounted mount(
             MountSource source, MountLayout layout, Path point, Readers readers, Consumer<ImagePullEvent> events)
             throws IOException, InterruptedException {
-        return mount(source, layout, point, readers, events, () -> {});
+        return mount(source, layout, point, readers, events, (_, _) -> {});
     }
 
     public Mounted mount(
@@ -112,7 +121,7 @@ public final class Mounter implements AutoCloseable {
             Path point,
             Readers readers,
             Consumer<ImagePullEvent> events,
-            Ready ready)
+            Downloads ready)
             throws IOException, InterruptedException {
         boolean createsPoint = !Files.exists(point, LinkOption.NOFOLLOW_LINKS);
         try (MountFolder folder = folders.create(point, createsPoint);
@@ -127,7 +136,7 @@ public final class Mounter implements AutoCloseable {
                 links.add(source.listing().others());
                 Optional<UserPrincipal> reader =
                         readers.user.filter(_ -> !readers.ifPrivate || blobs.hasPrivate() || source.hasSignedUrls());
-                ready.run();
+                ready.complete(downloaded.version(), downloaded.contentVersion());
                 if (createsPoint) {
                     Folders.createOpen(point);
                 }
@@ -153,12 +162,6 @@ public final class Mounter implements AutoCloseable {
     /** See {@link MountFolders#preserve}. */
     public void preserve() throws IOException {
         folders.preserve();
-    }
-
-    /** The version that is pinned for a mount point, as {@code ringpull ls} shows it. */
-    public String version(Path point) throws CommandFailed {
-        return daemon.mounts(stub -> stub.list(MountListRequest.getDefaultInstance()))
-                .getVersionsOrDefault(point.toString(), "");
     }
 
     /** The kernel's error for a full disk names no disk, and the paths of descriptors mean nothing to a user. */

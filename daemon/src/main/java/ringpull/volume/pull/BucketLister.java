@@ -4,15 +4,18 @@ import java.io.FileNotFoundException;
 import java.io.IOException;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.Optional;
 import ringpull.api.client.CommandFailed;
 import ringpull.api.client.ExitCode;
 import ringpull.core.blob.Reference;
 import ringpull.core.files.PathFilter;
 import ringpull.origin.bucket.BucketFiles;
 import ringpull.origin.bucket.BucketSession;
+import ringpull.volume.folder.LinksAndFolders;
 
 /** Lists the names of buckets. Its sessions have the credentials, and sign the URLs of the targets until it is closed. */
 public final class BucketLister implements AutoCloseable {
+    private final Map<String, String> variables;
     private final Sessions sessions;
 
     /** Each is opened for its first name, because loading an SDK takes time. */
@@ -22,21 +25,39 @@ public final class BucketLister implements AutoCloseable {
         BucketSession open(Reference.Bucket.Provider provider) throws IOException;
     }
 
-    public BucketLister(Sessions sessions) {
+    /** @param variables may have the account for names in Azure */
+    public BucketLister(Map<String, String> variables, Sessions sessions) {
+        this.variables = variables;
         this.sessions = sessions;
     }
 
+    private BucketSession session(Reference.Bucket name) throws IOException {
+        BucketSession session = opened.get(name.provider());
+        if (session == null) {
+            session = sessions.open(name.provider());
+            opened.put(name.provider(), session);
+        }
+        return session;
+    }
+
+    /** See {@link BucketSession#isPlainUrl}. */
+    boolean isPlainUrl(Reference.Bucket name) throws CommandFailed {
+        return !name.isFolder()
+                && send(() -> {
+                    try {
+                        return session(name).isPlainUrl(name);
+                    } catch (IllegalArgumentException e) {
+                        return true; // the daemon does not need the caller's proxy
+                    }
+                });
+    }
+
     /** An object, or those below a prefix that the filter selects. */
-    public Listing list(Reference.Bucket name, PathFilter filter) throws CommandFailed {
-        String url = name.text();
-        BucketFiles listed = send(() -> {
-            BucketSession session = opened.get(name.provider());
-            if (session == null) {
-                session = sessions.open(name.provider());
-                opened.put(name.provider(), session);
-            }
-            return BucketFiles.of(url, filter, session);
-        });
+    public Listing list(Reference.Bucket typed, PathFilter filter) throws CommandFailed {
+        Reference.Bucket name = typed.withAccount(variables);
+        BucketFiles listed =
+                send(() -> BucketFiles.of(name, filter, session(name).open(name)));
+        String url = listed.name();
         if (listed.files().isEmpty()) {
             throw new CommandFailed(ExitCode.NOT_FOUND, "--include and --exclude select no file of " + url);
         }
@@ -46,6 +67,8 @@ public final class BucketLister implements AutoCloseable {
                         .map(ListedObject::new)
                         .map(PullTarget::of)
                         .toList(),
+                LinksAndFolders.NONE,
+                Optional.of(listed),
                 () -> {
                     if (send(listed::hasChanged)) {
                         throw new CommandFailed(ExitCode.FAILED, BucketFiles.changed(url));

@@ -16,7 +16,7 @@ import ringpull.v1.ImagePullEvent;
 import ringpull.v1.ResolveRequest;
 
 /**
- * Downloads the files of S3 folders and shared folders in parallel, as far as the store has space, while the command reports them in order.
+ * Downloads the files of buckets and shared folders in parallel, as far as the store has space, while the command reports them in order.
  * Used by one thread.
  */
 public final class FilesAhead implements AutoCloseable {

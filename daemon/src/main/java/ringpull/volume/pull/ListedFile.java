@@ -6,6 +6,7 @@ import java.util.function.Consumer;
 import ringpull.api.client.CommandFailed;
 import ringpull.api.client.ControlClient;
 import ringpull.core.blob.Reference;
+import ringpull.origin.url.FileLink;
 import ringpull.v1.Contents;
 import ringpull.v1.ImagePullEvent;
 import ringpull.v1.ResolveRequest;
@@ -31,7 +32,7 @@ public sealed interface ListedFile permits ListedObject, ListedPath {
             throws CommandFailed;
 
     /** Replaces a link that has expired. Empty if that is impossible. */
-    default Optional<String> renewedLink() {
+    default Optional<FileLink> renewedLink() {
         return Optional.empty();
     }
 

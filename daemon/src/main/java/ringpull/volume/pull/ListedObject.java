@@ -7,13 +7,14 @@ import ringpull.api.client.CommandFailed;
 import ringpull.api.client.ControlClient;
 import ringpull.core.blob.Reference;
 import ringpull.origin.bucket.BucketObject;
+import ringpull.origin.url.FileLink;
 import ringpull.origin.url.RemoteFile;
 import ringpull.v1.Contents;
 import ringpull.v1.ImagePullEvent;
 import ringpull.v1.ResolveRequest;
 import ringpull.volume.folder.Original;
 
-/** An object of a bucket. The daemon gets signed URLs for it, and never the credentials. */
+/** An object of a bucket. The daemon gets signed URLs or access tokens for it, and never a key. */
 record ListedObject(BucketObject object) implements ListedFile {
     /** Checking the right to read a smaller object takes as long as comparing it. */
     private static final int VERSIONED_BYTES_MIN = 256 << 10;
@@ -57,8 +58,14 @@ record ListedObject(BucketObject object) implements ListedFile {
             if (request.getDigest().isEmpty()) {
                 object.digest().ifPresent(digest -> request.setDigest(digest.toString()));
             }
+            FileLink link = object.link();
+            if (link.isPrivate()) {
+                daemon.requirePrivateUrls();
+            }
             // A digest identifies the version already.
-            request.setUrl(object.url())
+            request.setUrl(link.url())
+                    .setBearer(link.bearer())
+                    .setPrivateUrl(link.isPrivate())
                     .setRenews(true)
                     .setWantsUrlVersion(request.getDigest().isEmpty());
             Contents contents = send(daemon, request, listener);
@@ -85,8 +92,8 @@ record ListedObject(BucketObject object) implements ListedFile {
     }
 
     @Override
-    public Optional<String> renewedLink() {
-        return object.renewedUrl();
+    public Optional<FileLink> renewedLink() {
+        return object.renewedLink();
     }
 
     /** The right to list a bucket proves nothing, so its server must answer for the object. */

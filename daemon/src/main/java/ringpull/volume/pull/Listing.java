@@ -2,17 +2,29 @@ package ringpull.volume.pull;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import ringpull.api.client.CommandFailed;
 import ringpull.core.blob.Reference;
 import ringpull.core.files.PathFilter;
+import ringpull.origin.bucket.BucketFiles;
 import ringpull.volume.folder.LinksAndFolders;
 
 /**
  * One version of a name from any source.
  *
  * @param targets the files of a bucket or a share, each in its listed version, or else one name that the daemon resolves
+ * @param objects present for a bucket
  */
-public record Listing(String name, List<PullTarget> targets, LinksAndFolders others, ListingCheck check) {
+public record Listing(
+        String name,
+        List<PullTarget> targets,
+        LinksAndFolders others,
+        Optional<BucketFiles> objects,
+        ListingCheck check) {
+    Listing(String name, List<PullTarget> targets, LinksAndFolders others, ListingCheck check) {
+        this(name, targets, others, Optional.empty(), check);
+    }
+
     Listing(String name, List<PullTarget> targets, ListingCheck check) {
         this(name, targets, LinksAndFolders.NONE, check);
     }
@@ -22,6 +34,9 @@ public record Listing(String name, List<PullTarget> targets, LinksAndFolders oth
             String name, boolean wantsFile, PathFilter filter, BucketLister buckets, ShareLister shares)
             throws CommandFailed {
         return switch (Reference.parse(name)) {
+            case Reference.Bucket objects
+            when name.startsWith("https:") && buckets.isPlainUrl(objects) ->
+                new Listing(name, List.of(PullTarget.of(name, new Reference.Url(name))), () -> {});
             case Reference.Bucket objects -> buckets.list(objects, filter);
             case Reference.Shared shared -> shares.list(shared, filter);
             default -> new Listing(name, List.of(PullTarget.of(name, wantsFile)), () -> {});

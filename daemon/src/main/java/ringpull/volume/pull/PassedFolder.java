@@ -16,18 +16,13 @@ public record PassedFolder(Listing listing) {
     /** The control socket takes requests of 64 KiB. */
     private static final int REQUEST_BYTES = 56 << 10;
 
-    private static BucketObject object(PullTarget file) {
-        return ((ListedObject) file.listed().orElseThrow()).object();
-    }
-
-    private String version() {
-        return BucketFiles.version(
-                listing.targets().stream().map(PassedFolder::object).toList());
+    private BucketFiles objects() {
+        return listing.objects().orElseThrow();
     }
 
     /** Lets {@code holders} and {@code trace} on this connection ask about the name. */
     public void describeTo(ControlClient daemon) throws CommandFailed {
-        send(daemon, listing.name(), Map.of());
+        send(daemon, Map.of());
     }
 
     /**
@@ -44,17 +39,20 @@ public record PassedFolder(Listing listing) {
                     .build();
         }
         listing.check().run();
-        String folder = name.endsWith("/") ? name : name + "/"; // a whole bucket may lack the slash
-        send(daemon, folder, digests);
-        return PinRequest.newBuilder().setName(folder).setVersion(version()).build();
+        send(daemon, digests);
+        return PinRequest.newBuilder()
+                .setName(name)
+                .setVersion(objects().version())
+                .build();
     }
 
-    private void send(ControlClient daemon, String as, Map<String, String> digests) throws CommandFailed {
-        ListObjectsRequest.Builder request =
-                ListObjectsRequest.newBuilder().setName(as).setVersion(version());
+    private void send(ControlClient daemon, Map<String, String> digests) throws CommandFailed {
+        ListObjectsRequest.Builder request = ListObjectsRequest.newBuilder()
+                .setName(listing.name())
+                .setVersion(objects().version());
         int sizeBytes = 0;
-        for (PullTarget file : listing.targets()) {
-            ListObjectsRequest.Object object = BucketLister.send(() -> describe(object(file), digests));
+        for (BucketObject file : objects().files()) {
+            ListObjectsRequest.Object object = BucketLister.send(() -> describe(file, digests));
             request.addObjects(object);
             sizeBytes += object.getSerializedSize() + Integer.BYTES;
             if (sizeBytes > REQUEST_BYTES) {

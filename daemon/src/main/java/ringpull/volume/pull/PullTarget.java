@@ -16,9 +16,11 @@ import ringpull.api.client.PullStream;
 import ringpull.catalog.hub.ModelName;
 import ringpull.core.blob.Reason;
 import ringpull.core.blob.Reference;
+import ringpull.origin.url.FileLink;
 import ringpull.v1.Contents;
 import ringpull.v1.FetchRequest;
 import ringpull.v1.ImagePullEvent;
+import ringpull.v1.RenewUrlRequest;
 import ringpull.v1.ResolveRequest;
 import ringpull.volume.folder.ArtifactLayers;
 
@@ -39,8 +41,12 @@ public record PullTarget(String name, Reference reference, String file, Optional
     public static PullTarget of(String name, boolean wantsFile) {
         String whole = withAbsolutePath(name);
         return wantsFile && Reference.parse(whole) instanceof Reference.Url url && url.hasPath()
-                ? new PullTarget(name, url, decoded(url.fileName()), Optional.empty())
+                ? of(name, url)
                 : new PullTarget(name, Reference.parseName(whole), "", Optional.empty());
+    }
+
+    static PullTarget of(String name, Reference.Url url) {
+        return new PullTarget(name, url, decoded(url.fileName()), Optional.empty());
     }
 
     static PullTarget of(ListedFile file) {
@@ -61,7 +67,7 @@ public record PullTarget(String name, Reference reference, String file, Optional
         if (!(reference instanceof Reference.Image)) {
             throw new CommandFailed(
                     ExitCode.WRONG_USAGE,
-                    "path selects a folder of an image. For a model or an S3 folder, use include");
+                    "path selects a folder of an image. For a model or a bucket's folder, use include");
         }
         try {
             return new PullTarget(name, reference, ArtifactLayers.imageFolder(path), listed);
@@ -189,9 +195,13 @@ public record PullTarget(String name, Reference reference, String file, Optional
     private Consumer<ImagePullEvent> renewing(ControlClient daemon, Consumer<ImagePullEvent> listener) {
         return listener.andThen(event -> {
             if (event.hasExpired()) {
-                daemon.renewUrl(
-                        event.getExpired(),
-                        listed.flatMap(ListedFile::renewedLink).orElse(""));
+                FileLink link = listed.flatMap(ListedFile::renewedLink).orElse(new FileLink(""));
+                daemon.renewUrl(RenewUrlRequest.newBuilder()
+                        .setId(event.getExpired())
+                        .setUrl(link.url())
+                        .setBearer(link.bearer())
+                        .setPrivateUrl(link.isPrivate())
+                        .build());
             }
         });
     }
