@@ -9,6 +9,7 @@ import java.time.InstantSource;
 import java.util.BitSet;
 import java.util.Collection;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.LongSupplier;
@@ -459,6 +460,16 @@ public abstract class FileBlobStore implements BlobStore {
     @Override
     public final Usage usage() {
         return partials.usage();
+    }
+
+    /**
+     * The space that would be used or reserved if the store also had these blobs. Each counts once, even if its download starts or ends
+     * during the call.
+     *
+     * @param blobs their sizes by digest
+     */
+    public final long bytesWith(Map<Digest, Long> blobs) {
+        return partials.bytesWith(blobs);
     }
 
     @Override

@@ -338,6 +338,16 @@ final class PartialFiles {
         }
     }
 
+    long bytesWith(Map<Digest, Long> blobs) {
+        synchronized (lock) {
+            return load().promised().bytes()
+                    + blobs.entrySet().stream()
+                            .filter(blob -> !files.containsKey(blob.getKey()) && !complete.has(blob.getKey()))
+                            .mapToLong(Map.Entry::getValue)
+                            .sum();
+        }
+    }
+
     BlobStore.Usage usage() {
         synchronized (lock) {
             Quota.Load load = load();

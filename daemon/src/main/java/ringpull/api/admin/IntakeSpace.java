@@ -7,6 +7,7 @@ import java.io.IOException;
 import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
@@ -47,23 +48,16 @@ final class IntakeSpace {
      * @param replacesCache whether last copies may be evicted too, if they can be downloaded again
      */
     synchronized boolean reserve(Set<ContentPart> missing, boolean replacesCache) throws IOException {
-        Set<Digest> begun =
-                store.partials().stream().map(partial -> partial.digest()).collect(Collectors.toSet());
-        long neededBytes = Stream.concat(promised.stream(), missing.stream())
-                .distinct()
-                .filter(part -> !begun.contains(part.digest())
-                        && store.summary(part.digest()).isEmpty())
-                .mapToLong(ContentPart::sizeBytes)
-                .sum();
-        BlobStore.Usage usage = store.usage();
+        Map<Digest, Long> expected = Stream.concat(promised.stream(), missing.stream())
+                .collect(Collectors.toMap(ContentPart::digest, ContentPart::sizeBytes, Math::max));
         // Without the space that released pins keep for a while.
-        long limitBytes = Math.min(usage.quotaBytes(), store.capacity().quotaBytes());
-        long lackingBytes = neededBytes + usage.usedBytes() + usage.reservedBytes() - limitBytes;
+        long limitBytes = Math.min(store.usage().quotaBytes(), store.capacity().quotaBytes());
+        long lackingBytes = store.bytesWith(expected) - limitBytes;
         if (replacesCache) {
             // An abandoned download keeps its space until it is evicted. A running one cannot be discarded.
             for (BlobStore.PartialInfo partial : store.partials()) {
                 if (lackingBytes > 0 && store.summary(partial.digest()).isEmpty() && store.discard(partial.digest())) {
-                    lackingBytes -= partial.presentBytes();
+                    lackingBytes -= partial.sizeBytes();
                 }
             }
         }
