@@ -215,6 +215,7 @@ tolerations:
   - operator: Exists
 nodeSelector:
   kubernetes.io/os: linux
+# The chart adds rules that exclude virtual nodes, such as Fargate's; see docs/reference/helm-chart.md.
 affinity: {}
 priorityClassName: system-node-critical
 updateStrategy:

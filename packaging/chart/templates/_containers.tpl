@@ -78,12 +78,34 @@ seccompProfile: {type: RuntimeDefault}
 capabilities: {drop: [ALL]}
 {{- end }}
 
+{{/* Rules that exclude virtual Nodes. A DaemonSet's Pod never starts there, counts as unavailable, and so stops every update. */}}
+{{- define "ringpull.realNodes" -}}
+- {key: eks.amazonaws.com/compute-type, operator: NotIn, values: [fargate]}
+- {key: type, operator: NotIn, values: [virtual-kubelet]}
+- {key: liqo.io/type, operator: NotIn, values: [virtual-node]}
+- {key: node-role.kubernetes.io/virtual-node, operator: DoesNotExist}
+{{- end }}
+
+{{/* The value affinity, with those rules in each of its required terms. An empty term selects no node, and stays empty. */}}
+{{- define "ringpull.affinity" -}}
+{{- $rules := include "ringpull.realNodes" . | fromYamlArray }}
+{{- $affinity := deepCopy (.Values.affinity | default dict) }}
+{{- $nodes := $affinity.nodeAffinity | default dict }}
+{{- range ($nodes.requiredDuringSchedulingIgnoredDuringExecution).nodeSelectorTerms }}
+{{- if or .matchExpressions .matchFields }}{{ $_ := set . "matchExpressions" (concat (.matchExpressions | default list) $rules) }}{{ end }}
+{{- else }}
+{{- $_ := set $nodes "requiredDuringSchedulingIgnoredDuringExecution" (dict "nodeSelectorTerms" (list (dict "matchExpressions" $rules))) }}
+{{- end }}
+{{- set $affinity "nodeAffinity" $nodes | toJson }}
+{{- end }}
+
 {{/* The start of the spec of a Pod that runs on the daemon's nodes. It needs neither the Pod network nor the cluster's DNS. */}}
 {{- define "ringpull.besideDaemon" -}}
 hostNetwork: true
 dnsPolicy: Default
 priorityClassName: {{ .Values.priorityClassName }}
-{{- range $key := list "imagePullSecrets" "nodeSelector" "affinity" }}
+affinity: {{ include "ringpull.affinity" . }}
+{{- range $key := list "imagePullSecrets" "nodeSelector" }}
 {{- with get $.Values $key }}
 {{ $key }}: {{ toJson . }}
 {{- end }}
