@@ -18,4 +18,6 @@ for tag in 0.3.0 0.3.0_20261201000000.1a2b3c4; do
 done
 has prefetchPullSecret.existing=login,hubToken.existing=hub 'docker_config = "/etc/ringpull/pull-secret/.dockerconfigjson"' token_file \
   'mountPath: /etc/ringpull/pull-secret,' 'secretName: login, defaultMode: 0400, optional: true'
+has prefetchPullSecret.existing=login '{name: REGISTRY_AUTH_FILE, value: "/etc/ringpull/pull-secret/.dockerconfigjson"}'
+has 'prefetchPullSecret.existing=login,env[0].name=REGISTRY_AUTH_FILE,env[0].value=/own' 'value: /own' '!{name: REGISTRY_AUTH_FILE'
 has prefetchPullSecret=null '!docker_config' '!pull-secret'

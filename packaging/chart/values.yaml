@@ -70,6 +70,30 @@ csi:
   resources:
     requests: {cpu: 10m, memory: "0"}
 
+# Private buckets without static keys; see docs/reference/helm-chart.md. Set your cloud's values, and volumes with the attribute
+# "identity" use their Pod's ServiceAccount.
+identity:
+  aws:
+    # For both IRSA and EKS Pod Identity.
+    enabled: false
+    # The cluster's region.
+    region: ""
+  google:
+    # projects/PROJECT_ID/locations/LOCATION/clusters/NAME
+    cluster: ""
+  azure:
+    tenant: ""
+  # URLs that replace the clouds' own token servers. The keys are aws, eks, google, google-iam and azure.
+  tokenServers: {}
+  # The identity that the daemon's ServiceAccount assumes, for config.prefetch and for commands in its Pod.
+  prefetch:
+    # A role's ARN, or "pod" for EKS Pod Identity.
+    aws: ""
+    # A Google service account's address, or "pod" if the bucket grants access to the ServiceAccount itself.
+    google: ""
+    # A client id.
+    azure: ""
+
 # Download from other nodes with RDMA. Also set config.peer.rdma and config.peer.data=plain; see docs/reference/rdma.md.
 rdma:
   enabled: false
@@ -96,14 +120,14 @@ secret:
 hubToken:
   existing: ""
 
-# A pull secret (kubernetes.io/dockerconfigjson) for private images in config.prefetch. Only prefetching uses it, so Pods still need
-# their own. A change of its content restarts no Pod.
+# A pull secret (kubernetes.io/dockerconfigjson) for private images in config.prefetch, and for commands in the daemon's Pod.
+# Other Pods still need their own. A change of its content restarts no Pod.
 prefetchPullSecret:
   existing: ""
 
-# The daemon's ServiceAccount, to which a cloud can bind a role for s3:// in config.prefetch.models.
+# The daemon's ServiceAccount, which the cloud must trust for identity.prefetch.
 serviceAccount:
-  # If empty, it is named after the release, and exists only if it has annotations or needs permissions.
+  # If empty, it is named after the release, and exists only if it has annotations, permissions or an identity.
   name: ""
   # Such as eks.amazonaws.com/role-arn.
   annotations: {}

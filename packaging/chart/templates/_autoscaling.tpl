@@ -60,7 +60,7 @@ subjects:
 {{/* The name of the daemon's service account, or empty if it needs none. */}}
 {{- define "ringpull.account" -}}
 {{- if (.Values.serviceAccount).name }}{{ .Values.serviceAccount.name }}
-{{- else if or (include "ringpull.usesApi" .) (.Values.serviceAccount).annotations }}{{ include "ringpull.name" . }}
+{{- else if or (include "ringpull.usesApi" .) (include "ringpull.identitySources" .) (.Values.serviceAccount).annotations }}{{ include "ringpull.name" . }}
 {{- end }}
 {{- end }}
 

@@ -14,6 +14,7 @@ args:
   {{- range $namespace, $size := .Values.csi.limits }}
   - {{ printf "--limit=%s=%s" $namespace $size | quote }}
   {{- end }}
+  {{- with include "ringpull.identityArgs" . }}{{ trim . | nindent 2 }}{{ end }}
 # The probe does not involve the daemon, which has its own. On busy cores, the driver can take minutes to start.
 livenessProbe:
   exec: {command: [/usr/bin/ringpull, csi, --probe, --kubelet-dir={{ $kubelet }}]}

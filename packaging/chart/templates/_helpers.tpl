@@ -35,7 +35,7 @@ imagePullPolicy: {{ .pullPolicy }}
 
 {{/* The node's resolver, unless the values name a Service. */}}
 {{- define "ringpull.dnsPolicy" -}}
-{{- $names := list (omit .Values.config "mirror") (.Values.csi).allow }}
+{{- $names := list (omit .Values.config "mirror") (.Values.csi).allow (.Values.identity).tokenServers }}
 {{- range .Values.env }}{{ if ne (upper .name) "NO_PROXY" }}{{ $names = append $names . }}{{ end }}{{ end }}
 {{- $namesService := regexMatch "[a-z0-9]\\.svc\\b" (toJson $names) }}
 {{- .Values.dnsPolicy | default ($namesService | ternary "ClusterFirstWithHostNet" "Default") }}

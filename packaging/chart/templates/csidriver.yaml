@@ -16,5 +16,8 @@ spec:
   volumeLifecycleModes: [{{ $mode }}]
   # The files belong to the store, and all Pods share them.
   fsGroupPolicy: None
+  {{- with include "ringpull.tokenRequests" $ }}
+  tokenRequests: {{- trim . | nindent 4 }}
+  {{- end }}
 {{- end }}
 {{- end }}

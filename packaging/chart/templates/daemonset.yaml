@@ -24,6 +24,9 @@ spec:
       annotations:
         ringpull/config: {{ include "ringpull.configChecksum" . }}
         kubectl.kubernetes.io/default-container: ringpull
+        {{- with include "ringpull.googleAccount" . }}
+        ringpull/google-account: {{ squote . }}
+        {{- end }}
         {{- with .Values.podAnnotations }}{{ toYaml . | nindent 8 }}{{ end }}
     spec:
       # containerd connects to the mirror on the node's own loopback.
@@ -110,6 +113,14 @@ spec:
             - {name: RINGPULL_{{ upper $key }}, valueFrom: {fieldRef: {fieldPath: "metadata.labels['{{ $label }}']"}}}
             {{- end }}
             {{- end }}
+            {{- /* The value env takes precedence, and server-side apply refuses a name that appears twice. */}}
+            {{- $credentials := include "ringpull.credentialVariables" . | fromYaml }}
+            {{- range .Values.env }}{{ $_ := unset $credentials .name }}{{ end }}
+            {{- range $variable, $value := $credentials }}
+            {{- if $value }}
+            - {name: {{ $variable }}, value: {{ quote $value }}}
+            {{- end }}
+            {{- end }}
             {{- with .Values.env }}{{ toYaml . | nindent 12 }}{{ end }}
           # Declaring the ports also reserves them against other Pods' hostPorts.
           ports:
@@ -148,6 +159,9 @@ spec:
             {{- end }}
             {{- if include "ringpull.usesApi" . }}
             - {name: account, mountPath: /var/run/secrets/kubernetes.io/serviceaccount, readOnly: true}
+            {{- end }}
+            {{- if include "ringpull.identitySources" . }}
+            - {name: prefetch-identity, mountPath: /etc/ringpull/identity, readOnly: true}
             {{- end }}
             - {name: state, mountPath: /var/lib/ringpull}
             - {name: run, mountPath: /run/ringpull}
@@ -196,6 +210,11 @@ spec:
         {{- end }}
         {{- if include "ringpull.usesApi" . }}
         - {{ include "ringpull.accountVolume" . | nindent 10 | trim }}
+        {{- end }}
+        {{- with include "ringpull.identitySources" . }}
+        - name: prefetch-identity
+          projected:
+            sources: {{- trim . | nindent 14 }}
         {{- end }}
         - {name: state, hostPath: {path: {{ .Values.state }}, type: DirectoryOrCreate}}
         - {{ include "ringpull.runVolume" . }}
