@@ -27,6 +27,7 @@ import ringpull.core.blob.Source;
 import ringpull.core.limits.Tasks;
 import ringpull.core.manifest.ContentPart;
 import ringpull.core.manifest.Platform;
+import ringpull.core.text.Remedy;
 import ringpull.fetch.BlobRequest;
 import ringpull.fetch.Blobs;
 import ringpull.fetch.Delivery;
@@ -228,12 +229,10 @@ public final class TenantPull implements AutoCloseable {
 
     /** Adds advice for the user, or for the Pod's author. */
     public PullFailed explain(OriginException failure) {
-        String credential = isUser
-                ? "your login from docker login or podman login (for a Slurm job, from enroot's .credentials)"
-                : "the pull secret in the volume's nodePublishSecretRef";
-        String remedy = isUser
-                ? "log in with docker login or podman login. A Slurm job uses enroot's .credentials"
-                : "name a pull secret in the volume's nodePublishSecretRef";
+        String credential =
+                isUser ? Remedy.CHECK_LOGIN.toString() : "the pull secret in the volume's nodePublishSecretRef";
+        String remedy =
+                isUser ? Remedy.LOG_IN_AS_USER.toString() : "name a pull secret in the volume's nodePublishSecretRef";
         String advice = dockerConfig.isEmpty()
                 ? ". If the artifact is private, " + remedy
                 : ". Check the name, and " + credential;

@@ -5,6 +5,7 @@ import ringpull.core.blob.Grant;
 import ringpull.core.blob.Reason;
 import ringpull.core.blob.Repository;
 import ringpull.core.blob.Source;
+import ringpull.core.text.Remedy;
 
 /** A name or one of its blobs cannot be resolved or pulled. The message includes advice. */
 public final class PullFailed extends Exception {
@@ -98,8 +99,8 @@ public final class PullFailed extends Exception {
     private static String advice(Reason reason) {
         return switch (reason) {
             case DENIED ->
-                ". If the image is private, run docker login or podman login as the user of this command (with sudo,"
-                        + " as root). The image then stays private, and ringpull ls lists it";
+                ". If the image is private, " + Remedy.LOG_IN
+                        + ". The image then stays private, and ringpull ls lists it";
             case FORBIDDEN -> ". If you trust this registry, name it under [[registry]] in the configuration";
             case UNREACHABLE -> ". Check the registry's endpoints in the configuration, and the network to them";
             case BUSY -> ". Try again later";

@@ -22,6 +22,17 @@ public enum Remedy {
             "put the CA that signed it into certs.d/REGISTRY, or set it as ca in its [[registry]] table",
             "run helm upgrade with --set-file ca=FILE, or put the CA that signed it into certs.d/REGISTRY on the"
                     + " nodes"),
+    RAISE_CPU(
+            "raise CPUWeight, and remove any CPUQuota, with systemctl edit ringpull",
+            "raise the chart's value resources.requests.cpu, for example to 500m if every node has that much"
+                    + " unrequested, and set no CPU limit"),
+    LOG_IN(
+            "run docker login or podman login as the user of this command (with sudo, as root)",
+            "name a pull secret in the chart's value prefetchPullSecret.existing"),
+    LOG_IN_AS_USER("log in with docker login or podman login. A Slurm job uses enroot's .credentials", LOG_IN.inPod),
+    CHECK_LOGIN(
+            "your login from docker login or podman login (for a Slurm job, from enroot's .credentials)",
+            "the pull secret in the chart's value prefetchPullSecret.existing"),
     REMOVE_VARIABLE(
             "remove the variable with systemctl edit ringpull", "remove the variable from the chart's value env");
 
