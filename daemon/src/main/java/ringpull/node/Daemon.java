@@ -266,6 +266,11 @@ final class Daemon implements AutoCloseable {
         }
     }
 
+    /** Whether a download, or a response to a client or a member, is running. */
+    boolean hasTransfers() {
+        return metrics.meters().runningTasks() + members.runningResponses() > 0;
+    }
+
     /** Adds the components to the list of problems. {@link FetchSide} adds its own. */
     private void watchProblems(Supplier<Config.Store> limits) {
         ProblemList problems = problems();

@@ -28,6 +28,7 @@ import ringpull.host.setup.KeptRegistration;
 import ringpull.host.setup.PodVerifier;
 import ringpull.host.setup.PyxisSetup;
 import ringpull.host.setup.Registrations;
+import ringpull.jobs.load.CpuStarvation;
 
 /** Runs the daemon of this process, and restarts it in-process when {@link HostWatch} reports a change. */
 final class RunningDaemon {
@@ -59,6 +60,8 @@ final class RunningDaemon {
         Daemon started = Daemon.start(live, Timeouts.ofProcess(), held);
         daemon = started;
         started.problems().watch(Kind.CONFIG, live::problems);
+        CpuStarvation starvation = new CpuStarvation(Path.of("/proc"), started::hasTransfers, System::nanoTime);
+        started.problems().watch(Kind.CONFIG, starvation::problems);
         // In a Pod the files are volumes, whose modes concern no other user.
         if (!Remedy.isPod(System.getenv())) {
             started.problems().watch(Kind.CONFIG, () -> PrivateFiles.problems(live));

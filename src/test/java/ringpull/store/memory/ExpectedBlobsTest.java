@@ -26,14 +26,15 @@ import ringpull.store.TestBlob;
 class ExpectedBlobsTest {
     @Test
     void aBlobCountsOnceWhileItsDownloadStartsAndEnds(@TempDir Path directory) throws Exception {
-        List<TestBlob> blobs =
-                IntStream.range(0, 100).mapToObj(seed -> TestBlob.of(seed, 1000)).toList();
+        List<TestBlob> blobs = IntStream.range(0, 100)
+                .mapToObj(seed -> TestBlob.of(seed, 1000))
+                .toList();
         Map<Digest, Long> sizes = blobs.stream().collect(Collectors.toMap(TestBlob::digest, _ -> 1000L));
         Config.Store quota = TestConfig.quota(1 << 20);
         PrivateNames names = new PrivateNames(new byte[PrivateNames.KEY_BYTES]);
         Set<Long> sums = new HashSet<>();
-        try (FileBlobStore store =
-                        new FileBlobStore(directory, new ForgetfulIndex(), () -> quota, names, InstantSource.system()) {};
+        try (FileBlobStore store = new FileBlobStore(
+                        directory, new ForgetfulIndex(), () -> quota, names, InstantSource.system()) {};
                 ExecutorService writer = Executors.newSingleThreadExecutor()) {
             TestBlob.of(-1, 7).store(store);
             for (TestBlob blob : blobs) {

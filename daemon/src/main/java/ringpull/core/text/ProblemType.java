@@ -51,6 +51,7 @@ public enum ProblemType {
     POLICY_PATTERN(Text.PRIVATE, "a signature policy has a doubtful pattern"),
     UNSUPPORTED_KEY(Text.PRIVATE, "a signature policy has an unsupported key"),
     SLOW_HASHER(Text.PUBLIC, "the node uses the slow Java hasher"),
+    CPU_STARVED(Text.PUBLIC, "the daemon is starved of CPU"),
     USER_SOCKET(Text.PUBLIC, "the socket for ordinary users cannot be opened"),
     SHARE_SOCKET(Text.PUBLIC, "the socket for shared file systems cannot be opened"),
     SHARE_PATH(Text.PUBLIC, "the path of a shared file system has a symbolic link"),
