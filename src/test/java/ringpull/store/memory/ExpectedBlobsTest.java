@@ -41,7 +41,6 @@ class ExpectedBlobsTest {
                 Future<?> stored = writer.submit(() -> blob.store(store));
                 do {
                     sums.add(store.bytesWith(sizes));
-                    Thread.yield();
                 } while (!stored.isDone());
                 stored.get();
             }
