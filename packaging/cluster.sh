@@ -82,7 +82,10 @@ running() { kubectl wait --for=condition=Ready --timeout=120s pod -l "app=$1" > 
 rolled_out() { system rollout status ds/ringpull --timeout=240s > /dev/null || fail "the chart's Pods do not become ready"; }
 
 # sent REPOSITORY: the bytes of blobs that the registry has sent.
-sent() { lab sent "/$1/blobs/" | awk '{ sum += $NF } END { printf "%.0f", sum }'; }
+sent() { sent_for "/$1/blobs/"; }
+
+# sent_for PATTERN: the bytes that the registry and the object store have sent for the matching paths.
+sent_for() { lab sent "$1" | awk '{ sum += $NF } END { printf "%.0f", sum }'; }
 
 # one_copy WHAT BYTES MIB: checks that an origin sent about one copy.
 one_copy() {

@@ -48,5 +48,6 @@ pods owner private/ahead 1 'imagePullSecrets: [{name: unpack-login}]'
 running owner
 (($(sent private/ahead) - before < 1 << 20)) || fail "a prefetched image came from the registry again"
 ! says "$(last_layer private/ahead)" lab node 1 ctr -n k8s.io content ls -q || fail "containerd has downloaded a layer that was unpacked"
+ringpull 2 pull --everywhere registry.example/private/ahead:1 > /dev/null || fail "a rollout from the Pod does not use prefetchPullSecret"
 kubectl label node node-1 gpu- > /dev/null
 kubectl delete pod owner-1 unpacked-team-2 unpacked-private-2 --wait=false > /dev/null

@@ -23,6 +23,7 @@ cosign=$(type -P cosign3 || packaging/program cosign cosign=3)
 cosign() { lab node 0 env -C "$work" "HOME=$work" COSIGN_PASSWORD= "$cosign" "$@" > "$work/cosign.log" 2>&1 || fail "$(< "$work/cosign.log")"; }
 for image in team/signed team/unsigned system/agent; do lab image $image 1; done
 lab image team/slow 8
+lab image system/weights 16
 cosign generate-key-pair
 cosign sign --yes --key cosign.key --use-signing-config=false --tlog-upload=false registry.example/team/{signed,slow}:1
 lab node 0 skopeo copy --quiet "docker://registry.example/team/ringpull:$tag" docker://registry.example/team/ringpull:next
@@ -66,6 +67,17 @@ until_true "no event says why a Pod is refused" \
 running signed
 until_true "the mirror is not confirmed" says "mirror  confirmed" ringpull "$new" status
 until_true "containerd 1.6 is not reported" says 'containerd 1.6 has requested an image' ringpull 3 status
+
+say "an image volume" # here, because it needs containerd 2
+pods modelcar system/weights 3
+pods weights pause "$new" 'volumes: [{name: model, image: {reference: "registry.example/system/weights:1"}}]' 'volumeMounts: [{name: model, mountPath: /model}]'
+running modelcar
+running weights
+one_copy "an image as a container and as a volume" "$(sent system/weights)" 16
+layer=$(lab node 0 skopeo inspect --format '{{index .Layers 1}}' docker://registry.example/system/weights:1)
+lab node 0 curl -sSf "https://registry.example/v2/system/weights/blobs/$layer" | tar -xO ./random | same_bytes "weights-$new" 'cat /model/random' ||
+  fail "an image volume has other bytes than its image"
+kubectl delete pod modelcar-3 "weights-$new" --wait=false > /dev/null
 
 say "signatures, while a marked node is updated during a pull"
 holder=$(system get pods -l app.kubernetes.io/name=ringpull-holder --field-selector "spec.nodeName=node-$new" -o name)
