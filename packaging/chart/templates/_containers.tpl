@@ -8,6 +8,9 @@ args:
   - --kubelet-dir={{ $kubelet }}
   {{- range $namespace, $patterns := .Values.csi.allow }}
   {{- range $patterns }}
+  {{- if regexMatch "^(az|azure|abfss?)://[^@/]*(/|$)" . }}
+  {{- fail (printf "%s in csi.allow names no storage account: write az://CONTAINER@ACCOUNT.blob.core.windows.net/PATH" .) }}
+  {{- end }}
   - {{ printf "--allow=%s=%s" $namespace . | quote }}
   {{- end }}
   {{- end }}
