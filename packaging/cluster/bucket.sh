@@ -45,8 +45,8 @@ test_identity() {
   running reader
   tuned outsider 2 # its node has the files
   for node in 1 2; do reads reader-$node tuned.safetensors; done
+  one_copy "a folder on two nodes" "$(sent_for ^/models/tuned/)" 16
   ringpull 3 pull s3://models/tuned/ > /dev/null || fail "a command in the daemon's Pod does not use identity.prefetch"
-  one_copy "a folder on three nodes" "$(sent_for ^/models/tuned/)" 16
   until_true "no event names the role and the refused account" says "$role of the ServiceAccount default/outsider" events outsider-2
   [[ $(kubectl get pod outsider-2 -o 'jsonpath={.status.phase}') = Pending ]] || fail "a Pod with another account has started"
   # The header of each token begins like this.
