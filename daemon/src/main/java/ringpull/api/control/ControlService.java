@@ -270,6 +270,9 @@ final class ControlService extends ControlGrpc.ControlImplBase {
         String unknown =
                 "no node has a file from this URL (download it with ringpull pull --to; for a folder, name one of its"
                         + " files)";
+        if (reference instanceof Reference.Bucket) {
+            throw Status.NOT_FOUND.withDescription(unknown).asRuntimeException();
+        }
         try {
             return sources.catalog().describe(Catalog.imageName(reference.text()), wantedPlatform, dockerConfig);
         } catch (PullFailed e) {
