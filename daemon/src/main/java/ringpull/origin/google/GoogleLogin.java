@@ -14,6 +14,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import ringpull.core.files.FileProblem;
 import ringpull.core.files.TextFile;
 import ringpull.origin.bucket.BucketLogin;
@@ -111,7 +112,10 @@ record GoogleLogin(CloudHttp http) {
             AccessToken token = credentials.refreshAccessToken();
             return BucketLogin.ofToken(
                     token.getTokenValue(),
-                    Duration.between(Instant.now(), token.getExpirationTime().toInstant()));
+                    Duration.between(
+                            Instant.now(),
+                            Objects.requireNonNull(token.getExpirationTime(), "the token has no expiry")
+                                    .toInstant()));
         } catch (IOException | RuntimeException e) {
             for (Throwable cause : Throwables.getCausalChain(e)) {
                 if (cause instanceof GoogleHttp.Unanswered unanswered) {
