@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
+import ringpull.core.limits.SpareBuffers;
 
 /**
  * Copies an origin's stream in steps, on one of the {@link StreamThreads}. The sink gets every byte that arrived before a failure, so
@@ -12,6 +13,8 @@ import org.jspecify.annotations.Nullable;
 public final class StreamCopy {
     /** The usual step. It divides the size of a chunk. */
     public static final int STEP_BYTES = 256 << 10;
+
+    private static final SpareBuffers STEPS = new SpareBuffers(STEP_BYTES);
 
     private StreamCopy() {}
 
@@ -43,7 +46,7 @@ public final class StreamCopy {
 
     private static long copy(OriginStream stream, long from, int stepBytes, Sink sink)
             throws IOException, InterruptedException {
-        ByteBuffer step = ByteBuffer.allocate(stepBytes);
+        ByteBuffer step = stepBytes == STEP_BYTES ? STEPS.take() : ByteBuffer.allocate(stepBytes);
         long offset = from;
         while (offset < stream.sizeBytes() && sink.wants(offset)) {
             step.clear().limit((int) Math.min(stepBytes - offset % stepBytes, stream.sizeBytes() - offset));
@@ -62,6 +65,7 @@ public final class StreamCopy {
                 offset += length;
             }
         }
+        STEPS.release(step);
         return offset;
     }
 

@@ -7,6 +7,7 @@ import java.util.concurrent.CancellationException;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
+import ringpull.core.limits.SpareBuffers;
 import ringpull.core.limits.Wait;
 import ringpull.origin.OriginStream;
 
@@ -22,6 +23,11 @@ final class ShareStream implements OriginStream {
     private static final long BLOCK_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 
     private static final int STREAMS_MAX = 32;
+
+    /** A buffer whose read has failed is not released, because a stalled server may still fill it. */
+    private static final SpareBuffers BLOCKS = new SpareBuffers(BLOCK_BYTES_MAX);
+
+    private static final SpareBuffers SMALL_BLOCKS = new SpareBuffers(BLOCK_BYTES_MIN);
 
     private final OpenFile file;
     private final long sizeBytes;
@@ -48,7 +54,15 @@ final class ShareStream implements OriginStream {
         int length = Math.min(into.remaining(), block.remaining());
         into.put(block.slice(block.position(), length));
         block.position(block.position() + length);
+        if (!block.hasRemaining()) {
+            buffers(block.capacity()).release(block);
+            block = ByteBuffer.allocate(0);
+        }
         return length;
+    }
+
+    private static SpareBuffers buffers(int length) {
+        return length <= BLOCK_BYTES_MIN ? SMALL_BLOCKS : BLOCKS;
     }
 
     private boolean nextBlock() throws IOException {
@@ -56,8 +70,7 @@ final class ShareStream implements OriginStream {
             return false;
         }
         int length = (int) Math.min(blockBytes, endOffset - nextOffset);
-        ByteBuffer buffer = block.capacity() < length ? ByteBuffer.allocate(length) : block;
-        block = ByteBuffer.allocate(0);
+        ByteBuffer buffer = buffers(length).take();
         long beganNanos = System.nanoTime();
         Future<ByteBuffer> next = file.read(buffer.clear().limit(length), nextOffset);
         read = next;
