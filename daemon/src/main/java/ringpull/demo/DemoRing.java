@@ -50,7 +50,7 @@ final class DemoRing {
     }
 
     /**
-     * Starts the daemons and clients in {@code directory}, and waits until each daemon sees the others.
+     * Starts the daemons and clients in {@code directory}, and waits until each daemon accepts the others as homes.
      *
      * @param record the file to which the last daemon's JVM writes its AOT cache on exit; if present, the built-in
      *     client is used instead of containerd
@@ -63,7 +63,10 @@ final class DemoRing {
             daemon.process.await(
                     "all " + NODES + " daemons to know each other",
                     RING_WAIT,
-                    () -> daemon.control.status().getMembersAlive() == NODES);
+                    () -> daemon.control.members().getMembersList().stream()
+                                    .filter(member -> member.getEligible())
+                                    .count()
+                            == NODES);
         }
         progress.accept(NODES + " daemons form a ring on loopback");
         List<URI> mirrors =
