@@ -2,12 +2,14 @@ package ringpull.cluster.swarm.sim;
 
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Random;
 import java.util.stream.Stream;
 import ringpull.cluster.swarm.sim.Shape.Setting;
 
-/** Simulates the jobs of a {@link Shape}, and compares each puller's time with its ideal. */
+/** Simulates the jobs of a {@link Shape}, and compares each job's time with its ideal. */
 public final class Fleet {
     private static final List<Long> LARGE_LAYERS_MIB = List.of(1_900L, 1_200L, 700L, 450L, 300L, 200L, 120L, 80L);
     private static final int SMALL_LAYERS = 32;
@@ -25,7 +27,7 @@ public final class Fleet {
      * The outcome. Times ignore the slow pullers, and copies count all blobs of all jobs.
      *
      * @param seconds the longest time of a puller
-     * @param overIdeal the largest ratio of a puller's time to its ideal
+     * @param overIdeal the largest ratio of a job's time, from its first start to its last end, to its ideal
      * @param lessASecond the same after one second is subtracted from each time
      * @param copies what the origin has sent
      * @param holderCopies what the holders have sent
@@ -132,9 +134,10 @@ public final class Fleet {
         return node.doneAtSeconds - node.startedAtSeconds();
     }
 
-    /** A puller's ideal is the time of its own link, or lasts until its job can have a first copy, if that is later. */
+    /** A puller's ideal is the time of its own link, or lasts until its job can have a first copy, if that is later. A job waits for its last puller. */
     private double overIdeal(List<SimulatedNode> pullers, double graceSeconds) {
-        double worst = 0;
+        Map<Integer, Double> seconds = new HashMap<>();
+        Map<Integer, Double> ideals = new HashMap<>();
         for (SimulatedNode node : pullers) {
             double begun = pullers.stream()
                     .filter(other -> jobOf(other) == jobOf(node))
@@ -147,9 +150,13 @@ public final class Fleet {
                     node.doneAtSeconds);
             long atSource = jobsOf(pullers.stream(), begun, node.doneAtSeconds);
             double ideal = Math.max(linkSeconds(inRack), begun + firstCopySeconds(atSource) - node.startedAtSeconds());
-            worst = Math.max(worst, (seconds(node) - graceSeconds) / ideal);
+            seconds.merge(jobOf(node), node.doneAtSeconds - begun, Math::max);
+            ideals.merge(jobOf(node), node.startedAtSeconds() + ideal - begun, Math::max);
         }
-        return worst;
+        return ideals.entrySet().stream()
+                .mapToDouble(job -> (seconds.getOrDefault(job.getKey(), 0.0) - graceSeconds) / job.getValue())
+                .max()
+                .orElseThrow();
     }
 
     /** Counts the jobs that these pullers were running between two times. */
