@@ -31,7 +31,6 @@ overrides:
       - bash
       - systemd
       - libatomic1 # riscv64
-    recommends:
       - libisal2
     scripts:
       postinstall: packaging/postinstall
