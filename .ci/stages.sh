@@ -57,7 +57,7 @@ packages() {
     [qemu-system-x86_64]=qemu-system-x86 [zstd]=zstd [xz]=xz-utils
     [mmdebstrap]=mmdebstrap [systemd-nspawn]=systemd-container [rpm]=rpm [promtool]=prometheus
     [slurmctld]=slurmctld [slurmd]=slurmd [srun]=slurm-client [munged]=munge [unsquashfs]=squashfs-tools [squashfuse]=squashfuse
-    [exportfs]=nfs-kernel-server [fincore]=util-linux-extra [igzip]=isal [jq]=jq [shellcheck]=shellcheck [busybox]=busybox-static [chromium]=chromium [chromedriver]=chromium-driver)
+    [exportfs]=nfs-kernel-server [fincore]=util-linux-extra [igzip]=isal [pigz]=pigz [jq]=jq [shellcheck]=shellcheck [busybox]=busybox-static [chromium]=chromium [chromedriver]=chromium-driver)
   local -A file_of=([/usr/include/infiniband/verbs.h]=libibverbs-dev [/usr/include/rdma/rdma_cma.h]=librdmacm-dev
     [/etc/libibverbs.d/rxe.driver]=ibverbs-providers [/usr/include/fuse3/fuse.h]=libfuse3-dev
     [/usr/lib/cni/bridge]=containernetworking-plugins)

@@ -20,13 +20,10 @@ import java.security.KeyPairGenerator;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Base64;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
-import java.util.Set;
 import java.util.concurrent.Future;
 import java.util.function.UnaryOperator;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
@@ -170,20 +167,13 @@ class UnpackTest {
 
     @Test
     @NeedsPrograms("containerd2")
-    void containerd2UnpacksFromANeighboursLayersAndRestartPoints() throws Exception {
+    void containerd2UnpacksFromANeighboursLayers() throws Exception {
         SampleImage image = cluster.pushAnother(
                 ++images, List.of(new Layer(MIB, Compression.GZIP), new Layer(40 * MIB, Compression.GZIP)));
         SampleImage.Blob large = layersOf(image).getLast();
-        Set<String> stored = storedBlobs();
+
         assertPullsFromSnapshots(node, image);
-        int parts = image.contentOf(image.platforms().getFirst()).size();
-        Cluster.await(
-                "the restart points and their pointer", () -> storedBlobs().size() >= stored.size() + parts + 2);
-        Set<String> points = storedBlobs();
-        points.removeAll(stored);
-        image.contentOf(image.platforms().getFirst())
-                .forEach(part -> points.remove(part.digest().hex()));
-        assertThat(node.trace(large)).contains("as one stream");
+
         UnpackingNode second = new UnpackingNode(
                 cluster,
                 temp.resolve("u2"),
@@ -193,27 +183,16 @@ class UnpackTest {
         try {
             Cluster.awaitAllEligible(List.of(node.daemon, second.daemon));
             Cluster.awaitHolder(second.daemon, node.daemon, layersOf(image));
-            for (String hex : points) {
-                Cluster.ringpull(second.daemon, "pull", "sha256:" + hex); // a pull waits only 3 s for them
-            }
 
             assertPullsFromSnapshots(second, image);
 
             assertThat(Cluster.fromOrigin(second.daemon)).isLessThan(MIB);
-            assertThat(second.trace(large)).contains("from restart points");
+            assertThat(second.trace(large)).contains("unpacked");
             assertThat(second.files(image)).isEqualTo(node.files(image));
             second.awaitClean();
         } finally {
             second.daemon.stop();
             Cluster.awaitEligible(node.daemon, 1);
-        }
-    }
-
-    private Set<String> storedBlobs() throws IOException {
-        Path folder = config.directory().resolve("state/blobs/sha256");
-        try (Stream<Path> blobs = Files.isDirectory(folder) ? Files.list(folder) : Stream.empty()) {
-            return new HashSet<>(
-                    blobs.map(blob -> String.valueOf(blob.getFileName())).toList());
         }
     }
 

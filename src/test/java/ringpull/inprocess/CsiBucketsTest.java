@@ -18,6 +18,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import ringpull.BesideOthers;
 import ringpull.core.blob.Digest;
+import ringpull.core.limits.Pools;
 import ringpull.e2e.NeedsRoot;
 import ringpull.transport.Await;
 import ringpull.v1.kubelet.NodePublishVolumeRequest;
@@ -152,5 +153,29 @@ class CsiBucketsTest extends CsiFixture {
         publishAgain(volume);
 
         assertThat(kubelet.target("a").resolve("b")).hasBinaryContent(WEIGHTS);
+    }
+
+    @Test
+    void aVolumeDownloadsEightFilesInOneTurn() throws Exception {
+        CountDownLatch together = new CountDownLatch(Pools.FILES_AT_ONCE);
+        for (int i = 0; i < Pools.FILES_AT_ONCE; i++) {
+            store.objects.put("m/" + i, new byte[100 + i]);
+        }
+        store.rule = request -> {
+            if (request.isDownload()) {
+                together.countDown();
+                together.await();
+            }
+            return "";
+        };
+        allow("s3://models/*");
+
+        publish(Code.OK, volume("a"));
+
+        assertThat(store.requests.stream()
+                        .filter(ObjectStore.Request::isDownload)
+                        .limit(Pools.FILES_AT_ONCE)
+                        .map(ObjectStore.Request::key))
+                .doesNotHaveDuplicates();
     }
 }

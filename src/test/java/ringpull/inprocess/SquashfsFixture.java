@@ -40,12 +40,10 @@ abstract class SquashfsFixture extends LocalRingFixture {
                 name);
     }
 
-    /** Returns the number of layers that were read with restart points. */
-    int build(LocalNode node, String name) throws IOException {
+    void build(LocalNode node, String name) throws IOException {
         Ran ran = pull(node, name);
         assertThat(ran.exitCode()).as(ran.toString()).isZero();
         assertThat(ran.json().at("/squashfs/size_bytes").asLong()).isEqualTo(Files.size(file()));
-        return ran.json().at("/squashfs/layers_with_points").asInt();
     }
 
     Programs.Outcome run(Object... command) throws IOException, InterruptedException {

@@ -5,17 +5,17 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static ringpull.inprocess.LocalRing.MIB;
 
-import java.io.ByteArrayInputStream;
 import java.io.IOException;
-import java.io.InputStream;
+import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
@@ -29,7 +29,6 @@ import ringpull.cli.Ran;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.Reason;
 import ringpull.core.config.Config;
-import ringpull.core.layer.Declined;
 import ringpull.core.layer.TestLayers;
 import ringpull.core.signature.TestSigner;
 import ringpull.core.tar.TestTar;
@@ -43,13 +42,13 @@ import ringpull.v1.ImagePullEvent;
 import ringpull.v1.ResolveRequest;
 import ringpull.volume.squashfs.SquashfsImage;
 
-/** Access, restart points and failures of {@code pull --squashfs}. {@link SquashfsTreeTest} checks the tree. */
+/** Access and failures of {@code pull --squashfs}. {@link SquashfsTreeTest} checks the tree. */
 @NeedsPrograms("unsquashfs")
 class SquashfsTest extends SquashfsFixture {
     private static final String NAME = TestImage.REPOSITORY + "v1";
 
-    /** Long enough for two restart points. */
-    private static final String LARGE = TestLayers.text(new Random(1), 18 * MIB);
+    /** Long enough to be inflated in parallel. */
+    private static final String LARGE = TestLayers.records(new Random(1), 18 * MIB);
 
     private LocalNode node(String name) throws IOException, InterruptedException {
         return ring.join(ring.config(name).more(USERS));
@@ -114,56 +113,8 @@ class SquashfsTest extends SquashfsFixture {
         }
     }
 
-    private static InputStream zeros(int bytes) {
-        return new ByteArrayInputStream(new byte[bytes]);
-    }
-
     @Test
-    void aSecondNodeUsesThePointsOfTheFirstAndReplacesWrongOnes() throws Exception {
-        Digest layer = TestImage.push(ring.registry(), "v1", large()).layers().getFirst();
-        LocalNode first = node("n1");
-        LocalNode second = node("n2");
-        assertThat(build(first, NAME)).isZero();
-        assertHasLarge();
-
-        try (ControlClient user = connect(second)) {
-            fetch(user, NAME, layer);
-            Await.until("the points are found", () -> user.findPoints(layer).isPresent());
-            assertThat(build(second, NAME)).isOne();
-            assertHasLarge();
-
-            Digest right = user.findPoints(layer).orElseThrow();
-            byte[] points = user.read(right, 0, MIB).toByteArray();
-            for (int i = 1_000; i < 30_000; i++) {
-                points[i] ^= 1; // the window of the first point
-            }
-            user.sharePoints(layer, new ByteArrayInputStream(points));
-            assertThat(build(second, NAME)).isZero();
-            assertHasLarge();
-            assertThat(user.findPoints(layer)).contains(right);
-        }
-        assertThat(folder()).isDirectoryNotContaining(path -> !path.endsWith("image.sqsh"));
-    }
-
-    @Test
-    void wrongPointsOfALayerThatNeedsNoneAreWithdrawn() throws Exception {
-        String content = new String(KnownBlob.random(1, 3 * MIB).bytes(), ISO_8859_1);
-        Digest layer = TestImage.push(ring.registry(), "v1", new TestTar().file("f", content))
-                .layers()
-                .getFirst();
-        LocalNode node = node("n1");
-        try (ControlClient user = connect(node)) {
-            fetch(user, NAME, layer);
-            user.sharePoints(layer, zeros(100_000));
-            assertThat(user.findPoints(layer)).isPresent();
-
-            assertThat(build(node, NAME)).isZero();
-            assertThat(user.findPoints(layer)).isEmpty();
-        }
-    }
-
-    @Test
-    void aWrongDiffIdWritesNothingAndKeepsThePoints() throws Exception {
+    void aWrongDiffIdWritesNothing() throws Exception {
         byte[] tar = large().bytes();
         Digest layer = TestImage.push(ring.registry(), "v1", List.of(tar), UnaryOperator.identity())
                 .layers()
@@ -178,7 +129,6 @@ class SquashfsTest extends SquashfsFixture {
         Files.delete(file());
 
         assertFails(pull(node, TestImage.REPOSITORY + "wrong"), layer + ", the tar does not match its diffID");
-        assertThat(build(node, NAME)).isOne();
     }
 
     @Test
@@ -206,27 +156,6 @@ class SquashfsTest extends SquashfsFixture {
     }
 
     @Test
-    void aLimitThatWrongPointsCanExhaustCausesASecondAttempt() throws Exception {
-        TestImage.push(ring.registry(), "v1", large());
-        LocalNode node = node("n1");
-        build(node, NAME);
-        AtomicBoolean isFull = new AtomicBoolean(true);
-        SquashfsImage.Progress fullOnce = new SquashfsImage.Progress() {
-            @Override
-            public void grows(long sizeBytes, long unwrittenBytes) throws IOException {
-                if (sizeBytes > 10 * MIB && isFull.getAndSet(false)) {
-                    throw new Declined(Declined.Kind.LIMIT, "full");
-                }
-            }
-        };
-        try (ControlClient user = connect(node)) {
-            SquashfsImage image = SquashfsImage.resolve(user, request(NAME), _ -> {});
-            assertThat(image.write(file(), fullOnce).layersWithPoints()).isZero();
-        }
-        assertHasLarge();
-    }
-
-    @Test
     void closingTheClientEndsAStalledBuild() throws Exception {
         Digest layer = TestImage.push(ring.registry(), "v1", large()).layers().getFirst();
         ControlClient user = connect(node("n1"));
@@ -245,7 +174,7 @@ class SquashfsTest extends SquashfsFixture {
     }
 
     @Test
-    void aUserReadsAndSharesOnlyForFetchedLayersAndWithinLimits() throws Exception {
+    void aUserReadsOnlyFetchedLayers() throws Exception {
         List<Digest> layers = TestImage.push(ring.registry(), "v1", large(), new TestTar().file("small", ""))
                 .layers();
         Digest layer = layers.getFirst();
@@ -254,26 +183,20 @@ class SquashfsTest extends SquashfsFixture {
         try (ControlClient user = connect(node)) {
             var _ = user.resolve(request(NAME), _ -> {});
             assertRefused(() -> user.read(layer, 0, 10), Reason.FORBIDDEN);
-            assertRefused(() -> user.findPoints(layer), Reason.FORBIDDEN);
-            assertRefused(() -> user.sharePoints(layer, zeros(10)), Reason.FORBIDDEN);
+            assertThat(user.lend(layer, true)).isEmpty();
 
             fetch(user, NAME, layer);
             fetch(user, NAME, layers.getLast());
             assertThat(user.read(layer, Long.MAX_VALUE, 10)).isEmpty();
             assertThatThrownBy(() -> user.read(layer, -1, 10)).hasMessageContaining("not negative");
-            assertRefused(() -> user.sharePoints(layer, zeros(2 * MIB)), Reason.TOO_LARGE);
-            assertRefused(() -> user.sharePoints(layers.getLast(), zeros(1)), Reason.TOO_LARGE);
-            int blobs = user.status().getBlobsComplete();
-            user.sharePoints(layers.getLast(), zeros(0));
-            assertThat(user.status().getBlobsComplete()).isEqualTo(blobs);
+            assertThat(user.lend(layer, true)).isPresent();
         }
-        assertThat(build(node, NAME)).isOne();
     }
 
     @Test
-    void aPrivateImageNeedsALoginAndItsFileAndPointsArePrivate() throws Exception {
+    void aPrivateImageNeedsALoginAndItsFileIsPrivate() throws Exception {
         try (TenantRegistry registry = new TenantRegistry()) {
-            Digest layer = TestImage.push(registry, "v1", large()).layers().getFirst();
+            TestImage.push(registry, "v1", large());
             LocalNode node = ring.join(ring.config("n1")
                     .more(USERS + "[[registry]]\nname = 'tenants.test'\nendpoints = ['" + registry.url() + "']"));
             String name = "tenants.test/secret/app:v1";
@@ -281,8 +204,7 @@ class SquashfsTest extends SquashfsFixture {
                     Files.createDirectories(temp.resolve(".docker")).resolve("config.json"),
                     "{\"auths\": {\"tenants.test\": {\"username\": \"ada\", \"password\": \"right\"}}}");
 
-            assertThat(build(node, name)).isZero();
-            assertThat(build(node, name)).isOne();
+            build(node, name);
             assertHasLarge();
             assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(file())))
                     .isEqualTo("rw-------");
@@ -290,10 +212,6 @@ class SquashfsTest extends SquashfsFixture {
             Files.delete(login);
             Files.delete(file());
             assertFails(pull(node, name), "docker login");
-            try (ControlClient user = connect(node)) {
-                fetch(user, "tenants.test/public/app:v1", layer);
-                assertThat(user.findPoints(layer)).isEmpty();
-            }
         }
     }
 
@@ -450,6 +368,21 @@ class SquashfsTest extends SquashfsFixture {
 
         assertThat(Files.getAttribute(file(), "unix:uid")).isEqualTo(60_002);
         assertHasLarge();
-        assertThat(build(node, NAME)).isOne();
+    }
+
+    @Test
+    void aLayerThatIsDamagedInTheStoreFailsAtMostOneBuild() throws Exception {
+        Digest layer = TestImage.push(ring.registry(), "v1", large()).layers().getFirst();
+        LocalNode node = node("n1");
+        build(node, NAME);
+        Files.setAttribute(node.storedFile(layer), "unix:mode", 0644);
+        try (FileChannel stored = FileChannel.open(node.storedFile(layer), StandardOpenOption.WRITE)) {
+            stored.write(ByteBuffer.allocate(100), stored.size() - 1_000);
+        }
+
+        pull(node, NAME);
+
+        build(node, NAME);
+        assertHasLarge();
     }
 }

@@ -1,6 +1,5 @@
 package ringpull.bench;
 
-import com.fasterxml.jackson.databind.ObjectMapper;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -21,19 +20,18 @@ final class ImporterNode {
 
     private final Run run;
     private final Setup setup;
-    private final boolean hasPoints;
+
     private final Path root;
     private final BenchNode neighbour;
     private final BenchNode daemon;
 
     record Setup(Run run, BenchCertificates certificates, Nginx registry, List<StartImage> images) {}
 
-    /** @param hasPoints whether the neighbour has built the file before, and so has the restart points */
-    ImporterNode(Setup setup, boolean hasPoints, Started started) throws IOException, InterruptedException {
+    ImporterNode(Setup setup, Started started) throws IOException, InterruptedException {
         this.run = setup.run;
         this.setup = setup;
-        this.hasPoints = hasPoints;
-        String name = hasPoints ? "p" : "f";
+
+        String name = "i";
         root = Files.createDirectory(run.file(name));
         run.seconds("bash", "-c", INSTALL, "install", root + "/app", System.getProperty("java.home"));
         run.seconds("install", "-d", "-o", NOBODY, root + "/home");
@@ -41,11 +39,7 @@ final class ImporterNode {
 
         neighbour = started.add(BenchNode.start(run, config(name + "n"), List.of()));
         for (StartImage image : setup.images) {
-            if (hasPoints) {
-                layersWithPoints(neighbour, image);
-            } else {
-                neighbour.command("pull", image.tagged(setup.registry));
-            }
+            neighbour.command("pull", image.tagged(setup.registry));
         }
         NodeConfig config = config(name + "d").joining(neighbour.control());
         daemon = started.add(BenchNode.start(run, config, List.of()));
@@ -106,38 +100,12 @@ final class ImporterNode {
         return command;
     }
 
-    /** Removes the cached file, and the image from the daemon together with its restart points. */
+    /** Removes the cached file, and the image from the daemon. */
     void reset(StartImage image) throws IOException, InterruptedException {
         run.seconds("find", root + "/var/cache", "-name", "*.sqsh", "-delete");
         daemon.remove(Digest.parse(image.name().reference()).hex());
         for (String blob : daemon.storedBlobs()) {
             daemon.remove(blob);
         }
-    }
-
-    /** The importer does not report whether it had restart points, so one more build after a reset checks that. */
-    void checkPoints(StartImage image) throws IOException, InterruptedException {
-        int layers = layersWithPoints(daemon, image);
-        if (hasPoints != layers > 0) {
-            throw new IOException(
-                    layers + " layers had restart points on the node " + (hasPoints ? "with" : "without") + " them");
-        }
-    }
-
-    private int layersWithPoints(BenchNode node, StartImage image) throws IOException, InterruptedException {
-        Path file = root.resolve("home/image.sqsh");
-        String json = run.measured(asUser(
-                "bash",
-                "-c",
-                "set -o pipefail; \"$@\" | tr -d '\\n'",
-                "pull",
-                root + "/app/ringpull",
-                "pull",
-                "--json",
-                "--socket=" + node.socket(),
-                "--squashfs=" + file,
-                image.tagged(setup.registry)));
-        Files.delete(file);
-        return new ObjectMapper().readTree(json).findPath("layers_with_points").asInt();
     }
 }

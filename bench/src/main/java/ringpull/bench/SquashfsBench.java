@@ -5,9 +5,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
 import java.util.function.ToDoubleFunction;
 import java.util.stream.Collectors;
@@ -16,7 +14,7 @@ import java.util.stream.Stream;
 
 /** An image becomes a squashfs file for a Slurm job: with {@code enroot import}, and with Ringpull's importer for pyxis. */
 final class SquashfsBench {
-    /** The scenario may take ten minutes. The remainder is for the check of the restart points. */
+    /** The scenario may take ten minutes. */
     private static final int MINUTES = 9;
 
     /** After each first step. One takes less than a second, so a single sample is mostly noise. */
@@ -39,7 +37,7 @@ final class SquashfsBench {
     private final Run run;
     private final Row baseline = new Row("baseline", "enroot import");
     private final Row importer = new Row("importer", "importer");
-    private final Row noPoints = new Row("no_points", "without points");
+
     private final Row second = new Row("second", "second step");
     private final Set<String> trees = new HashSet<>();
 
@@ -63,19 +61,14 @@ final class SquashfsBench {
         if (run.number("--rounds", 1) < 1) {
             throw new IOException("--rounds takes at least 1");
         }
-        List<String> ways = run.choice("--ways", List.of(importer.key, noPoints.key));
+
         BenchCertificates certificates = BenchCertificates.make(run);
         try (Started started = new Started()) {
             Nginx registry = started.add(Nginx.start(run, certificates.of("origin")));
             List<StartImage> images = StartImage.serve(run, registry.www());
             EnrootImport enroot = new EnrootImport(run, registry, images.getLast());
             ImporterNode.Setup setup = new ImporterNode.Setup(run, certificates, registry, images);
-            Map<ImporterNode, Row> nodes = new LinkedHashMap<>();
-            for (Row row : List.of(importer, noPoints)) {
-                if (ways.contains(row.key)) {
-                    nodes.put(new ImporterNode(setup, row.equals(importer), started), row);
-                }
-            }
+            ImporterNode node = new ImporterNode(setup, started);
 
             Rounds rounds = run.rounds(Rounds.DEFAULT, Duration.ofMinutes(run.number("--minutes", MINUTES)));
             while (rounds.next()) {
@@ -87,21 +80,12 @@ final class SquashfsBench {
                     enroot.reset();
                 }
                 StartImage image = rounds.warmUp() ? images.getFirst() : images.getLast();
-                for (ImporterNode node : nodes.keySet()) {
-                    for (int step = 0; step <= SECOND_STEPS; step++) {
-                        time(
-                                step == 0 ? nodes.get(node) : second,
-                                rounds,
-                                registry,
-                                node.pids(),
-                                () -> node.get(image));
-                        node.release();
-                    }
-                    node.reset(image);
+
+                for (int step = 0; step <= SECOND_STEPS; step++) {
+                    time(step == 0 ? importer : second, rounds, registry, node.pids(), () -> node.get(image));
+                    node.release();
                 }
-            }
-            for (ImporterNode node : nodes.keySet()) {
-                node.checkPoints(images.getFirst());
+                node.reset(image);
             }
             return report(enroot.name(), images.getLast(), rounds);
         }
@@ -157,7 +141,7 @@ final class SquashfsBench {
                 "%s, %d cores, %d MB in %d layers, medians of %d rounds after a warm-up",
                 baselineName, cores, image.bytes() / 1_000_000, image.layers().size(), rounds.measured());
         System.out.println("way              seconds  ratio    CPU s  ratio");
-        String figures = Stream.of(baseline, importer, noPoints, second)
+        String figures = Stream.of(baseline, importer, second)
                 .filter(row -> !row.costs.isEmpty())
                 .map(this::report)
                 .collect(Collectors.joining(","));

@@ -40,7 +40,6 @@ final class StartNode {
         CONTAINERD,
         TUNED,
         MIRROR,
-        UNPACK,
         UNPACK_FIRST,
         ROLLED_OUT;
 
@@ -49,7 +48,7 @@ final class StartNode {
         }
 
         boolean unpacks() {
-            return this == UNPACK || this == UNPACK_FIRST || this == ROLLED_OUT;
+            return this == UNPACK_FIRST || this == ROLLED_OUT;
         }
 
         @Override
@@ -127,18 +126,10 @@ final class StartNode {
         pids.put(UNPACKER, unpacker.pid());
     }
 
-    /** For the way {@code unpack}, the neighbour unpacks the images first, and so records the restart points. */
     private void startDaemons(String name, Started started) throws IOException, InterruptedException {
-        neighbour = started.add(BenchNode.start(run, config(name + "n", way == Way.UNPACK), List.of(), setup.cores));
+        neighbour = started.add(BenchNode.start(run, config(name + "n", false), List.of(), setup.cores));
         for (StartImage image : setup.images) {
-            if (way == Way.UNPACK) {
-                pullThrough(neighbour);
-                pull(image);
-                awaitIdle(List.of(neighbour.pid()));
-                emptyContainerd();
-            } else {
-                neighbour.command("pull", image.name().toString());
-            }
+            neighbour.command("pull", image.name().toString());
         }
         NodeConfig config = config(name + "d", way.unpacks()).joining(neighbour.control());
         daemon = started.add(BenchNode.start(run, config, List.of(), setup.cores));
@@ -211,22 +202,21 @@ final class StartNode {
         }
     }
 
-    /** A pull also succeeds if the unpacker declines, or has no restart points, but it is then not the one to be measured. */
+    /** A pull also succeeds if the unpacker declines, but it is then not the one to be measured. */
     void checkUnpacked(StartImage image) throws IOException {
         if (!way.unpacks() || way == Way.ROLLED_OUT) {
             return;
         }
         try (ControlClient client = ControlClient.open(daemon.socket())) {
-            String expected = way == Way.UNPACK ? "from restart points" : "as one stream";
+
             for (Digest layer : image.layers()) {
                 String last = client.trace(layer.toString(), "").getEntriesList().stream()
                         .filter(entry -> entry.getEvent().equals("unpack"))
                         .map(TraceReply.Entry::getDetail)
                         .reduce("no event", (_, later) -> later);
-                if (!last.startsWith("unpacked") || !last.contains(expected)) {
-                    throw new IOException("the way " + way + " did not unpack " + layer + " " + expected + ": " + last);
+                if (!last.startsWith("unpacked")) {
+                    throw new IOException("the way " + way + " did not unpack " + layer + ": " + last);
                 }
-                expected = ""; // smaller layers may have no restart points
             }
         }
     }
@@ -248,7 +238,7 @@ final class StartNode {
         return checksum;
     }
 
-    /** Removes the image from containerd, and from the daemon together with its restart points. */
+    /** Removes the image from containerd, and from the daemon. */
     void reset(StartImage image) throws IOException, InterruptedException {
         emptyContainerd();
         if (way.hasDaemons()) {

@@ -116,9 +116,9 @@ import ringpull.volume.pull.ShareLister;
                 + " names, blobs, blobs_written, bytes_written, and with an unpacker: layers, layers_unpacked,"
                 + " declined); with --unpack: unpack (layers, declined); with --to: to (directory, files [path,"
                 + " digest, size_bytes, state (shared, copied, unpacked, same, differs, skipped, failed), note]); with"
-                + " --squashfs: squashfs (file, manifest, size_bytes, inodes, layers, layers_with_points). What came"
-                + " from an older version is in bytes_reused, and for each blob in reused_bytes, beside peer_bytes and"
-                + " origin_bytes.",
+                + " --squashfs: squashfs (file, manifest, size_bytes, inodes, layers, layers_with_points: always 0)."
+                + " What came from an older version is in bytes_reused, and for each blob in reused_bytes, beside"
+                + " peer_bytes and origin_bytes.",
             "",
             RolloutOptions.KEYS
         })

@@ -75,7 +75,7 @@ final class SquashfsOption {
                     .put("size_bytes", written.sizeBytes())
                     .put("inodes", written.inodes())
                     .put("layers", written.layers())
-                    .put("layers_with_points", written.layersWithPoints());
+                    .put("layers_with_points", 0); // a released key
             return new PullCommand.Placed(
                     "squashfs", json, "wrote " + path + " (" + Text.bytes(written.sizeBytes()) + ")", "");
         } catch (InterruptedException e) {

@@ -158,7 +158,7 @@ final class Daemon implements AutoCloseable {
                 next -> members.ring.prepareSeeds(next.ring().seeds()));
         fetching = new FetchSide(node, members, privateNames);
         jobs = new JobSide(node, members, fetching);
-        unpack = new UnpackSide(node, fetching, privateNames, jobs.throttle);
+        unpack = new UnpackSide(node, fetching, jobs.throttle);
         host = parts.add(
                 "host watch", HostWatch.start(config, members.dataAddress().getAddress()));
         parts.add("idle heap", IdleHeap.start(fetching.fetcher::isBusy));
@@ -336,7 +336,6 @@ final class Daemon implements AutoCloseable {
                 fetching.signatures,
                 fetching.catalog,
                 metrics.meters().deliveries(),
-                Optional.of(unpack.points),
                 loans);
     }
 

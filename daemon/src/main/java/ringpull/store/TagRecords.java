@@ -19,7 +19,7 @@ public interface TagRecords {
     /** The reference under which a path of the hub has the file list of its commit. */
     String FILE_LIST = "files";
 
-    /** The reference under which a layer has its restart points. It includes the version of their format. */
+    /** The reference under which releases before 0.6.0 record a layer's restart points. Those must evict no other records. */
     String POINTS = "points1";
 
     /** The reference under which a tag or digest has the registry's last answer to a request without credentials. */

@@ -158,7 +158,6 @@ public final class TestDaemon implements AutoCloseable {
                             Optional.empty(),
                             catalog,
                             new Meters(new SimpleMeterRegistry()).deliveries(),
-                            Optional.empty(),
                             new FileLoans(store, verifier)),
                     epoll,
                     services.apply(this).toArray(BindableService[]::new));

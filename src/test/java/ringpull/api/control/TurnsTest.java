@@ -29,9 +29,14 @@ class TurnsTest {
         callers.get(3).interrupt();
         callers.get(3).join();
         Await.until("the last moves up", () -> reported.contains("4:1"));
-        turns.end();
+        assertThat(turns.await(0, _ -> {}, () -> false))
+                .as("an owner passes the queue")
+                .isTrue();
+        turns.end(0);
+        assertThat(begun).hasSize(2);
+        turns.end(0);
         Await.until("the next begins", () -> begun.size() == 3);
-        turns.end();
+        turns.end(1);
         Await.until("the last begins", () -> begun.size() == 4);
 
         assertThat(begun).endsWith(2, 4);
@@ -40,7 +45,7 @@ class TurnsTest {
 
     private void await(int caller) {
         try {
-            turns.await(ahead -> reported.add(caller + ":" + ahead));
+            var _ = turns.await(caller, ahead -> reported.add(caller + ":" + ahead), () -> true);
             begun.add(caller);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt(); // it is not wanted any more

@@ -118,7 +118,6 @@ class UserSocketTest {
                         "Lend",
                         "ReadRange",
                         "FindPoints",
-                        "SharePoints",
                         "Space",
                         "Unpin",
                         "RenewUrl");

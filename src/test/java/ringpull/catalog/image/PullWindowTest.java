@@ -42,7 +42,7 @@ class PullWindowTest {
 
     @Test
     void onlyAFewLargeFilesRunAtOnce() throws Exception {
-        int few = Math.max(4, Pools.workers() / 2);
+        int few = Math.max(Pools.FILES_AT_ONCE, Pools.workers() / 2);
         assertThat(peak(few, 1L << 40)).isEqualTo(few);
     }
 }

@@ -17,11 +17,9 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Random;
 import java.util.concurrent.Callable;
-import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
-import java.util.concurrent.TimeUnit;
 import java.util.zip.GZIPInputStream;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.AfterEach;
@@ -32,21 +30,18 @@ import org.junit.jupiter.params.provider.CsvSource;
 import ringpull.core.blob.Digest;
 import ringpull.core.tar.TarReader;
 import ringpull.core.tar.TestTar;
-import ringpull.e2e.NeedsPrograms;
 import ringpull.fuzz.Fuzz;
 import ringpull.transport.Await;
 
 class LayerReaderTest {
     private static final byte[] TAR = TestLayers.text(new Random(1), 1_500_001).getBytes(ISO_8859_1);
     private static final Digest DIFF_ID = Digest.of(TAR);
-    private static final int INTERVAL_BYTES = 100_000;
 
-    private final ByteArrayOutputStream points = new ByteArrayOutputStream();
     private LayerReader reader;
 
     @BeforeEach
     void start() throws IOException {
-        reader = new LayerReader(2, INTERVAL_BYTES, Isal.LIBRARY);
+        reader = new LayerReader(2);
     }
 
     @AfterEach
@@ -55,7 +50,7 @@ class LayerReaderTest {
         reader.close();
     }
 
-    private static Input input(byte[] file) {
+    static Input input(byte[] file) {
         return (buffer, offset) -> {
             int length = Math.clamp(file.length - offset, 0, buffer.remaining());
             buffer.put(file, (int) Math.min(offset, file.length), length);
@@ -63,18 +58,12 @@ class LayerReaderTest {
         };
     }
 
-    private LayerStream record(byte[] blob, Digest diffId) throws IOException {
-        points.reset();
-        return reader.record(input(blob), diffId, (bytes, offset) -> {
-            assertThat(offset).isEqualTo(points.size());
-            byte[] copy = new byte[bytes.remaining()];
-            bytes.get(copy);
-            points.write(copy);
-        });
+    private LayerStream open(byte[] blob, Digest diffId) throws IOException {
+        return reader.open(input(blob), diffId, true);
     }
 
     /** Reads the start, and has the rest copied. */
-    private static byte[] read(LayerStream stream, int length) throws IOException {
+    static byte[] read(LayerStream stream, int length) throws IOException {
         try (stream) {
             byte[] tar = new byte[length];
             int start = stream.readNBytes(tar, 0, Math.min(length, 512));
@@ -92,22 +81,25 @@ class LayerReaderTest {
 
     @ParameterizedTest
     @CsvSource({"0, 2000000", "1, 2000000", "9, 2000000", "6, 333333", "6, 999"})
-    void recordedPointsGiveTheSameTar(int level, int memberBytes) throws IOException {
+    void bothLibrariesGiveTheSameTar(int level, int memberBytes) throws IOException {
         byte[] blob = TestLayers.gzip(TAR, level, memberBytes);
-        assertThat(read(record(blob, DIFF_ID), TAR.length)).isEqualTo(TAR);
-        assertThat(points.size() / RestartPoint.RECORD_BYTES).isBetween(5, TAR.length / INTERVAL_BYTES);
-        assertThat(read(reader.restart(input(blob), DIFF_ID, input(points.toByteArray())), TAR.length))
-                .isEqualTo(TAR);
-        try (LayerReader zlib = new LayerReader(2, INTERVAL_BYTES, Optional.empty())) {
-            assertThat(read(zlib.restart(input(blob), DIFF_ID, input(points.toByteArray())), TAR.length))
-                    .isEqualTo(TAR);
+        assertThat(read(open(blob, DIFF_ID), TAR.length)).isEqualTo(TAR);
+        try (LayerReader zlib = new LayerReader(2, 0, Optional.empty())) {
+            assertThat(read(zlib.open(input(blob), DIFF_ID, true), TAR.length)).isEqualTo(TAR);
+            assertDeclined(
+                    Declined.Kind.MALFORMED, () -> read(zlib.open(input(Arrays.copyOf(blob, 500)), DIFF_ID, true), 1));
         }
     }
 
     @Test
-    @NeedsPrograms("igzip")
-    void isalIsUsedWhereItIsInstalled() throws IOException {
-        assertThat(reader.idle.element().fastestDeflate()).isInstanceOf(Isal.class);
+    void aFoldersStreamAcceptsPaddingButNoCut() throws IOException {
+        byte[] blob = TestLayers.gzip(TAR, 6, 333_333);
+
+        assertThat(new GzipStream(new ByteArrayInputStream(Arrays.copyOf(blob, blob.length + 1))).readAllBytes())
+                .isEqualTo(TAR);
+        assertDeclined(
+                Declined.Kind.MALFORMED,
+                () -> new GzipStream(new ByteArrayInputStream(blob, 0, blob.length - 20)).readAllBytes());
     }
 
     /** ISA-L reads beyond the end of a member, also into the next buffer. */
@@ -116,38 +108,16 @@ class LayerReaderTest {
         for (int shift = 0; shift < 40; shift++) {
             byte[] blob = TestLayers.gzip(TAR, 0, (128 << 10) - 50 + shift);
 
-            assertThat(read(reader.restart(input(blob), DIFF_ID, input(new byte[0])), TAR.length))
-                    .isEqualTo(TAR);
+            assertThat(read(open(blob, DIFF_ID), TAR.length)).isEqualTo(TAR);
         }
     }
 
     @Test
-    void segmentsAreInflatedAtTheSameTime() throws IOException {
-        byte[] blob = TestLayers.gzip(TAR);
-        read(record(blob, DIFF_ID), TAR.length);
-        CountDownLatch readers = new CountDownLatch(4);
-        Input meeting = (buffer, offset) -> {
-            readers.countDown();
-            try {
-                assertThat(readers.await(1, TimeUnit.MINUTES)).isTrue();
-            } catch (InterruptedException e) {
-                throw new IOException(e);
-            }
-            return input(blob).read(buffer, offset);
-        };
-        assertThat(read(reader.restart(meeting, DIFF_ID, input(points.toByteArray())), TAR.length))
-                .isEqualTo(TAR);
-    }
-
-    @Test
-    void moreLayersThanLanesWithSegmentsLongerThanALaneAllEnd() throws Exception {
-        reader = new LayerReader(1, 10 << 20, Isal.LIBRARY);
+    void moreLayersThanLanesThatAreLongerThanALaneAllEnd() throws Exception {
         byte[] tar = new byte[21 << 20];
         Digest diffId = Digest.of(tar);
         byte[] blob = TestLayers.gzip(tar, 1, 1 << 20);
-        read(record(blob, diffId), 1);
-        Input recorded = input(points.toByteArray());
-        Callable<byte[]> layer = () -> read(reader.restart(input(blob), diffId, recorded), 1);
+        Callable<byte[]> layer = () -> read(open(blob, diffId), 1);
         try (ExecutorService threads = Executors.newCachedThreadPool()) {
             for (Future<byte[]> done : threads.invokeAll(Collections.nCopies(6, layer))) {
                 assertThat(done.get()).hasSize(1);
@@ -158,9 +128,9 @@ class LayerReaderTest {
     @Test
     void plainAndZstdLayersAreOneStream() throws IOException {
         for (byte[] blob : List.of(TAR, Zstd.compress(TAR))) {
-            assertThat(read(record(blob, DIFF_ID), TAR.length)).isEqualTo(TAR);
-            assertThat(points.size()).isZero();
-            assertDeclined(Declined.Kind.MISMATCH, () -> read(record(blob, Digest.of(new byte[1])), 1));
+            assertThat(read(open(blob, DIFF_ID), TAR.length)).isEqualTo(TAR);
+
+            assertDeclined(Declined.Kind.MISMATCH, () -> read(open(blob, Digest.of(new byte[1])), 1));
         }
     }
 
@@ -170,7 +140,7 @@ class LayerReaderTest {
         try (ZstdOutputStream out = new ZstdOutputStream(blob).setWindowLog(26)) {
             out.write(TAR);
         }
-        assertDeclined(Declined.Kind.LIMIT, () -> read(record(blob.toByteArray(), DIFF_ID), 1));
+        assertDeclined(Declined.Kind.LIMIT, () -> read(open(blob.toByteArray(), DIFF_ID), 1));
     }
 
     @Test
@@ -179,25 +149,14 @@ class LayerReaderTest {
         byte[] wrongChecksum = blob.clone();
         wrongChecksum[blob.length - 5] ^= 1;
         for (byte[] damaged : List.of(wrongChecksum, Arrays.copyOf(blob, blob.length - 1))) {
-            assertDeclined(Declined.Kind.MALFORMED, () -> read(record(damaged, DIFF_ID), 1));
+            assertDeclined(Declined.Kind.MALFORMED, () -> read(open(damaged, DIFF_ID), 1));
         }
-        assertDeclined(Declined.Kind.UNSUPPORTED, () -> read(record(Arrays.copyOf(blob, blob.length + 4), DIFF_ID), 1));
-    }
-
-    /** The last segment alone would match the diffID. */
-    @Test
-    void anotherStartBeforeTheRightPointsIsNoticed() throws IOException {
-        read(record(TestLayers.gzip(TAR, 0, 500_000), DIFF_ID), 1);
-        byte[] other = TAR.clone();
-        other[600] ^= 1;
-        Input blob = input(TestLayers.gzip(other, 0, 500_000));
-        assertDeclined(
-                Declined.Kind.MISMATCH, () -> read(reader.restart(blob, DIFF_ID, input(points.toByteArray())), 1));
+        assertDeclined(Declined.Kind.UNSUPPORTED, () -> read(open(Arrays.copyOf(blob, blob.length + 4), DIFF_ID), 1));
     }
 
     @Test
     void aFailedSinkEndsTheStream() throws IOException {
-        try (LayerStream stream = record(TAR, DIFF_ID)) {
+        try (LayerStream stream = open(TAR, DIFF_ID)) {
             assertDeclined(Declined.Kind.NO_SPACE, () -> {
                 stream.copy(TAR.length, (_, _) -> {
                     throw new Declined(Declined.Kind.NO_SPACE, "full");
@@ -217,26 +176,6 @@ class LayerReaderTest {
     }
 
     @Test
-    void fuzzedPointsGiveTheRightTarOrADecline() throws IOException {
-        reader = new LayerReader(2, 3_000, Isal.LIBRARY);
-        byte[] tar = Arrays.copyOf(TAR, 10_000);
-        byte[] blob = TestLayers.gzip(tar, 6, 3_001);
-        read(record(blob, Digest.of(tar)), tar.length);
-        byte[] right = points.toByteArray();
-        int fieldBytes = RestartPoint.RECORD_BYTES - RestartPoint.WINDOW_BYTES;
-        new Fuzz("restart points")
-                .with(Arrays.copyOf(right, fieldBytes))
-                .inputs(500)
-                .longest(fieldBytes)
-                .bytes(fields -> declining(() -> {
-                    Input wrong =
-                            input(ByteBuffer.wrap(right.clone()).put(fields).array());
-                    assertThat(read(reader.restart(input(blob), Digest.of(tar), wrong), tar.length))
-                            .isEqualTo(tar);
-                }));
-    }
-
-    @Test
     void fuzzedLayersAreDeclinedOrEqualWhatTheJdkInflates() throws IOException {
         byte[] tar = Arrays.copyOf(TAR, 3_000);
         byte[] named = TestLayers.gzip(tar);
@@ -246,17 +185,14 @@ class LayerReaderTest {
                 .put(named, 10, named.length - 10)
                 .put(3, (byte) (4 | 8 | 16))
                 .array();
-        assertThat(read(record(named, Digest.of(tar)), tar.length)).isEqualTo(tar);
+        assertThat(read(open(named, Digest.of(tar)), tar.length)).isEqualTo(tar);
         new Fuzz("gzip and zstd")
                 .with(named)
                 .with(TestLayers.gzip(tar, 0, 1_000))
                 .with(TestLayers.gzip(tar, 9, 1_000))
                 .with(Zstd.compress(tar))
                 .bytes(blob -> declining(() -> {
-                    declining(() -> assertThat(
-                                    read(reader.restart(input(blob), Digest.of(tar), input(new byte[0])), tar.length))
-                            .isEqualTo(tar));
-                    assertThat(read(record(blob, Digest.of(tar)), tar.length)).isEqualTo(tar);
+                    assertThat(read(open(blob, Digest.of(tar)), tar.length)).isEqualTo(tar);
                     if (blob[0] == 0x1f) {
                         assertThat(new GZIPInputStream(new ByteArrayInputStream(blob)).readAllBytes())
                                 .isEqualTo(tar);

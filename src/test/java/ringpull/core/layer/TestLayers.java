@@ -7,6 +7,7 @@ import java.io.IOException;
 import java.io.OutputStream;
 import java.util.Random;
 import java.util.zip.GZIPOutputStream;
+import ringpull.core.limits.Pools;
 
 /** Content and compression for layers. */
 public final class TestLayers {
@@ -39,5 +40,20 @@ public final class TestLayers {
             }
         }
         return blob.toByteArray();
+    }
+
+    /** Like {@link #text}, with references that die out soon, as in programs. It shrinks to about a half. */
+    public static String records(Random random, int length) {
+        byte[] bytes = new byte[length];
+        random.nextBytes(bytes);
+        for (int at = 0; at < length; at++) {
+            bytes[at] = at % 64 >= 48 && at > 20_000 ? bytes[at - 20_000] : (byte) (bytes[at] & 63);
+        }
+        return new String(bytes, ISO_8859_1);
+    }
+
+    /** Whether this host inflates in parallel. */
+    public static boolean canGuess() {
+        return Isal.LIBRARY.isPresent() && Pools.workers() > 1;
     }
 }

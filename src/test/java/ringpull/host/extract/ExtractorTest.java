@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.io.IOException;
-import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -13,7 +12,6 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Random;
 import java.util.concurrent.FutureTask;
 import java.util.stream.Stream;
@@ -69,31 +67,27 @@ class ExtractorTest {
     }
 
     @Test
-    void pointsAreRecordedAndUsedAndWrongOnesChangeNothing() throws Exception {
+    void aLayerThatIsInflatedInParallelGivesTheSameTreeAndIsVerified() throws Exception {
         Random random = new Random(1);
-        TestTar entries = new TestTar().file("large", TestLayers.text(random, 17 << 20));
+        TestTar entries = new TestTar().file("large", TestLayers.records(random, 17 << 20));
         for (int i = 0; i < 1500; i++) {
             entries.file(i % 7 + "/" + i, TestLayers.text(random, i)).hardLink("link" + i, i % 7 + "/" + i);
         }
         byte[] tar = entries.bytes();
         try (Extractor extractor = Extractor.start(staging(), 0);
                 Descriptor blob = Descriptor.open(Files.write(directory.resolve("blob"), TestLayers.gzip(tar)))) {
-            ExtractedLayer first = extractor.extract(blob, Digest.of(tar), true, Optional.empty());
+            ExtractedLayer first = extractor.extract(blob, Digest.of(tar), true);
             assertThat(first.tarBytes()).isEqualTo(tar.length);
             assertThat(first.folder().resolve("large"))
-                    .hasBinaryContent(TestLayers.text(new Random(1), 17 << 20).getBytes(ISO_8859_1));
-            byte[] right = Files.readAllBytes(first.recordedPoints().orElseThrow());
-            byte[] wrong =
-                    ByteBuffer.wrap(right.clone()).put(200, new byte[32_000]).array();
-            for (boolean isRight : List.of(true, false)) {
-                try (Descriptor points =
-                        Descriptor.open(Files.write(directory.resolve("points"), isRight ? right : wrong))) {
-                    ExtractedLayer next = extractor.extract(blob, Digest.of(tar), true, Optional.of(points));
-                    assertThat(next.usedPoints()).isEqualTo(isRight);
-                    assertThat(next.recordedPoints().isEmpty()).isEqualTo(isRight);
-                    assertThat(Trees.describe(next.folder())).isEqualTo(Trees.describe(first.folder()));
-                }
+                    .hasBinaryContent(
+                            TestLayers.records(new Random(1), 17 << 20).getBytes(ISO_8859_1));
+            assertThat(first.wasParallel()).isEqualTo(TestLayers.canGuess());
+            try (Descriptor plain = Descriptor.open(Files.write(directory.resolve("tar"), tar))) {
+                assertThat(Trees.describe(first.folder()))
+                        .isEqualTo(Trees.describe(
+                                extractor.extract(plain, Digest.of(tar), true).folder()));
             }
+            assertDeclined(Declined.Kind.MISMATCH, () -> extractor.extract(blob, Digest.of(SMALL), true));
             assertThat(staging().resolve("root")).isEmptyDirectory();
         }
         assertThat(staging()).doesNotExist();
@@ -126,9 +120,7 @@ class ExtractorTest {
             try (Descriptor writable = Descriptor.openWritable(Files.write(directory.resolve("blob"), SMALL));
                     Descriptor folder = Descriptor.openFolder(directory)) {
                 for (Descriptor unfit : List.of(writable, folder)) {
-                    assertDeclined(
-                            Declined.Kind.FAILED,
-                            () -> extractor.extract(unfit, Digest.of(SMALL), true, Optional.empty()));
+                    assertDeclined(Declined.Kind.FAILED, () -> extractor.extract(unfit, Digest.of(SMALL), true));
                 }
             }
             try (Stream<Path> left = Files.walk(staging())) {
@@ -152,8 +144,7 @@ class ExtractorTest {
             int pid = (int) process().pid();
             Kernel.LIBC.kill(pid, SIGSTOP);
             assertThat(extractor.isHealthy()).isTrue();
-            FutureTask<ExtractedLayer> job =
-                    new FutureTask<>(() -> extractor.extract(blob, diffId, true, Optional.empty()));
+            FutureTask<ExtractedLayer> job = new FutureTask<>(() -> extractor.extract(blob, diffId, true));
             Thread thread = Thread.ofPlatform().start(job);
             Await.until("the hang", CEILING, () -> !extractor.isHealthy());
 
@@ -161,7 +152,7 @@ class ExtractorTest {
             thread.join();
             Kernel.LIBC.kill(pid, SIGCONT);
 
-            extractor.extract(blob, diffId, true, Optional.empty());
+            extractor.extract(blob, diffId, true);
             assertThat(staging().resolve("root/1/fs/large").toFile().length()).isLessThan(32 << 20);
         }
     }

@@ -16,7 +16,6 @@ import java.util.HashMap;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.TreeMap;
 import java.util.stream.Stream;
 import ringpull.core.blob.Digest;
@@ -32,7 +31,7 @@ final class Trees {
             throws IOException, InterruptedException {
         Path file = Files.write(Files.createTempFile(folder, "blob", ""), blob);
         try (Descriptor open = Descriptor.open(file)) {
-            return extractor.extract(open, Digest.of(tar), isBottom, Optional.empty());
+            return extractor.extract(open, Digest.of(tar), isBottom);
         } finally {
             Files.delete(file);
         }

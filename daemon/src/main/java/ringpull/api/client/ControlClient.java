@@ -9,10 +9,8 @@ import io.grpc.ConnectivityState;
 import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
 import io.grpc.Status;
-import io.grpc.StatusException;
 import io.grpc.StatusRuntimeException;
 import io.grpc.netty.NettyChannelBuilder;
-import io.grpc.stub.BlockingClientCall;
 import io.netty.channel.ChannelOption;
 import io.netty.channel.EventLoopGroup;
 import io.netty.channel.MultiThreadIoEventLoopGroup;
@@ -20,7 +18,6 @@ import io.netty.channel.nio.NioIoHandler;
 import io.netty.channel.socket.nio.NioDomainSocketChannel;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import java.io.IOException;
-import java.io.InputStream;
 import java.net.InetAddress;
 import java.net.URI;
 import java.net.UnixDomainSocketAddress;
@@ -55,7 +52,6 @@ import ringpull.v1.CopyingGrpc;
 import ringpull.v1.DrainEvent;
 import ringpull.v1.DrainRequest;
 import ringpull.v1.FetchRequest;
-import ringpull.v1.FindPointsRequest;
 import ringpull.v1.ForgetReply;
 import ringpull.v1.ForgetRequest;
 import ringpull.v1.HoldersReply;
@@ -100,8 +96,6 @@ import ringpull.v1.RolloutRequest;
 import ringpull.v1.RolloutsGrpc;
 import ringpull.v1.SavingsReply;
 import ringpull.v1.SavingsRequest;
-import ringpull.v1.SharePointsReply;
-import ringpull.v1.SharePointsRequest;
 import ringpull.v1.SignatureCheckGrpc;
 import ringpull.v1.SignatureReply;
 import ringpull.v1.SignatureRequest;
@@ -132,9 +126,6 @@ public final class ControlClient implements AutoCloseable {
 
     /** The wait for the release of the pins at the end. A daemon that misses it releases them when the connection closes. */
     private static final Duration RELEASE_TIMEOUT = Duration.ofSeconds(10);
-
-    /** Fits into a request of an ordinary user. */
-    private static final int POINTS_PIECE_BYTES = 20 << 10;
 
     private static final Metadata.Key<String> REASON =
             Metadata.Key.of(Reason.TRAILER, Metadata.ASCII_STRING_MARSHALLER);
@@ -391,39 +382,6 @@ public final class ControlClient implements AutoCloseable {
                 .setLength(lengthMax)
                 .build();
         return unary(stub -> stub.readRange(request)).getData();
-    }
-
-    /** Returns the blob with the restart points of a layer that this client has fetched. */
-    public Optional<Digest> findPoints(Digest layer) throws CommandFailed {
-        FindPointsRequest request =
-                FindPointsRequest.newBuilder().setLayer(layer.toString()).build();
-        return Digest.tryParse(unary(stub -> stub.findPoints(request)).getDigest());
-    }
-
-    /** Replaces the restart points of a layer that this client has fetched. An empty stream withdraws them. */
-    public void sharePoints(Digest layer, InputStream points) throws IOException, InterruptedException {
-        BlockingClientCall<SharePointsRequest, SharePointsReply> call = ControlGrpc.newBlockingV2Stub(channel)
-                .withDeadlineAfter(ANSWER_SECONDS_MAX, TimeUnit.SECONDS)
-                .sharePoints();
-        try {
-            boolean isOpen = call.write(
-                    SharePointsRequest.newBuilder().setLayer(layer.toString()).build());
-            for (byte[] piece = points.readNBytes(POINTS_PIECE_BYTES);
-                    isOpen && piece.length > 0;
-                    piece = points.readNBytes(POINTS_PIECE_BYTES)) {
-                isOpen = call.write(SharePointsRequest.newBuilder()
-                        .setData(ByteString.copyFrom(piece))
-                        .build());
-            }
-            call.halfClose();
-            while (call.hasNext()) {
-                var _ = call.read();
-            }
-        } catch (StatusException e) {
-            throw explain(e.getStatus().asRuntimeException(e.getTrailers()));
-        } finally {
-            call.cancel("the command has ended the call", null);
-        }
     }
 
     /** Returns how many more bytes this client can pin. Fails if those are fewer than it needs. */

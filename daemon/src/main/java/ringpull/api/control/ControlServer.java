@@ -38,6 +38,7 @@ import ringpull.cluster.ring.Holders;
 import ringpull.cluster.ring.Membership;
 import ringpull.cluster.ring.Rendezvous;
 import ringpull.core.limits.LateReplies;
+import ringpull.core.limits.Pools;
 import ringpull.core.metrics.Deliveries;
 import ringpull.core.trace.Journal;
 import ringpull.jobs.scrub.Verifier;
@@ -49,7 +50,7 @@ public final class ControlServer implements AutoCloseable {
 
     private static final int REQUEST_BYTES_MAX = 64 << 10;
     private static final int METADATA_BYTES_MAX = 8 << 10;
-    private static final int CALLS_PER_CONNECTION_MAX = 16;
+    private static final int CALLS_PER_CONNECTION_MAX = 2 * Pools.FILES_AT_ONCE;
     private static final long STOP_SECONDS = 2;
 
     private final Path socket;
@@ -75,7 +76,7 @@ public final class ControlServer implements AutoCloseable {
             Optional<Signatures> signatures,
             Catalog catalog,
             Deliveries deliveries,
-            Optional<PointsCalls> points,
+
             FileLoans loans) {}
 
     private ControlServer(Path socket, Server server, EventLoopGroup eventLoop, ExecutorService threads) {

@@ -23,6 +23,7 @@ import ringpull.core.blob.Digest;
 import ringpull.core.blob.Reason;
 import ringpull.core.blob.Reference;
 import ringpull.core.blob.Source;
+import ringpull.core.limits.Pools;
 import ringpull.core.manifest.ContentPart;
 import ringpull.core.manifest.Platform;
 import ringpull.origin.url.FileLink;
@@ -51,8 +52,6 @@ import ringpull.v1.RenewUrlRequest;
 import ringpull.v1.ResolveRequest;
 import ringpull.v1.RingOrderReply;
 import ringpull.v1.RingOrderRequest;
-import ringpull.v1.SharePointsReply;
-import ringpull.v1.SharePointsRequest;
 import ringpull.v1.SpaceReply;
 import ringpull.v1.SpaceRequest;
 import ringpull.v1.StatusReply;
@@ -70,12 +69,12 @@ final class ControlService extends ControlGrpc.ControlImplBase {
     static final int CALLS_MAX = 64;
 
     /** Limits of running and of queued pulls. */
-    static final int PULLS_MAX = 8;
+    static final int PULLS_MAX = Pools.FILES_AT_ONCE;
 
     static final int PULLS_WAITING_MAX = 248;
 
     /** Calls of {@code pull --to} that run at one time. Each has one large layer or several small ones. */
-    private static final int LAYERS_MAX = 2 * PULLS_MAX;
+    private static final int LAYERS_MAX = 4 * Pools.FILES_AT_ONCE;
 
     private static final String PULLS_REFUSED = PULLS_MAX + " pulls are already running, and " + PULLS_WAITING_MAX
             + " wait: try again when some have ended";
@@ -97,7 +96,7 @@ final class ControlService extends ControlGrpc.ControlImplBase {
     private final Semaphore resolves = new Semaphore(PULLS_MAX + PULLS_WAITING_MAX);
 
     private final Semaphore rangeReads = new Semaphore(User.CALLS_MAX);
-    private final Semaphore uploads = new Semaphore(1);
+
     private final UrlRenewals renewals = new UrlRenewals();
     private final Turns resolveTurns = new Turns(PULLS_MAX);
     private final Turns pullTurns = new Turns(PULLS_MAX);
@@ -368,12 +367,7 @@ final class ControlService extends ControlGrpc.ControlImplBase {
 
     @Override
     public void findPoints(FindPointsRequest request, StreamObserver<FindPointsReply> observer) {
-        unary(observer, calls, () -> sources.points().orElseThrow().find(request));
-    }
-
-    @Override
-    public StreamObserver<SharePointsRequest> sharePoints(StreamObserver<SharePointsReply> observer) {
-        return sources.points().orElseThrow().share(observer, uploads);
+        unary(observer, localCalls, FindPointsReply::getDefaultInstance);
     }
 
     @Override
@@ -421,17 +415,23 @@ final class ControlService extends ControlGrpc.ControlImplBase {
         ContentCall content = new ContentCall(sources, events, renewals);
         BooleanSupplier downloads =
                 new MissingBlobs(sources, ConnectionPins.granted().find(queue.id));
+        // The files of a volume share its turn.
+        Granted granted = ConnectionPins.granted();
+        Object owner = granted.namespace.isEmpty() ? new Object() : granted;
         streaming(call, queue.permits, PULLS_REFUSED, () -> {
             List<Turns> taken = new ArrayList<>();
             try {
                 for (Turns turns : queue.turns) {
-                    if (turns.await(events::reportQueuePosition, downloads)) {
+                    if (turns.await(owner, events::reportQueuePosition, downloads)) {
                         taken.add(turns);
                     }
                 }
+                if (owner.equals(granted) && taken.contains(pullTurns)) {
+                    events.reportTurn();
+                }
                 work.run(content, events);
             } finally {
-                taken.forEach(Turns::end);
+                taken.forEach(turns -> turns.end(owner));
             }
         });
     }

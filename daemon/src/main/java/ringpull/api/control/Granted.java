@@ -37,7 +37,7 @@ final class Granted implements AutoCloseable {
     private final Map<Layer, Blob> layers = Caches.map(LAYERS_MAX);
     private volatile Map<Digest, Blob> files = Map.of();
 
-    /** The manifests, layers and restart points that this connection may read, under their names in the store. */
+    /** The manifests and layers that this connection may read, under their names in the store. */
     private final Map<Digest, Permitted> readable = Caches.map(LAYERS_MAX);
 
     /** By id, the oldest first. This and the next two are guarded by the monitor. */
@@ -105,12 +105,6 @@ final class Granted implements AutoCloseable {
         if (permit.has(stored.digest())) {
             readable.put(stored.digest().content(), new Permitted(stored, permit));
         }
-    }
-
-    /** Whoever may read a layer may read its restart points. */
-    void allowPoints(String layer, ContentPart points) throws PullFailed {
-        var _ = checkReadable(layer);
-        readable.put(points.digest().content(), new Permitted(points, Permit.NONE));
     }
 
     /** Has those of these blobs that the connection may read. */

@@ -71,6 +71,10 @@ final class PullCall implements UrlFiles.Progress {
                 .build());
     }
 
+    void reportTurn() {
+        send(ImagePullEvent.newBuilder().setTurn(true).build());
+    }
+
     static Contents.File file(ModelFiles.File file) {
         Contents.File.Builder listed =
                 Contents.File.newBuilder().setPath(file.path()).setSizeBytes(file.sizeBytes());

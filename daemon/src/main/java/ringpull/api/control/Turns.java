@@ -1,17 +1,19 @@
 package ringpull.api.control;
 
+import com.google.common.collect.HashMultiset;
+import com.google.common.collect.Multiset;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.BooleanSupplier;
 import java.util.function.IntConsumer;
 
-/** Limits how many callers run at once, and queues the others in order of arrival. Thread-safe. */
+/** Limits how many callers run at once, and queues the others in order of arrival. Callers with the same owner share one turn. Thread-safe. */
 final class Turns {
     private static final long RECHECK_MILLIS = 1_000;
 
     private final int atOnce;
     private final List<Object> waiting = new ArrayList<>();
-    private int running;
+    private final Multiset<Object> running = HashMultiset.create();
 
     Turns(int atOnce) {
         this.atOnce = atOnce;
@@ -21,20 +23,16 @@ final class Turns {
      * Returns when it is the caller's turn, which it ends with {@link #end}.
      *
      * @param ahead receives the caller's position in the queue if it must wait, and each change of it
+     * @param isNeeded is asked repeatedly while the caller would have to wait. If it says no, this returns false, without a turn
      */
-    void await(IntConsumer ahead) throws InterruptedException {
-        var _ = await(ahead, () -> true);
-    }
-
-    /** @param isNeeded is asked repeatedly while the caller would have to wait. If it says no, this returns false, without a turn */
-    boolean await(IntConsumer ahead, BooleanSupplier isNeeded) throws InterruptedException {
+    boolean await(Object owner, IntConsumer ahead, BooleanSupplier isNeeded) throws InterruptedException {
         Object place = new Object();
         synchronized (this) {
             waiting.add(place);
         }
         try {
             int reportedPosition = -1;
-            while (!begins(place, reportedPosition)) {
+            while (!begins(owner, place, reportedPosition)) {
                 if (!isNeeded.getAsBoolean()) {
                     return false;
                 }
@@ -51,14 +49,14 @@ final class Turns {
 
     /** Waits until this request is next or its queue position changes, but only briefly. Returns true if it may start. */
     @SuppressWarnings("WaitNotInLoop") // the caller repeats it
-    private synchronized boolean begins(Object place, int reportedPosition) throws InterruptedException {
-        if (ahead(place) == reportedPosition && !isNext(place)) {
+    private synchronized boolean begins(Object owner, Object place, int reportedPosition) throws InterruptedException {
+        if (ahead(place) == reportedPosition && !isNext(owner, place)) {
             wait(RECHECK_MILLIS);
         }
-        if (!isNext(place)) {
+        if (!isNext(owner, place)) {
             return false;
         }
-        running++;
+        running.add(owner);
         return true;
     }
 
@@ -66,8 +64,8 @@ final class Turns {
         return waiting.indexOf(place);
     }
 
-    private boolean isNext(Object place) {
-        return running < atOnce && waiting.indexOf(place) == 0;
+    private boolean isNext(Object owner, Object place) {
+        return running.contains(owner) || (running.elementSet().size() < atOnce && waiting.indexOf(place) == 0);
     }
 
     private synchronized void leave(Object place) {
@@ -75,8 +73,8 @@ final class Turns {
         notifyAll();
     }
 
-    synchronized void end() {
-        running--;
+    synchronized void end(Object owner) {
+        running.remove(owner);
         notifyAll();
     }
 }

@@ -38,7 +38,6 @@ final class UserCalls extends HandlerRegistry {
             ControlGrpc.getLendMethod(),
             ControlGrpc.getReadRangeMethod(),
             ControlGrpc.getFindPointsMethod(),
-            ControlGrpc.getSharePointsMethod(),
             ControlGrpc.getSpaceMethod(),
             ControlGrpc.getUnpinMethod(),
             ControlGrpc.getRenewUrlMethod());
@@ -70,7 +69,6 @@ final class UserCalls extends HandlerRegistry {
         ReadRangeReply data
         FindPointsRequest layer
         FindPointsReply digest
-        SharePointsRequest layer data
         SpaceRequest needed_bytes
         SpaceReply available_bytes
         UnpinRequest digest closing more_digests

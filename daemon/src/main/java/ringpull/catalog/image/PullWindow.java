@@ -17,7 +17,7 @@ final class PullWindow {
     private static final int BYTES_MAX = 64 << 20;
 
     /** This many blobs run at once, whatever their size. One thread hashes each blob that has no ladder, so more cores allow more. */
-    private static final int BLOBS_MIN = Math.max(4, Pools.workers() / 2);
+    private static final int BLOBS_MIN = Math.max(Pools.FILES_AT_ONCE, Pools.workers() / 2);
 
     private static final int BLOBS_MAX = Math.max(64, BLOBS_MIN);
 

@@ -1,7 +1,6 @@
 package ringpull.core.blob;
 
 import java.nio.ByteBuffer;
-import java.util.Arrays;
 import ringpull.core.hash.Sha256;
 
 /**
@@ -9,8 +8,6 @@ import ringpull.core.hash.Sha256;
  * {@link Sha256#BLOCK_BYTES}. Not thread-safe.
  */
 public final class Chain {
-    /** The size of a {@link #state}. */
-    public static final int STATE_BYTES = Sha256.VALUE_BYTES + Sha256.BLOCK_BYTES;
 
     private static final int STAGING_BYTES = 16 << 10;
     private static final int LENGTH_BYTES = Long.BYTES;
@@ -39,22 +36,6 @@ public final class Chain {
         value = memory.slice(0, Sha256.VALUE_BYTES).put(start).flip();
         open = memory.slice(Sha256.VALUE_BYTES, 2 * Sha256.BLOCK_BYTES);
         hashedBytes = startBytes;
-    }
-
-    /** Continues from the {@link #state} that another chain had after this many bytes. */
-    public static Chain resume(byte[] state, long hashedBytes) {
-        int openBytes = (int) (hashedBytes % Sha256.BLOCK_BYTES);
-        Chain chain = new Chain(Sha256.fastest(), Arrays.copyOf(state, Sha256.VALUE_BYTES), hashedBytes - openBytes);
-        chain.update(ByteBuffer.wrap(state, Sha256.VALUE_BYTES, openBytes));
-        return chain;
-    }
-
-    /** Returns the last chaining value, followed by the bytes of the incomplete block and by zeros. It exists at any offset. */
-    public byte[] state() {
-        byte[] state = new byte[STATE_BYTES];
-        value.get(0, state, 0, Sha256.VALUE_BYTES);
-        open.get(0, state, Sha256.VALUE_BYTES, open.position());
-        return state;
     }
 
     long hashedBytes() {

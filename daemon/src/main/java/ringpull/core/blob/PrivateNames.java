@@ -56,12 +56,6 @@ public final class PrivateNames {
                 : Optional.empty();
     }
 
-    /** The name of a blob that has bytes of another one, and so is private in the same scope if that one is private. */
-    public Digest derivedFrom(Digest blob, Digest content) {
-        Matcher parts = FILE_NAME.matcher(blob.fileName());
-        return parts.matches() ? inScope(parts.group(2), content) : content;
-    }
-
     /**
      * The key for the record of a file's version, if that file is private. The key is also the scope of its blob, so knowing the digest
      * opens nothing to a caller that may read only another file or version.

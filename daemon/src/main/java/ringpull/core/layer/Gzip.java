@@ -2,17 +2,20 @@ package ringpull.core.layer;
 
 import java.io.IOException;
 import java.nio.ByteBuffer;
-import java.util.Optional;
 import java.util.zip.CRC32;
-import ringpull.core.blob.Chain;
+import org.jspecify.annotations.Nullable;
 
-/** Reads gzip (RFC 1952) with any number of members, from its start or from a {@link RestartPoint}. */
+/** Reads gzip (RFC 1952) with any number of members. */
 final class Gzip implements Decoder {
     /** The first three bytes, in little-endian order. */
     static final int MAGIC = 0x088b1f;
 
+    /** The size of the input buffer. Reads begin at its multiples. */
+    static final int STEP_BYTES = 64 << 10;
+
     // The flags of a member. Builders use neither the header's checksum nor the reserved bits.
     private static final int TEXT = 1;
+    private static final int HEADER_CHECKSUM = 2;
     private static final int EXTRA = 4;
     private static final int NAME = 8;
     private static final int COMMENT = 16;
@@ -23,6 +26,9 @@ final class Gzip implements Decoder {
     private final Input blob;
     private final ByteBuffer input;
     private final Deflate deflate;
+    private final @Nullable Guesses guesses;
+    private final boolean isStrict;
+    private ByteBuffer surplus = ByteBuffer.allocate(0);
     private final CRC32 checksum = new CRC32();
 
     /** The offset in the blob that follows the buffered input. */
@@ -30,90 +36,100 @@ final class Gzip implements Decoder {
 
     private boolean isInMember;
 
-    /** False for the member in which a restart point lies. Only the diffID verifies that one. */
-    private boolean isWholeMember;
-
     private int memberBytes;
 
-    Gzip(Input blob, ByteBuffer buffer, Deflate deflate) {
+    /**
+     * @param guesses null to inflate in order
+     * @param isStrict whether to refuse what Go refuses and gzip accepts
+     */
+    Gzip(Input blob, ByteBuffer buffer, Deflate deflate, @Nullable Guesses guesses, boolean isStrict) {
         this.blob = blob;
         this.deflate = deflate;
+        this.guesses = guesses;
+        this.isStrict = isStrict;
         input = buffer.clear().flip();
-    }
-
-    /** Must precede the first read. */
-    void restartAt(RestartPoint point) throws IOException {
-        readOffset = point.gzipOffset() - 1;
-        deflate.restart(point.bits(), number(1) >> (Byte.SIZE - point.bits()), point.window());
-        isInMember = true;
     }
 
     @Override
     public boolean read(ByteBuffer tar) throws IOException {
-        boolean hasInput = refill();
         if (!isInMember) {
-            if (hasInput) {
-                readHeader();
-            }
-            return hasInput;
+            return refill() && readHeader();
         }
         int start = tar.position();
-        boolean hasMore = deflate.inflate(input, tar);
-        if (isWholeMember) {
-            checksum.update(tar.slice(start, tar.position() - start));
-            memberBytes += tar.position() - start;
-        }
+        boolean hasMore = (guesses != null && guesses.copyTo(tar)) || inflate(tar);
+        checksum.update(tar.slice(start, tar.position() - start));
+        memberBytes += tar.position() - start;
         if (!hasMore) {
-            unread(deflate.surplusBytes());
             readTrailer();
         }
         return true;
     }
 
-    /** Returns the point at this position, if a block starts here and the library tells so. */
-    Optional<RestartPoint> point(long tarOffset, Chain hash) throws Declined {
-        return deflate instanceof Zlib zlib && zlib.isAtBlock()
-                ? Optional.of(zlib.point(readOffset - input.remaining(), tarOffset, hash.state()))
-                : Optional.empty();
-    }
-
-    private void unread(int bytes) {
-        if (bytes <= input.position()) {
-            input.position(input.position() - bytes);
-        } else {
-            readOffset -= input.remaining() + bytes;
-            input.limit(0);
+    /** Returns false at the member's end. */
+    private boolean inflate(ByteBuffer tar) throws IOException {
+        refill();
+        int start = tar.position();
+        boolean hasMore = deflate.inflate(input, tar);
+        if (guesses != null) {
+            guesses.compare(tar.slice(start, tar.position() - start));
+            if (!hasMore) {
+                guesses.endMember();
+            } else if (!input.hasRemaining() && tar.hasRemaining()) {
+                long next = guesses.reached(readOffset);
+                if (next != readOffset) {
+                    skipTo(next);
+                }
+            }
         }
+        return hasMore;
     }
 
-    private void readHeader() throws IOException {
-        if (number(3) != MAGIC) {
-            throw irregular("is followed by other data");
+    private void skipTo(long offset) throws IOException {
+        int inStep = (int) (offset % STEP_BYTES);
+        readOffset = offset - inStep;
+        refill();
+        input.position(Math.min(inStep, input.limit()));
+    }
+
+    /** Returns false if padding follows the last member. */
+    private boolean readHeader() throws IOException {
+        for (int shift = 0; shift < 3 * Byte.SIZE; shift += Byte.SIZE) {
+            if (!refill() || number(1) != ((MAGIC >> shift) & 0xff)) {
+                if (isStrict) {
+                    throw irregular("is followed by other data");
+                }
+                if (shift == 2 * Byte.SIZE) {
+                    throw malformed("has an unknown method");
+                }
+                return false;
+            }
         }
         int flags = number(1);
-        if ((flags & ~(TEXT | EXTRA | NAME | COMMENT)) != 0) {
+        if (isStrict && (flags & ~(TEXT | EXTRA | NAME | COMMENT)) != 0) {
             throw new Declined(Declined.Kind.UNSUPPORTED, "a gzip header has the flags " + flags);
         }
         skip(6); // the time, the level and the operating system
         skip((flags & EXTRA) == 0 ? 0 : number(2));
         for (int texts = Integer.bitCount(flags & (NAME | COMMENT)); texts > 0; texts--) {
             for (int length = 1; number(1) != 0; length++) {
-                if (length > TEXT_BYTES_MAX) {
+                if (isStrict && length > TEXT_BYTES_MAX) {
                     throw irregular("has too long a header");
                 }
             }
         }
+        skip((flags & HEADER_CHECKSUM) == 0 ? 0 : 2);
         deflate.reset();
         checksum.reset();
         memberBytes = 0;
         isInMember = true;
-        isWholeMember = true;
+        return true;
     }
 
     private void readTrailer() throws IOException {
+        surplus = deflate.surplus();
         int statedChecksum = number(4);
         int statedBytes = number(4);
-        if (isWholeMember && (statedChecksum != (int) checksum.getValue() || statedBytes != memberBytes)) {
+        if (statedChecksum != (int) checksum.getValue() || statedBytes != memberBytes) {
             throw malformed("has a wrong checksum");
         }
         isInMember = false;
@@ -129,10 +145,10 @@ final class Gzip implements Decoder {
     private int number(int bytes) throws IOException {
         int value = 0;
         for (int i = 0; i < bytes; i++) {
-            if (!refill()) {
+            if (!surplus.hasRemaining() && !refill()) {
                 throw malformed("is truncated");
             }
-            value |= (input.get() & 0xff) << (Byte.SIZE * i);
+            value |= ((surplus.hasRemaining() ? surplus : input).get() & 0xff) << (Byte.SIZE * i);
         }
         return value;
     }
@@ -156,6 +172,9 @@ final class Gzip implements Decoder {
 
     @Override
     public void close() {
+        if (guesses != null) {
+            guesses.close();
+        }
         deflate.close();
     }
 }

@@ -1,18 +1,23 @@
 package ringpull.core.layer;
 
+import java.lang.foreign.MemorySegment;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.util.Optional;
 import jnr.ffi.LibraryLoader;
 import jnr.ffi.annotations.IgnoreError;
-import jnr.ffi.annotations.In;
 
-/** Intel's ISA-L, which is optional. It is about twice as fast as zlib, but cannot find restart points. */
+/** Intel's ISA-L, which is optional. It is about twice as fast as zlib, and its whole state is in memory that can be copied. */
 final class Isal implements Deflate {
     static final Optional<Functions> LIBRARY = load();
 
     /** More than the 86 KiB of struct inflate_state. */
-    static final int STATE_BYTES = 128 << 10;
+    private static final int STATE_BYTES = 128 << 10;
+
+    /** A block can refer to this many earlier bytes. */
+    static final int WINDOW_BYTES = 32 << 10;
+
+    private static final ByteBuffer ZEROS = ByteBuffer.allocateDirect(WINDOW_BYTES);
 
     // The offsets of its first fields on 64-bit Linux. Those of later ones depend on build options.
     private static final int NEXT_OUT = 0;
@@ -26,11 +31,10 @@ final class Isal implements Deflate {
     private final ByteBuffer fields;
     private final long state;
 
-    /** @param memory has {@link #STATE_BYTES} */
-    Isal(Functions library, ByteBuffer memory) {
+    Isal(Functions library) {
         this.library = library;
-        fields = memory.order(ByteOrder.nativeOrder());
-        state = Deflate.address(fields);
+        fields = ByteBuffer.allocateDirect(STATE_BYTES).order(ByteOrder.nativeOrder());
+        state = address(fields);
         reset();
     }
 
@@ -48,20 +52,32 @@ final class Isal implements Deflate {
         library.isal_inflate_init(state);
     }
 
-    @Override
-    public void restart(int bits, int value, byte[] window) throws Declined {
+    /** Begins within a member, with a block whose first bits are in {@code value}. The unknown bytes before it count as zeros. */
+    void startAt(int bits, int value) {
+        reset();
         fields.putLong(READ_IN, value).putInt(READ_IN_LENGTH, bits);
-        if (window.length > 0 && library.isal_inflate_set_dict(state, window, window.length) != 0) {
-            throw RestartPoint.wrong();
+        library.isal_inflate_set_dict(state, address(ZEROS), WINDOW_BYTES); // fails only within a block
+    }
+
+    /** Continues where another decoder has stopped. */
+    void adopt(Isal other) {
+        fields.put(0, other.fields, 0, STATE_BYTES);
+    }
+
+    /** The address of a buffer's position. */
+    private static long address(ByteBuffer direct) {
+        if (!direct.isDirect()) {
+            throw new IllegalArgumentException("a native library needs a direct buffer");
         }
+        return MemorySegment.ofBuffer(direct).address();
     }
 
     /** A call that changes nothing is taken for the end. If the stream is truncated instead, its trailer or its diffID shows that. */
     @Override
     public boolean inflate(ByteBuffer input, ByteBuffer output) throws Declined {
         int before = input.remaining() + output.remaining();
-        fields.putLong(NEXT_IN, Deflate.address(input)).putInt(AVAIL_IN, input.remaining());
-        fields.putLong(NEXT_OUT, Deflate.address(output)).putInt(AVAIL_OUT, output.remaining());
+        fields.putLong(NEXT_IN, address(input)).putInt(AVAIL_IN, input.remaining());
+        fields.putLong(NEXT_OUT, address(output)).putInt(AVAIL_OUT, output.remaining());
         if (library.isal_inflate(state) != 0) {
             throw Gzip.malformed("has invalid data");
         }
@@ -71,8 +87,12 @@ final class Isal implements Deflate {
     }
 
     @Override
-    public int surplusBytes() {
-        return Math.max(0, fields.getInt(READ_IN_LENGTH)) / Byte.SIZE;
+    public ByteBuffer surplus() {
+        int bits = Math.clamp(fields.getInt(READ_IN_LENGTH), 0, Long.SIZE);
+        return ByteBuffer.allocate(Long.BYTES)
+                .order(ByteOrder.LITTLE_ENDIAN)
+                .putLong(0, fields.getLong(READ_IN) >>> (bits % Byte.SIZE))
+                .limit(bits / Byte.SIZE);
     }
 
     @Override
@@ -83,7 +103,7 @@ final class Isal implements Deflate {
     public interface Functions {
         void isal_inflate_init(long state);
 
-        int isal_inflate_set_dict(long state, @In byte[] window, int length);
+        int isal_inflate_set_dict(long state, long window, int length);
 
         int isal_inflate(long state);
     }

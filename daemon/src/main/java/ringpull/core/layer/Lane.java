@@ -7,35 +7,26 @@ import java.util.Optional;
 import java.util.Queue;
 import java.util.concurrent.Semaphore;
 
-/**
- * The buffers of one segment. Each segment has its own, so that those which are ahead cannot take the buffers of the one that is being
- * read. A longer segment reuses them.
- */
+/** The buffers of one layer. Each has its own, so that a layer whose reader waits cannot stop the others. */
 final class Lane {
     static final int PIECE_BYTES = 512 << 10;
 
-    /** A little more than the distance of two restart points. */
-    private static final int PIECES = 18;
+    private static final int PIECES = 12;
 
-    final ByteBuffer input = ByteBuffer.allocateDirect(128 << 10);
+    final ByteBuffer input = ByteBuffer.allocateDirect(Gzip.STEP_BYTES);
 
-    private final Optional<Isal.Functions> isal;
-    private final ByteBuffer isalState = ByteBuffer.allocateDirect(Isal.STATE_BYTES);
+    final Optional<Isal> isal;
     private final Queue<Lane> idle;
     private final Semaphore available = new Semaphore(PIECES);
     private final Deque<ByteBuffer> free = new ArrayDeque<>();
 
-    /** The segment, and its pieces that are in use. */
+    /** The pipeline, and its pieces that are in use. */
     private int users;
 
     /** @param idle receives this lane when it has no more users */
     Lane(Queue<Lane> idle, Optional<Isal.Functions> isal) {
         this.idle = idle;
-        this.isal = isal;
-    }
-
-    Deflate fastestDeflate() throws Declined {
-        return isal.isPresent() ? new Isal(isal.get(), isalState) : new Zlib();
+        this.isal = isal.map(Isal::new);
     }
 
     synchronized void enter() {

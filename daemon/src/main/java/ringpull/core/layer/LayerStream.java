@@ -4,12 +4,12 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.InterruptedIOException;
 import java.nio.ByteBuffer;
-import java.util.ArrayDeque;
 import java.util.ArrayList;
-import java.util.Deque;
 import java.util.List;
 import java.util.concurrent.Semaphore;
+import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
+import ringpull.core.blob.Digest;
 
 /**
  * The tar of one layer, in order. One platform thread reads the headers from it, and has other threads {@link #copy} the data. No byte
@@ -22,14 +22,12 @@ public final class LayerStream extends InputStream {
     private static final int BATCHES_MAX = 32;
 
     private final LayerReader reader;
-    private final Segment.Layer layer;
-    private final Input points;
-    private final ByteBuffer pointBuffer = ByteBuffer.allocateDirect(RestartPoint.RECORD_BYTES);
-    private final Deque<Segment> running = new ArrayDeque<>();
+    private final Pipeline.Decoding decoding;
+    private final Digest diffId;
+    private final AtomicLong guessedBytes;
     private final Semaphore batches = new Semaphore(BATCHES_MAX);
 
-    private int startedSegments;
-    private @Nullable RestartPoint nextStart;
+    private @Nullable Pipeline pipeline;
     private @Nullable Piece piece;
     private long position;
     private volatile @Nullable Declined failure;
@@ -38,10 +36,16 @@ public final class LayerStream extends InputStream {
 
     private record Piece(ByteBuffer bytes, Lane lane, List<Copy> copies) {}
 
-    LayerStream(LayerReader reader, Segment.Layer layer, Input points) {
+    LayerStream(LayerReader reader, Pipeline.Decoding decoding, Digest diffId, AtomicLong guessedBytes) {
         this.reader = reader;
-        this.layer = layer;
-        this.points = points;
+        this.decoding = decoding;
+        this.diffId = diffId;
+        this.guessedBytes = guessedBytes;
+    }
+
+    /** The number of bytes so far that other threads have inflated ahead. */
+    public long guessedBytes() {
+        return guessedBytes.get();
     }
 
     /** The offset of the next byte in the tar. */
@@ -107,55 +111,37 @@ public final class LayerStream extends InputStream {
         flush();
     }
 
+    /**
+     * Whether reading the layer in order might avoid this failure. A wrong guess gives damaged headers or a wrong checksum. It could
+     * cause another failure only in a layer that was constructed for that.
+     */
+    public boolean mayBeMisguessed(IOException cause) {
+        return guessedBytes() > 0
+                && cause instanceof Declined declined
+                && (declined.kind() == Declined.Kind.MALFORMED || declined.kind() == Declined.Kind.MISMATCH);
+    }
+
     /** Returns a piece that has unread bytes, or null at the verified end. */
     private @Nullable Piece unread() throws IOException {
         while (piece == null || !piece.bytes.hasRemaining()) {
             submitPiece();
             checkFailure();
             try {
-                startSegments();
-                Segment first = running.peekFirst();
-                if (first == null) {
+                if (pipeline == null) {
+                    pipeline = new Pipeline(reader, awaitLane(), decoding, diffId);
+                }
+                ByteBuffer bytes = pipeline.next();
+                if (bytes == null) {
+                    pipeline.checkVerified();
                     return null;
                 }
-                ByteBuffer bytes = first.next();
-                if (bytes == null) {
-                    running.removeFirst().checkVerified();
-                } else {
-                    piece = new Piece(bytes, first.lane, new ArrayList<>());
-                }
+                piece = new Piece(bytes, pipeline.lane, new ArrayList<>());
             } catch (IOException e) {
                 failure = Declined.of(Declined.Kind.FAILED, e);
                 throw e;
             }
         }
         return piece;
-    }
-
-    /** Starts a segment for each idle lane, and waits for a lane only if none is running. */
-    private void startSegments() throws IOException {
-        while (startedSegments == 0 || nextStart != null) {
-            Lane lane = running.isEmpty() ? awaitLane() : reader.idle.poll();
-            if (lane == null) {
-                return;
-            }
-            lane.enter();
-            try {
-                RestartPoint end =
-                        RestartPoint.read(points, startedSegments, pointBuffer).orElse(null);
-                long start = nextStart == null ? 0 : nextStart.tarOffset();
-                if (end != null && (end.tarOffset() <= start || end.tarOffset() >= TAR_BYTES_MAX)) {
-                    throw RestartPoint.wrong();
-                }
-                Segment segment = new Segment(layer, nextStart, end, lane);
-                reader.decoders.execute(segment);
-                running.add(segment);
-                startedSegments++;
-                nextStart = end;
-            } finally {
-                lane.leave();
-            }
-        }
     }
 
     private Lane awaitLane() throws InterruptedIOException {
@@ -211,8 +197,8 @@ public final class LayerStream extends InputStream {
     public void close() {
         failure = new Declined(Declined.Kind.FAILED, "the stream is closed");
         submitPiece();
-        while (!running.isEmpty()) {
-            running.removeFirst().cancel();
+        if (pipeline != null) {
+            pipeline.cancel();
         }
         awaitBatches();
     }

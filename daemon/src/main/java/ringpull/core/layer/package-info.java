@@ -1,5 +1,5 @@
 /**
- * Reads an image's layer as a verified tar stream. Restart points let all cores inflate and hash one gzip layer. Nothing here writes
+ * Reads an image's layer as a verified tar stream. Several cores inflate one gzip layer, and another hashes it. Nothing here writes
  * a file: the caller decides what becomes of the bytes.
  */
 @NullMarked

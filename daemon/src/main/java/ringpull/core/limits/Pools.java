@@ -12,6 +12,9 @@ import java.util.concurrent.TimeUnit;
  * keeps a stack and buffers, and a GPU node has far more processors than its network can keep busy.
  */
 public final class Pools {
+    /** One thread hashes a new file in order, so a fast link needs this many at once. The limits of all kinds of pulls derive from it. */
+    public static final int FILES_AT_ONCE = 8;
+
     private static final int WORKERS_MAX = 32;
     private static final int EVENT_LOOPS_MAX = 16;
     private static final Duration IDLE = Duration.ofSeconds(20);

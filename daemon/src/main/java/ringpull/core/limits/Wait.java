@@ -306,8 +306,6 @@ public enum Wait {
 
     // Unpacking
 
-    /** A layer's restart points. */
-    POINTS(ofSeconds(3)),
     /** Reading a manifest or config that the mirror is about to send. */
     UNPACK_READ(ofSeconds(5)),
     /** An unpacker or containerd that is restarting, while a command waits. */

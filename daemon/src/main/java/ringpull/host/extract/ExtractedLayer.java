@@ -13,18 +13,17 @@ public final class ExtractedLayer {
     // The names in a job's folder.
     static final String FILES = "fs";
     static final String NOTES = "notes";
-    static final String POINTS = "points";
 
     private final Path job;
     private final boolean isBottom;
     private final long tarBytes;
-    private final boolean usedPoints;
+    private final boolean wasParallel;
 
-    ExtractedLayer(Path job, boolean isBottom, long tarBytes, boolean usedPoints) throws Declined {
+    ExtractedLayer(Path job, boolean isBottom, long tarBytes, boolean wasParallel) throws Declined {
         this.job = job;
         this.isBottom = isBottom;
         this.tarBytes = tarBytes;
-        this.usedPoints = usedPoints;
+        this.wasParallel = wasParallel;
         if (!Files.isDirectory(job, LinkOption.NOFOLLOW_LINKS)
                 || !Files.isDirectory(folder(), LinkOption.NOFOLLOW_LINKS)) {
             throw new Declined(Declined.Kind.FAILED, "the extractor has left no folder");
@@ -60,14 +59,9 @@ public final class ExtractedLayer {
         return tarBytes;
     }
 
-    /** False also if the points were wrong. */
-    public boolean usedPoints() {
-        return usedPoints;
-    }
-
-    /** The restart points of a large gzip layer that was read without any. Any user can reopen a descriptor of this file. */
-    public Optional<Path> recordedPoints() {
-        return file(POINTS);
+    /** Whether several threads have inflated it. */
+    public boolean wasParallel() {
+        return wasParallel;
     }
 
     private Optional<Path> file(String name) {

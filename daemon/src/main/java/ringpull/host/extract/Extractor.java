@@ -67,7 +67,7 @@ public final class Extractor implements AutoCloseable {
             "-Xms32m",
             "-Xmn16m",
             "-Xmx160m",
-            "-XX:MaxDirectMemorySize=160m",
+            "-XX:MaxDirectMemorySize=176m",
             "-XX:+ExitOnOutOfMemoryError");
 
     // Linux constants.
@@ -242,33 +242,27 @@ public final class Extractor implements AutoCloseable {
      * caller closes the descriptors, which must be regular files that are open only for reading. An interrupt cancels the extraction.
      *
      * @param isBottom whether it is the first layer of its image
-     * @param points the layer's restart points. If they are wrong, it is extracted again without them.
      */
-    public ExtractedLayer extract(Descriptor blob, Digest diffId, boolean isBottom, Optional<Descriptor> points)
+    public ExtractedLayer extract(Descriptor blob, Digest diffId, boolean isBottom)
             throws Declined, InterruptedException {
-        if (points.isPresent()) {
-            try {
-                return attempt(blob, diffId, isBottom, points);
-            } catch (Declined e) {
-                if (e.kind() == Declined.Kind.NO_SPACE) {
-                    throw e;
-                }
-                log.debug("extracting {} again without its restart points: {}", diffId, e.getMessage());
-            }
-        }
-        return attempt(blob, diffId, isBottom, Optional.empty());
+        return attempt(blob, diffId, isBottom, true);
     }
 
-    private ExtractedLayer attempt(Descriptor blob, Digest diffId, boolean isBottom, Optional<Descriptor> points)
+    private ExtractedLayer attempt(Descriptor blob, Digest diffId, boolean isBottom, boolean mayGuess)
             throws Declined, InterruptedException {
         int number = numbers.incrementAndGet();
         CompletableFuture<String> reply = new CompletableFuture<>();
         jobs.put(number, reply);
         try {
-            send(number + " " + diffId + " " + isBottom, blob, points);
+            send(number + " " + diffId + " " + isBottom + " " + mayGuess, blob);
             try {
-                long tarBytes = Long.parseLong(reply.get());
-                return new ExtractedLayer(moveOut(number), isBottom, tarBytes, points.isPresent());
+                String text = reply.get();
+                if (mayGuess && text.equals(ExtractorProcess.MISGUESSED)) {
+                    discard(number);
+                    return attempt(blob, diffId, isBottom, false);
+                }
+                long tarBytes = Long.parseLong(text.split(" ", -1)[0]);
+                return new ExtractedLayer(moveOut(number), isBottom, tarBytes, text.endsWith(" true"));
             } catch (ExecutionException e) {
                 discard(number);
                 throw declined(e);
@@ -287,11 +281,9 @@ public final class Extractor implements AutoCloseable {
         return Declined.of(Declined.Kind.FAILED, e.getCause() == null ? e : e.getCause());
     }
 
-    private void send(String job, Descriptor blob, Optional<Descriptor> points) throws IOException {
+    private void send(String job, Descriptor blob) throws IOException {
         checkReadOnlyFile(blob);
-        if (points.isPresent()) {
-            checkReadOnlyFile(points.get());
-        }
+
         synchronized (sending) {
             Declined failure = ended;
             UnixSocket open = socket;
@@ -299,9 +291,7 @@ public final class Extractor implements AutoCloseable {
                 throw failure != null ? failure : new IOException("the extractor is closed");
             }
             try {
-                if (points.isPresent()) {
-                    open.send(ExtractorProcess.POINTS, points);
-                }
+
                 open.send(job, Optional.of(blob));
             } catch (IOException e) {
                 process.destroyForcibly();

@@ -7,11 +7,9 @@ import java.io.FileOutputStream;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutorService;
-import org.jspecify.annotations.Nullable;
 import ringpull.core.blob.Digest;
 import ringpull.core.layer.Declined;
 import ringpull.core.layer.LayerReader;
@@ -22,8 +20,8 @@ import ringpull.host.os.NativeLibraries;
 import ringpull.host.os.UnixSocket;
 
 /**
- * The confined process. It receives jobs on a socket, and ends when that is closed. A job is the message {@code NUMBER DIFFID BOTTOM}
- * with the blob, after the message {@code points} with the points if there are any. {@code NUMBER} without a file cancels
+ * The confined process. It receives jobs on a socket, and ends when that is closed. A job is the message {@code NUMBER DIFFID BOTTOM MAY_GUESS}
+ * with the blob. {@code NUMBER} without a file cancels
  * it. The replies go to the standard output.
  *
  * <p>Each job writes below a folder that has its number as a name. So no layer can place a file where the JVM or the C library would
@@ -35,7 +33,9 @@ final class ExtractorProcess {
     static final String PROGRESS = "progress";
     static final String DONE = "done";
 
-    static final String POINTS = "points";
+    /** The text of {@link #DONE} if the layer must be read again in order. Otherwise that has its size, and whether it was guessed. */
+    static final String MISGUESSED = "misguessed";
+
     static final String SOCKET = "socket";
 
     private static final int LAYERS_AT_ONCE = 16;
@@ -71,45 +71,52 @@ final class ExtractorProcess {
         ExecutorService layers = Pools.platform("layer", LAYERS_AT_ONCE);
         reply(READY, 0, "");
         while (true) {
-            UnixSocket.Message first = jobs.receive();
-            if (first.file().isEmpty()) {
-                cancelled.add(Integer.parseInt(first.text()));
+            UnixSocket.Message job = jobs.receive();
+            if (job.file().isEmpty()) {
+                cancelled.add(Integer.parseInt(job.text()));
                 continue;
             }
-            Optional<Descriptor> points = first.text().equals(POINTS) ? first.file() : Optional.empty();
-            UnixSocket.Message job = points.isPresent() ? jobs.receive() : first;
-            layers.execute(() -> run(job, points.orElse(null)));
+            layers.execute(() -> run(job));
         }
     }
 
-    private void run(UnixSocket.Message job, @Nullable Descriptor points) {
+    private void run(UnixSocket.Message job) {
         String[] words = job.text().split(" ", -1);
         int number = Integer.parseInt(words[0]);
-        try (job;
-                points) {
-            long tarBytes = extract(
-                    number, job.file().orElseThrow(), Digest.parse(words[1]), Boolean.parseBoolean(words[2]), points);
-            reply(DONE, number, Long.toString(tarBytes));
+        try (job) {
+            reply(
+                    DONE,
+                    number,
+                    extract(
+                            number,
+                            job.file().orElseThrow(),
+                            Digest.parse(words[1]),
+                            Boolean.parseBoolean(words[2]),
+                            Boolean.parseBoolean(words[3])));
         } catch (IOException | RuntimeException | Error e) {
             Declined declined = Declined.of(Declined.Kind.FAILED, e);
             reply(declined.kind().name(), number, String.valueOf(declined.getMessage()));
         }
     }
 
-    private long extract(int number, Descriptor blob, Digest diffId, boolean isBottom, @Nullable Descriptor points)
+    private String extract(int number, Descriptor blob, Digest diffId, boolean isBottom, boolean mayGuess)
             throws IOException {
         String folder = number + "/";
         Kernel.check(Kernel.LIBC.mkdirat(Kernel.CURRENT_FOLDER, Kernel.c(folder), 0700), "create", folder);
         try (Bounds bounds =
                         new Bounds(freeBytesMin, () -> reply(PROGRESS, number, ""), () -> cancelled.contains(number));
-                NewFile recorded = new NewFile(folder + ExtractedLayer.POINTS, 0644);
                 Completion.Notes notes = new Completion.Notes(folder + ExtractedLayer.NOTES);
                 Tree tree = new Tree(folder + ExtractedLayer.FILES, isBottom, bounds);
-                LayerStream stream = points == null
-                        ? reader.record(blob::read, diffId, recorded::write)
-                        : reader.restart(blob::read, diffId, points::read)) {
-            tree.extract(stream, notes);
-            return stream.position();
+                LayerStream stream = reader.open(blob::read, diffId, mayGuess)) {
+            try {
+                tree.extract(stream, notes);
+            } catch (IOException e) {
+                if (stream.mayBeMisguessed(e)) {
+                    return MISGUESSED;
+                }
+                throw e;
+            }
+            return stream.position() + " " + (stream.guessedBytes() > 0);
         }
     }
 

@@ -10,11 +10,9 @@ import java.nio.file.FileStore;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
-import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -54,7 +52,7 @@ final class ImageCommit implements AutoCloseable {
     private final List<Digest> chain;
     private final Path staging;
     private final List<CompletableFuture<ExtractedLayer>> extracted = new ArrayList<>();
-    private final Map<Integer, Descriptor> points = new HashMap<>();
+
     private final Map<Integer, Thread> extracting = new ConcurrentHashMap<>();
     private final CompletableFuture<Extractor> extractor = new CompletableFuture<>();
     private final Semaphore changes = new Semaphore(0);
@@ -205,26 +203,18 @@ final class ImageCommit implements AutoCloseable {
     }
 
     /** Takes ownership of the descriptor, unless it throws. */
-    void points(int layer, Descriptor file) {
-        check(layer, file);
-        require(points.putIfAbsent(layer, file) == null, "the layer has points already");
-    }
-
-    /** Takes ownership of the descriptor, unless it throws. */
     void layer(int layer, Descriptor blob) {
         check(layer, blob);
-        Optional<Descriptor> restarts = Optional.ofNullable(points.remove(layer));
+
         extracting.put(layer, Thread.ofPlatform().daemon().name("extract").start(() -> {
             try (blob) {
                 Extractor ready = extractor.get();
                 if (layer < lowestFailed.get()) {
-                    extracted.get(layer).complete(ready.extract(blob, diffIds.get(layer), layer == 0, restarts));
+                    extracted.get(layer).complete(ready.extract(blob, diffIds.get(layer), layer == 0));
                 }
             } catch (IOException | ExecutionException | InterruptedException | RuntimeException e) {
                 extracted.get(layer).completeExceptionally(e);
                 cancelAbove(layer);
-            } finally {
-                restarts.ifPresent(Descriptor::close);
             }
         }));
     }
@@ -261,10 +251,7 @@ final class ImageCommit implements AutoCloseable {
             extractor.complete(Extractor.start(staging, freeBytesMin, process -> launched = Optional.of(process)));
             for (int layer = present; layer < chain.size(); layer++) {
                 ExtractedLayer files = extracted.get(layer).get();
-                if (files.recordedPoints().isPresent()) { // the daemon reopens their descriptor
-                    Files.setPosixFilePermissions(
-                            files.recordedPoints().get(), PosixFilePermissions.fromString("r--r--r--"));
-                }
+
                 Optional<Digest> parent = layer == 0 ? Optional.empty() : Optional.of(chain.get(layer - 1));
                 containerd.create(lease, chain.get(layer), parent, (folder, lower) -> {
                     files.complete(lower);
@@ -320,15 +307,12 @@ final class ImageCommit implements AutoCloseable {
         return new UnpackState(snapshots, progress, why);
     }
 
-    /** Describes a committed layer, and passes on the points that were recorded. */
+    /** Describes a committed layer. */
     Message extraction(int layer) throws IOException {
         require(layer >= present && layer < snapshots, "this layer was not extracted");
         ExtractedLayer files = extracted.get(layer).resultNow();
-        Optional<Descriptor> recorded = Optional.empty();
-        if (committer != null && files.recordedPoints().isPresent()) {
-            recorded = Optional.of(Descriptor.openItself(files.recordedPoints().get()));
-        }
-        return new Message("ok " + files.tarBytes() + " " + files.usedPoints(), recorded);
+
+        return new Message("ok " + files.tarBytes() + " " + files.wasParallel(), Optional.empty());
     }
 
     /** A commit that has begun ends first: deleting the staging folder under it could commit part of a layer. */
@@ -348,7 +332,6 @@ final class ImageCommit implements AutoCloseable {
     public void close() {
         try (claim) {
             stop();
-            points.values().forEach(Descriptor::close);
         }
     }
 }

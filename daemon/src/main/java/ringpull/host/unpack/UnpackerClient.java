@@ -62,8 +62,7 @@ public final class UnpackerClient implements AutoCloseable {
         }
     }
 
-    /** @param points the restart points that were recorded, which the caller must close */
-    public record Extraction(long tarBytes, boolean usedPoints, Optional<Descriptor> points) {}
+    public record Extraction(long tarBytes, boolean wasParallel) {}
 
     private UnpackerClient(HelperClient connection) {
         this.connection = connection;
@@ -188,11 +187,6 @@ public final class UnpackerClient implements AutoCloseable {
         }
     }
 
-    /** Passes the restart points of a layer that has not been passed yet. The caller keeps ownership of the descriptor. */
-    public void points(int layer, Descriptor points) throws IOException {
-        var _ = ask("points " + layer, Optional.of(points));
-    }
-
     /** Starts the extraction of a layer. The caller keeps ownership of the descriptor. */
     public void layer(int layer, Descriptor blob) throws IOException {
         var _ = ask("layer " + layer, Optional.of(blob));
@@ -206,12 +200,12 @@ public final class UnpackerClient implements AutoCloseable {
     /** Describes a layer that this connection has committed. */
     public Extraction extraction(int layer) throws IOException {
         UnixSocket.Message answer = connection.exchange("extraction " + layer, Optional.empty(), ANSWER_MAX);
+        answer.close(); // an unpacker of 0.5.0 passes restart points
         String[] fields = answer.text().split(" ", -1);
         if (fields.length != 3 || !fields[1].matches("\\d{1,18}")) {
-            answer.close();
             throw new IOException("the unpacker is of another version: restart it");
         }
-        return new Extraction(Long.parseLong(fields[1]), Boolean.parseBoolean(fields[2]), answer.file());
+        return new Extraction(Long.parseLong(fields[1]), Boolean.parseBoolean(fields[2]));
     }
 
     private UnpackState ask(String request, Optional<Descriptor> file) throws IOException {

@@ -162,7 +162,7 @@ final class UnpackerConnection implements AutoCloseable {
                 Duration lifetime = Duration.ofSeconds(Integer.toUnsignedLong(Integer.parseInt(words[3])));
                 return keep(namespace, key, lifetime);
             }
-            case "points 1 file" -> image().points(Integer.parseInt(words[1]), file.orElseThrow());
+            case "points 1 file" -> file.orElseThrow().close(); // a daemon of 0.5.0 passes restart points
             case "layer 1 file" -> image().layer(Integer.parseInt(words[1]), file.orElseThrow());
             case "reserve 1" -> {
                 return image().reserve(Long.parseLong(words[1])) ? ACCEPTED : refuse(Outcome.NO_SPACE, "not reserved");

@@ -3,11 +3,11 @@ package ringpull.jobs.unpack;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
-import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
@@ -48,11 +48,10 @@ final class ImageRun implements AutoCloseable {
     private final CompletableFuture<Result> result = new CompletableFuture<>();
 
     /** The following maps belong to the run's thread. */
-    private final Map<Integer, Digest> storedNames = new HashMap<>();
+    private final Set<Integer> downloaded = new HashSet<>();
 
     private final NavigableMap<Integer, Stored> waiting = new TreeMap<>();
     private final NavigableMap<Integer, Decline> notPassed = new TreeMap<>();
-    private final Map<Digest, Descriptor> recorded = new HashMap<>();
 
     private volatile long progressNanos;
     private volatile int present;
@@ -140,7 +139,6 @@ final class ImageRun implements AutoCloseable {
         } finally {
             report.bases.remove(chain.getFirst());
             report.waiting.ended(token);
-            recorded.forEach(this::publish);
         }
     }
 
@@ -263,13 +261,13 @@ final class ImageRun implements AutoCloseable {
             switch (next.get()) {
                 case Stored stored -> {
                     waiting.put(stored.layer(), stored);
-                    storedNames.put(stored.layer(), stored.name());
+                    downloaded.add(stored.layer());
                     disk.downloaded(stored.layer(), stored.unpackedBytes());
                 }
                 case Failed(int layer, Decline why) -> notPassed.put(layer, why);
             }
         }
-        if (!storedNames.containsKey(snapshots) && downloads.hasStalled()) {
+        if (!downloaded.contains(snapshots) && downloads.hasStalled()) {
             notPassed.putIfAbsent(snapshots, new Decline(Outcome.STALLED, "the download does not advance"));
         }
     }
@@ -297,17 +295,13 @@ final class ImageRun implements AutoCloseable {
             notPassed.put(layer, new Decline(Outcome.NOT_DOWNLOADED, "it was evicted from the store"));
             return;
         }
-        Optional<Descriptor> points = stored.points().flatMap(ImageRun::open);
+
         try (Descriptor file = blob.get()) {
-            if (points.isPresent()) {
-                unpacker.points(layer, points.get());
-            }
+
             unpacker.layer(layer, file);
         } catch (HelperClient.Refused e) {
             // The unpacker has declined a lower layer meanwhile, and the next state says why.
             notPassed.put(layer, new Decline(Outcome.FAILED, String.valueOf(e.getMessage())));
-        } finally {
-            points.ifPresent(Descriptor::close);
         }
     }
 
@@ -321,24 +315,11 @@ final class ImageRun implements AutoCloseable {
 
     private synchronized void committed(int layer, UnpackerClient.Extraction extraction) {
         ContentPart part = image.layers().get(layer);
-        extraction.points().ifPresent(points -> {
-            Descriptor twin = recorded.put(storedNames.getOrDefault(layer, part.digest()), points);
-            if (twin != null) {
-                twin.close();
-            }
-        });
+
         if (!result.isDone()) {
             report.unpacked(part, extraction);
             snapshots = layer + 1;
             advance();
-        }
-    }
-
-    private void publish(Digest layer, Descriptor points) {
-        try (points) {
-            services.points().publish(layer, points.path());
-        } catch (IOException e) {
-            log.info("cannot store the restart points of {}: {}", layer, e.toString());
         }
     }
 
@@ -359,7 +340,7 @@ final class ImageRun implements AutoCloseable {
         }
     }
 
-    /** Ends a run that is still going on. One that has ended may still publish its restart points. */
+    /** Ends a run that is still going on. */
     @Override
     public void close() {
         abort(new Decline(Outcome.CANCELLED, "the client has disconnected"));

@@ -8,7 +8,6 @@ import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
-import java.util.concurrent.Future;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicLongArray;
@@ -21,14 +20,12 @@ import ringpull.core.blob.Repository;
 import ringpull.core.blob.Source;
 import ringpull.core.limits.FoldedLog;
 import ringpull.core.limits.Pools;
-import ringpull.core.limits.Tasks;
 import ringpull.core.limits.Wait;
 import ringpull.core.manifest.ContentPart;
 import ringpull.host.os.Descriptor;
 import ringpull.host.unpack.Outcome;
 import ringpull.host.unpack.UnpackState.Decline;
 import ringpull.store.StoreFull;
-import ringpull.store.StoredBlob;
 
 /**
  * Downloads layers with exactly the rights that the client would have at the mirror. A layer is found only by its digest in the
@@ -37,9 +34,6 @@ import ringpull.store.StoredBlob;
 final class LayerDownloads implements AutoCloseable {
     private static final FoldedLog log = FoldedLog.of(LayerDownloads.class);
     private static final int AT_ONCE = Math.max(4, Pools.workers() / 2);
-
-    /** A smaller layer has no restart points worth asking the ring for. */
-    private static final long POINTS_BYTES_MIN = 2 << 20;
 
     /** A registry that refuses one layer looks like an expired token, so renewals that bring no byte are limited. */
     private static final int FUTILE_RENEWALS_MAX = 2;
@@ -58,10 +52,9 @@ final class LayerDownloads implements AutoCloseable {
 
     sealed interface Result {
         /**
-         * @param name the layer's name in the store, which differs from its digest if it is private
          * @param unpackedBytes an estimate
          */
-        record Stored(int layer, Digest name, Path file, Optional<Path> points, long unpackedBytes) implements Result {}
+        record Stored(int layer, Path file, long unpackedBytes) implements Result {}
 
         record Failed(int layer, Decline why) implements Result {}
     }
@@ -189,11 +182,7 @@ final class LayerDownloads implements AutoCloseable {
 
     private Result downloadFrom(int layer, ContentPart blob, Source source) throws InterruptedException {
         Digest name = blob.digest();
-        Future<Optional<StoredBlob>> points = Tasks.start(
-                "unpack-points",
-                () -> blob.sizeBytes() < POINTS_BYTES_MIN
-                        ? Optional.empty()
-                        : services.points().find(name));
+
         try {
             pins.pin(layer, blob);
             AtomicLong latest = new AtomicLong(); // returns to 0 if the download starts over
@@ -208,27 +197,20 @@ final class LayerDownloads implements AutoCloseable {
             if (end.state() == PartProgress.State.FAILED) {
                 return failed(layer, end.note());
             }
-            return inspect(
-                    layer,
-                    name,
-                    Tasks.tryWithin(services.timeouts().of(Wait.POINTS), points)
-                            .flatMap(found -> found)
-                            .map(found -> services.store().fileOf(found.digest())));
+            return inspect(layer, name);
         } catch (StoreFull | IOException e) {
             return failed(layer, String.valueOf(e.getMessage()));
-        } finally {
-            points.cancel(true);
         }
     }
 
-    private Result inspect(int layer, Digest name, Optional<Path> points) throws IOException {
+    private Result inspect(int layer, Digest name) throws IOException {
         ContentPart part = image.layers().get(layer);
         Path file = services.store().fileOf(name);
         try (Descriptor blob = Descriptor.open(file)) {
             return ImageLayers.hidesCompression(part, blob)
                     ? new Result.Failed(
                             layer, new Decline(Outcome.MALFORMED, "it is compressed, but its type is a plain tar"))
-                    : new Result.Stored(layer, name, file, points, DiskBudget.estimate(part, blob));
+                    : new Result.Stored(layer, file, DiskBudget.estimate(part, blob));
         }
     }
 

@@ -72,7 +72,7 @@ final class UnpackReport {
     }
 
     void unpacked(ContentPart layer, UnpackerClient.Extraction extraction) {
-        String how = extraction.usedPoints() ? "in parallel from restart points" : "as one stream";
+        String how = extraction.wasParallel() ? "in parallel" : "as one stream";
         note(layer, Outcome.UNPACKED, extraction.tarBytes() + " bytes, " + how);
     }
 

@@ -25,7 +25,6 @@ import ringpull.core.text.Problem;
 import ringpull.core.text.Quantities;
 import ringpull.core.trace.Journal;
 import ringpull.fetch.Blobs;
-import ringpull.fetch.points.SharedPoints;
 import ringpull.host.unpack.ChainIds;
 import ringpull.host.unpack.Outcome;
 import ringpull.host.unpack.UnpackState.Decline;
@@ -53,7 +52,7 @@ public final class Unpacking {
             ContentPulls pulls,
             PrivateImages privateImages,
             Optional<ImageSignatures> signatures,
-            SharedPoints points,
+
             Timeouts timeouts) {}
 
     public Unpacking(Services services, Journal journal, Meters meters) {

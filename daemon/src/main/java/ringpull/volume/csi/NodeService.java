@@ -64,7 +64,7 @@ final class NodeService extends NodeGrpc.NodeImplBase implements AutoCloseable {
 
     private static final int PUBLICATIONS_MAX = 512;
 
-    /** Each makes up to two calls to the daemon, which queues 256. */
+    /** Each has up to two calls in the daemon's queue, which takes 256. */
     private static final int PER_NAMESPACE_MAX = 110;
 
     /** An event has at most 1,024 characters, and kubelet adds some. */

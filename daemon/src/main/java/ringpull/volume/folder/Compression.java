@@ -7,7 +7,7 @@ import java.io.InputStream;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.util.Arrays;
-import java.util.zip.GZIPInputStream;
+import ringpull.core.layer.GzipStream;
 
 /** Detects gzip and zstd by their first bytes. */
 final class Compression {
@@ -34,7 +34,7 @@ final class Compression {
         if (magic == ZSTD || (magic & ~0xf) == ZSTD_SKIPPABLE) {
             return zstd(in);
         }
-        return (magic & 0xffff) == GZIP ? new GZIPInputStream(in, BUFFER_BYTES) : in;
+        return (magic & 0xffff) == GZIP ? new GzipStream(in) : in;
     }
 
     private static InputStream zstd(InputStream in) throws IOException {

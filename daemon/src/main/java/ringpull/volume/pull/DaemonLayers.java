@@ -18,6 +18,7 @@ import ringpull.api.client.PullStream;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.Reference;
 import ringpull.core.blob.Source;
+import ringpull.core.limits.Pools;
 import ringpull.v1.Contents;
 import ringpull.v1.FetchRequest;
 import ringpull.v1.ImagePullEvent;
@@ -29,7 +30,7 @@ import ringpull.volume.folder.ArtifactSource;
  * batch is pinned only until it has been written. Used by one thread, but other threads may read and close the stored layers.
  */
 public final class DaemonLayers implements ArtifactSource, AutoCloseable {
-    private static final int BATCHES_MAX = 4;
+    private static final int BATCHES_MAX = Pools.FILES_AT_ONCE;
 
     private final ControlClient daemon;
     private final StoreReader reader;

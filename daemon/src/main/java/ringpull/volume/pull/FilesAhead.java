@@ -12,6 +12,7 @@ import ringpull.api.client.CommandFailed;
 import ringpull.api.client.ControlClient;
 import ringpull.api.client.ExitCode;
 import ringpull.api.client.PullStream;
+import ringpull.core.limits.Pools;
 import ringpull.v1.ImagePullEvent;
 import ringpull.v1.ResolveRequest;
 
@@ -20,10 +21,9 @@ import ringpull.v1.ResolveRequest;
  * Used by one thread.
  */
 public final class FilesAhead implements AutoCloseable {
-    private static final int AT_ONCE_MAX = 8;
 
-    /** A Pod must leave most of the daemon's turns to others. */
-    private static final int FOR_TENANT_MAX = 2;
+    /** Until a volume has its turn, it must leave the daemon's queue to others. */
+    private static final int QUEUED_MAX = 2;
 
     private final ControlClient daemon;
     private final List<PullTarget> targets;
@@ -89,8 +89,23 @@ public final class FilesAhead implements AutoCloseable {
      * ordinary way, which reports the reason or bypasses the store.
      */
     public boolean await(Consumer<ImagePullEvent> listener) throws CommandFailed {
+        startMore();
+        Download download = started.get(index);
+        try {
+            return download != null && download.await(listener.andThen(_ -> startMore()));
+        } catch (InterruptedException e) {
+            throw new CommandFailed(
+                    ExitCode.FAILED, "interrupted: run the command again for the files that are missing");
+        } finally {
+            started.remove(index);
+        }
+    }
+
+    private void startMore() {
         long freeBytes = availableBytes;
-        int atOnce = options.hasTenantDockerConfig() ? FOR_TENANT_MAX : AT_ONCE_MAX;
+        boolean mayQueue =
+                options.hasTenantDockerConfig() && started.values().stream().noneMatch(download -> download.hasTurn);
+        int atOnce = mayQueue ? QUEUED_MAX : Pools.FILES_AT_ONCE;
         for (int i = index; i < Math.min(targets.size(), index + atOnce); i++) {
             PullTarget next = targets.get(i);
             if (i < considered && !started.containsKey(i)) {
@@ -104,13 +119,6 @@ public final class FilesAhead implements AutoCloseable {
                 started.computeIfAbsent(i, _ -> new Download(next, receiver));
             }
             considered = Math.max(considered, i + 1);
-        }
-        Download download = started.remove(index);
-        try {
-            return download != null && download.await(listener);
-        } catch (InterruptedException e) {
-            throw new CommandFailed(
-                    ExitCode.FAILED, "interrupted: run the command again for the files that are missing");
         }
     }
 
@@ -126,6 +134,7 @@ public final class FilesAhead implements AutoCloseable {
 
         private final Thread thread;
         private volatile boolean arrived;
+        private volatile boolean hasTurn;
 
         Download(PullTarget target, Receiver receiver) {
             thread = Thread.ofPlatform().daemon().name("pull-ahead").start(() -> run(target, receiver));
@@ -134,7 +143,10 @@ public final class FilesAhead implements AutoCloseable {
         private void run(PullTarget target, Receiver receiver) {
             List<ImagePullEvent> outcome = new ArrayList<>();
             Consumer<ImagePullEvent> listener = event -> {
-                if (!event.hasQueued() && event.getBlob().getState() != ImagePullEvent.State.RUNNING) {
+                if (event.hasTurn()) {
+                    hasTurn = true;
+                    events.add(Optional.of(event));
+                } else if (!event.hasQueued() && event.getBlob().getState() != ImagePullEvent.State.RUNNING) {
                     outcome.add(event);
                 } else if (events.isEmpty()) {
                     events.add(Optional.of(event));
@@ -150,6 +162,7 @@ public final class FilesAhead implements AutoCloseable {
             } catch (CommandFailed | InterruptedException e) {
                 // The file is pulled again.
             } finally {
+                hasTurn = false;
                 events.add(Optional.empty());
             }
         }

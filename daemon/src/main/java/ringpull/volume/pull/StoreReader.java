@@ -135,6 +135,14 @@ public final class StoreReader implements AutoCloseable {
         };
     }
 
+    /** For a caller that needs no ladder. Empty if the blob is small, or if the daemon cannot lend it. */
+    public Optional<Descriptor> borrowFile(ContentPart blob) {
+        // Without a ladder, the daemon would hash the file first.
+        return blob.sizeBytes() <= DIRECT_BYTES_MAX
+                ? Optional.empty()
+                : daemon.lend(blob.digest(), true).flatMap(this::descriptor);
+    }
+
     /** A daemon of release 0.5.0 sends none. */
     private static Optional<Ladder> ladder(LendReply loan, ContentPart blob) {
         try {

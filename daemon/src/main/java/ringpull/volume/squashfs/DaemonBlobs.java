@@ -2,9 +2,7 @@ package ringpull.volume.squashfs;
 
 import com.google.protobuf.ByteString;
 import java.io.IOException;
-import java.io.InputStream;
 import java.nio.ByteBuffer;
-import java.util.Optional;
 import java.util.function.Consumer;
 import ringpull.api.client.CommandFailed;
 import ringpull.api.client.ControlClient;
@@ -14,14 +12,17 @@ import ringpull.core.blob.Digest;
 import ringpull.core.blob.DigestMismatch;
 import ringpull.core.blob.Reason;
 import ringpull.core.blob.Verification;
+import ringpull.core.layer.Declined;
 import ringpull.core.layer.Input;
 import ringpull.core.manifest.ContentPart;
 import ringpull.core.manifest.ManifestJson;
+import ringpull.host.os.Descriptor;
 import ringpull.v1.Contents;
 import ringpull.v1.FetchRequest;
 import ringpull.v1.ImagePullEvent;
+import ringpull.volume.pull.StoreReader;
 
-/** The blobs of one repository, through the control socket, because an ordinary user cannot open the store. Thread-safe. */
+/** The blobs of one repository, from descriptors that the daemon lends or through its control socket, because an ordinary user cannot open the store. Thread-safe. */
 final class DaemonBlobs {
     private final ControlClient daemon;
     private final Contents contents;
@@ -82,9 +83,28 @@ final class DaemonBlobs {
             }
             call.checkArrived();
         }
-        T result = use.of(open(part.digest()), true);
-        daemon.unpin(part.digest());
-        return result;
+        try (StoreReader store = new StoreReader(daemon);
+                Descriptor lent = store.borrowFile(part).orElse(null)) {
+            Input blob = lent == null ? open(part.digest()) : open(lent);
+            T result = use.of(
+                    (direct, offset) -> {
+                        int read = blob.read(direct, offset);
+                        progress.advanced();
+                        return read;
+                    },
+                    true);
+            daemon.unpin(part.digest());
+            return result;
+        } catch (Declined | Build.Misguessed e) {
+            boolean mayBeDamage = !(e instanceof Declined declined)
+                    || declined.kind() == Declined.Kind.MALFORMED
+                    || declined.kind() == Declined.Kind.MISMATCH;
+            if (mayBeDamage) {
+                var _ = daemon.lend(
+                        part.digest(), false); // verifies the stored file, so that the next attempt gets a sound one
+            }
+            throw e;
+        }
     }
 
     private FetchRequest request(Digest digest, boolean mayBypassStore) {
@@ -183,30 +203,24 @@ final class DaemonBlobs {
                 ExitCode.FAILED, Reason.DAMAGED.toString(), digest + " is damaged in the store: run ringpull verify");
     }
 
-    Input open(Digest digest) {
+    private static Input open(Descriptor lent) {
         return (direct, offset) -> {
-            ByteString bytes = daemon.read(digest, offset, direct.remaining());
-            bytes.copyTo(direct);
-            progress.advanced();
-            return bytes.size();
+            try {
+                return lent.read(direct, offset);
+            } catch (IOException e) {
+                throw new CommandFailed(
+                        ExitCode.FAILED,
+                        Reason.STORE_FAILED.toString(),
+                        "cannot read a layer in the store (" + e.getMessage() + "): check the node's disk");
+            }
         };
     }
 
-    /** Points only save time, so a failure means that there are none. */
-    Optional<Digest> findPoints(ContentPart layer) {
-        try {
-            return daemon.findPoints(layer.digest());
-        } catch (CommandFailed e) {
-            return Optional.empty();
-        }
-    }
-
-    /** The daemon accepts one upload of a user at a time. */
-    synchronized void sharePoints(ContentPart layer, InputStream points) throws InterruptedException {
-        try {
-            daemon.sharePoints(layer.digest(), points);
-        } catch (IOException e) {
-            // The next build records them again.
-        }
+    private Input open(Digest digest) {
+        return (direct, offset) -> {
+            ByteString bytes = daemon.read(digest, offset, direct.remaining());
+            bytes.copyTo(direct);
+            return bytes.size();
+        };
     }
 }

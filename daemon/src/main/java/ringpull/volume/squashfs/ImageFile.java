@@ -6,15 +6,11 @@ import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
-import java.nio.file.StandardOpenOption;
-import java.nio.file.attribute.PosixFilePermissions;
-import java.util.Set;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
 import ringpull.api.client.CommandFailed;
 import ringpull.api.client.ExitCode;
 import ringpull.core.files.FileProblem;
-import ringpull.core.files.PartFiles;
 import ringpull.core.files.WholeFile;
 import ringpull.core.squashfs.Tables;
 import ringpull.host.os.Descriptor;
@@ -110,36 +106,16 @@ final class ImageFile implements Tables.Output, AutoCloseable {
             throw new CommandFailed(ExitCode.FAILED, "other users could read a private layer in " + path);
         }
         writtenBytes.addAndGet(bytes.remaining());
-        write(channel, bytes, offset);
-        progress.advanced();
-    }
 
-    /** Writes to this file, or to one from {@link #scratch}. */
-    void write(FileChannel to, ByteBuffer bytes, long offset) throws CommandFailed {
         try {
             long end = offset + bytes.remaining();
             while (bytes.hasRemaining()) {
-                to.write(bytes, end - bytes.remaining());
+                channel.write(bytes, end - bytes.remaining());
             }
         } catch (IOException e) {
             throw failed(path, e);
         }
-    }
-
-    /** Opens a private file on the same disk. Java removes its name at once. */
-    FileChannel scratch() throws CommandFailed {
-        try {
-            return FileChannel.open(
-                    folder.path().resolve(PartFiles.newName()),
-                    Set.of(
-                            StandardOpenOption.CREATE_NEW,
-                            StandardOpenOption.READ,
-                            StandardOpenOption.WRITE,
-                            StandardOpenOption.DELETE_ON_CLOSE),
-                    PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")));
-        } catch (IOException e) {
-            throw failed(path, e);
-        }
+        progress.advanced();
     }
 
     /** Syncs the file, and gives it its name. */

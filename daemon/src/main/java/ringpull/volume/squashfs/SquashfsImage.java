@@ -43,7 +43,7 @@ public final class SquashfsImage {
     private final ManifestJson.Parsed.Manifest manifest;
 
     /** @param layers a layer that the image has several times counts once */
-    public record Written(long sizeBytes, int inodes, int layers, int layersWithPoints) {}
+    public record Written(long sizeBytes, int inodes, int layers) {}
 
     /** Is called from several threads. */
     public interface Progress {
@@ -139,27 +139,27 @@ public final class SquashfsImage {
         try (LayerReader reader = new LayerReader(Pools.workers())) {
             ImageConfig config = config(blobs, isForApptainer);
             List<Build.Layer> layers = layers(config);
-            boolean mayUsePoints = true;
+            boolean mayGuess = true;
+            boolean wasEvicted = false;
             while (true) {
                 boolean isPrivate = hasPrivateManifest() || blobs.hasPrivateBlob();
                 BooleanSupplier isTooOpen = () -> !isPrivate && blobs.hasPrivateBlob();
                 try (ImageFile out = ImageFile.create(file, isPrivate ? 0600 : 0644, isTooOpen, progress)) {
-                    Written written =
-                            new Build(blobs, reader, out, mayUsePoints).run(layers, config, contents.getName());
+                    Written written = new Build(blobs, reader, out, mayGuess).run(layers, config, contents.getName());
                     out.place();
                     return written;
-                } catch (Build.WrongPoints e) {
-                    // The second attempt uses none, and shares its own.
+                } catch (Build.Misguessed e) {
+                    mayGuess = false;
                 } catch (CommandFailed e) {
                     if (isTooOpen.getAsBoolean()) {
                         continue; // with a new file, because another user may have opened this one
                     }
                     // A stored layer that does not fit into the user's share is not pinned, and can be evicted.
-                    if (!mayUsePoints || !e.is(Reason.NOT_HELD)) {
+                    if (wasEvicted || !e.is(Reason.NOT_HELD)) {
                         throw e;
                     }
+                    wasEvicted = true;
                 }
-                mayUsePoints = false;
             }
         } catch (Declined e) {
             throw declined(contents.getName(), reason(e.kind()), String.valueOf(e.getMessage()));
