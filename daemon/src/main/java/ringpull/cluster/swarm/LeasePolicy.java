@@ -81,7 +81,8 @@ final class LeasePolicy {
         boolean isUsual = puller.takesOriginLease(share.perPuller) && hasUsualStream(book, share.perPuller);
         return (isUsual || (puller.takesAddedLease() && hasAddedStream(book, puller.hasGained(share.perNode))))
                 && puller.shouldReadOrigin(blob.pullers(), context.nowNanos())
-                && (!blob.isBehind(puller) || book.leases().isEmpty());
+                && (!(blob.isBehind(puller) || blob.isAhead(puller))
+                        || book.leases().isEmpty());
     }
 
     /** Returns whether there is a stream left of those that need no measurement, of which a puller has at most {@code each}. */

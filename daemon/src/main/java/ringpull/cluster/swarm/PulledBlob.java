@@ -14,6 +14,7 @@ final class PulledBlob {
     private static final double BEHIND_SHARE = 0.6;
     private static final double LAGGING_SHARE = 0.2;
     private static final int BEHIND_CHUNKS = 2;
+    private static final int AHEAD_CHUNKS = 256;
 
     private final Digest digest;
     private final String scope;
@@ -112,6 +113,21 @@ final class PulledBlob {
      */
     boolean isBehind(PullerRecord puller) {
         return hasLessThan(BEHIND_SHARE, puller);
+    }
+
+    /**
+     * Returns whether a puller has many more chunks than any other. It sends more slowly than it reads, so the others would have to wait
+     * for whatever it is leased, too. That does not follow if they have only begun, or cannot take its leases.
+     */
+    boolean isAhead(PullerRecord puller) {
+        int held = puller.report.heldChunks();
+        return !puller.isRack()
+                && pullers.stream()
+                        .allMatch(other -> other == puller || other.report.heldChunks() + AHEAD_CHUNKS < held)
+                && pullers.stream()
+                        .anyMatch(other -> other != puller
+                                && other.readsOrigin()
+                                && other.report.heldChunks() > BEHIND_SHARE * held);
     }
 
     /** Returns whether a puller is so far behind that its chunks are sooner read again than passed on. Its report must be fresh. */
