@@ -214,6 +214,8 @@ int id_destroy(handle id) {
 
 int id_bind(handle id, const struct sockaddr *address) { WITH_ID(id, rdma_bind_addr(object, (struct sockaddr *)(uintptr_t)address)); }
 
+int id_traffic_class(handle id, uint8_t value) { WITH_ID(id, rdma_set_option(object, RDMA_OPTION_ID, RDMA_OPTION_ID_TOS, &value, sizeof value)); }
+
 int id_listen(handle id, int backlog) { WITH_ID(id, rdma_listen(object, backlog)); }
 
 int id_resolve_address(handle id, const struct sockaddr *source, const struct sockaddr *target, int millis) {

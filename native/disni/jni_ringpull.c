@@ -11,7 +11,7 @@
 #define OURS(type, name, ...) \
   JNIEXPORT type JNICALL Java_ringpull_transport_rdma_Native_##name(JNIEnv *env, jclass self, ##__VA_ARGS__)
 
-enum { NATIVE_VERSION = 4, EVENT_HEAD = 36, PORT_FIELDS = 8 };
+enum { NATIVE_VERSION = 5, EVENT_HEAD = 36, PORT_FIELDS = 8 };
 
 _Static_assert(sizeof(struct port_state) == PORT_FIELDS * sizeof(int32_t), "port fields");
 _Static_assert(offsetof(struct cm_event, listener) == 0 && offsetof(struct cm_event, id) == 8, "event ids");
@@ -79,6 +79,11 @@ OURS(void, resolveAddress, jlong id, jbyteArray source, jbyteArray target, jint 
     status = id_resolve_address(id, (struct sockaddr *)&from, (struct sockaddr *)&to, millis);
   }
   checked(env, "resolving an address", status);
+}
+
+OURS(void, setTrafficClass, jlong id, jint traffic_class) {
+  (void)self;
+  checked(env, "setting the traffic class", id_traffic_class(id, (uint8_t)traffic_class));
 }
 
 OURS(jint, localPort, jlong id) {

@@ -47,6 +47,8 @@ int channel_wake(handle channel);
 handle id_create(handle channel, int space);
 int id_destroy(handle id);
 int id_bind(handle id, const struct sockaddr *address);
+/* Sets the type of service, which RoCE sends as the traffic class. Must precede id_listen or id_resolve_route. */
+int id_traffic_class(handle id, uint8_t value);
 int id_listen(handle id, int backlog);
 int id_resolve_address(handle id, const struct sockaddr *source, const struct sockaddr *target, int millis);
 int id_resolve_route(handle id, int millis);

@@ -146,6 +146,7 @@ static void every_call_refuses(handle h) {
   uint32_t keys[3];
   const int status[] = {
       channel_destroy(h), channel_event(h, 0, &event), channel_wake(h), (int)id_create(h, RDMA_PS_TCP), id_destroy(h),
+      id_traffic_class(h, 32),
       id_bind(h, at), id_listen(h, 1), id_resolve_address(h, at, at, 1), id_resolve_route(h, 1), id_connect(h, 7, 7, NULL, 0),
       id_accept(h, 7, 7, NULL, 0), id_reject(h, NULL, 0), id_disconnect(h), id_adopt(h, h), id_address(h, 0, &address),
       id_port(h, &port), id_numa_node(h), (int)id_context(h), context_fd(h), context_vectors(h), (int)pd_allocate(h), pd_free(h), pd_number(h),
@@ -242,6 +243,7 @@ static void connection(handle listening, handle listener, struct sockaddr_in at,
   CHECK((client.id = id_create(client.channel, RDMA_PS_TCP)) > 0);
   CHECK(id_resolve_address(client.id, (struct sockaddr *)&source, (struct sockaddr *)&at, WAIT_MILLIS) == 0);
   CHECK(next(client.channel, RDMA_CM_EVENT_ADDR_RESOLVED).id == client.id);
+  CHECK(id_traffic_class(client.id, 32) == 0);
   CHECK(id_resolve_route(client.id, WAIT_MILLIS) == 0);
   next(client.channel, RDMA_CM_EVENT_ROUTE_RESOLVED);
   prepare(&client, IBV_ACCESS_LOCAL_WRITE);

@@ -11,6 +11,7 @@ import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.io.TempDir;
+import ringpull.core.blob.Digest;
 import ringpull.demo.NodeConfig;
 import ringpull.demo.NodeProcess;
 import ringpull.transport.rdma.Fabric;
@@ -74,6 +75,19 @@ abstract class RdmaRing {
                     .waitFor();
             assertThat(exit).as(change).isZero();
         }
+    }
+
+    /** Pulls a small blob until the reader has a connection to the holder. Before that, reads may use TCP. */
+    void connect(NodeProcess reader, NodeProcess holder) throws IOException, InterruptedException {
+        reader.await("a pull over RDMA from " + holder.name(), Cluster.CEILING, () -> {
+            byte[] blob = ring.blob(System.nanoTime(), 2 << 20);
+            ring.pull(holder, blob, true);
+            Cluster.awaitHolder(reader, holder.name(), Digest.of(blob));
+            long before = overRdma(reader);
+            assertThat(ring.pull(reader, blob, false)).isEqualTo(blob);
+            Cluster.awaitIdle(reader);
+            return overRdma(reader) - before == blob.length;
+        });
     }
 
     /** A transport counts bytes after it has written them, so a client may have them first. */

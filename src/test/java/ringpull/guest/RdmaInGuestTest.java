@@ -98,6 +98,16 @@ class RdmaInGuestTest {
                 "ringpull.e2e.RdmaCableTest");
     }
 
+    @Test
+    @LongRun
+    @MaySkip("a guest kernel with soft iWARP")
+    void daemonsGoOnWhenOneOfFourRailsIsCut() throws Exception {
+        String space = "mount -t tmpfs -o size=70% tmpfs /run/tmp\n";
+        String output = passes(Guest.Kernel.USER_MODE, Guest.SOFT_IWARP + space, "", "ringpull.e2e.RdmaIsolatedRailsTest");
+
+        output.lines().filter(line -> line.startsWith("RDMA's share")).forEach(System.out::println);
+    }
+
     /** Nothing about User-Mode Linux makes it work, and our C frees what it allocates. Daemons would need a minute each to start there. */
     @Test
     @LongRun

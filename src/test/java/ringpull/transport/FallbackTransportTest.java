@@ -11,6 +11,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -93,6 +94,32 @@ class FallbackTransportTest {
                 }))
                 .isInstanceOf(TransferException.SinkFailed.class);
         assertThat(brought).doesNotContainKey(always);
+    }
+
+    private void prefer(FallbackTransport.Preferred preferred) {
+        transport = new FallbackTransport(List.of(preferred), always, (_, _) -> {}, (from, _) -> fallbacks.add(from));
+    }
+
+    @Test
+    void finalRefusalIsPassedOnButAFailureIsNot() throws Exception {
+        better.serve(HOLDER, _ -> Optional.empty());
+        assertThat(read()).isEqualTo(blob);
+        fallbacks.clear();
+        prefer(new FallbackTransport.Preferred(better, (_, _, _) -> true, true));
+
+        assertThatThrownBy(this::read).isInstanceOf(TransferException.NotHeld.class);
+        assertThat(fallbacks).isEmpty();
+        better.fault(HOLDER, new MemoryTransport.Fault.Refuse());
+        assertThat(read()).isEqualTo(blob);
+    }
+
+    @Test
+    void exceptedHolderIsNotAsked() throws Exception {
+        better.fault(HOLDER, new MemoryTransport.Fault.Refuse());
+        prefer(new FallbackTransport.Preferred(better, (_, _, _) -> true).except(HOLDER::equals));
+
+        assertThat(read()).isEqualTo(blob);
+        assertThat(fallbacks).isEmpty();
     }
 
     private record Named(MemoryTransport transport, String name) implements Transport {

@@ -14,6 +14,7 @@ import java.util.Optional;
 import ringpull.core.blob.BlobFile;
 import ringpull.core.blob.ByteRange;
 import ringpull.core.blob.Digest;
+import ringpull.core.config.AddressRange;
 import ringpull.transport.ChunkSource;
 import ringpull.transport.TransferException;
 import ringpull.transport.rdma.RdmaServer;
@@ -78,8 +79,7 @@ final class RdmaReads {
         Sessions sessions = new Sessions(System::nanoTime);
         InetAddress device = InetAddress.ofLiteral(address);
         Turns turns = new Turns(bytes, digest, directory.resolve("copy"));
-        try (RdmaServer server = RdmaServer.bind(
-                        List.of(new InetSocketAddress(device, 0)),
+        try (RdmaServer server = new RdmaServer(
                         source,
                         sessions,
                         2,
@@ -87,13 +87,13 @@ final class RdmaReads {
                         Duration.ZERO,
                         (rail, served) -> {});
                 RdmaTransport transport = new RdmaTransport(
-                        List.of(device),
                         16,
                         new HolderSessions(new LocalAdmission(sessions, server), System::nanoTime),
                         MAX_WAIT,
                         Duration.ZERO,
                         (rail, fetched) -> {})) {
-            InetSocketAddress holder = server.addresses().getFirst();
+            InetSocketAddress holder = server.listen(new InetSocketAddress(device, 0), 0);
+            transport.addRail(new AddressRange(device, 0), 0, 0);
             for (int round = 1; round < WARM_UP_ROUNDS || rounds.next(); round++) {
                 boolean counts = round > WARM_UP_ROUNDS;
                 turns.round(

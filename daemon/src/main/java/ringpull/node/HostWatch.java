@@ -50,7 +50,7 @@ final class HostWatch implements AutoCloseable {
         /** Chooses a replacement for the lost address. */
         InetAddress choose() throws HostAddress.Unusable;
 
-        /** Whether RDMA is configured and all its devices are present. */
+        /** Whether RDMA is configured and any device is present. Further devices need no restart. */
         boolean hasRdma();
     }
 

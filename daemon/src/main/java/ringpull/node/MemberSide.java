@@ -70,6 +70,7 @@ import ringpull.store.rocksdb.RocksBlobStore;
 import ringpull.transport.ChunkSource;
 import ringpull.transport.FallbackTransport;
 import ringpull.transport.Transport;
+import ringpull.transport.UnpacedSource;
 import ringpull.transport.rdma.RdmaTransport;
 import ringpull.transport.session.HolderSessions;
 import ringpull.transport.session.Sessions;
@@ -96,7 +97,9 @@ final class MemberSide implements Place {
     private final ChunkSource served;
     private final ChunkServer data;
     private final ControlPort control;
+    private final RdmaSide rdma;
     private final NvmeofSide nvmeof;
+    private final PeerSessions peers;
     final RingNode ring;
     final Roster roster;
     final SwarmNode swarm;
@@ -140,20 +143,19 @@ final class MemberSide implements Place {
                                 host.behindBalancer(config.peer(), seeded),
                                 tls,
                                 new ChunkService(served, timeouts))));
-        Optional<RdmaSide> rdma = RdmaSide.open(config.peer().rdma(), served, sessions, meters);
-        rdma.ifPresent(side -> parts.add("RDMA", side));
+        ChunkSource unpaced = new UnpacedSource(served, limiters.upload());
+        rdma = parts.add("RDMA", new RdmaSide(config.peer().rdma(), unpaced, sessions, meters));
         if (PeerTransports.wantsSessions(config.peer())) {
-            List<InetSocketAddress> places = rdma.map(RdmaSide::places).orElse(List.of());
-            control.admit(member -> PeerSessions.make(sessions, member, places));
+            control.admit(member -> PeerSessions.make(sessions, member, rdma.places()));
             tls.ifPresent(certificates -> certificates.onChange(sessions::clear));
         }
-        nvmeof = NvmeofSide.start(config, host.address(), served, sessions, tls, meters, parts, timeouts);
+        nvmeof = NvmeofSide.start(config, host.address(), unpaced, sessions, tls, meters, parts, timeouts);
         control.add(new BatchService(served, limiters.upload(), bytes -> meters.served("inline", bytes), timeouts));
         control.add(new DiskLeaseService(nvmeof.exports(), Pressure.ofCpu()));
 
         ring = parts.add(
                 "ring",
-                RingNode.start(control, self(identity, rdma.isPresent()), seeded, new StoredBlobs(store), timeouts));
+                RingNode.start(control, self(identity), seeded, new StoredBlobs(store), timeouts));
         roster = rememberMembers(node);
         LadderSignatures signatures = new LadderSignatures(
                 config.ring().cluster(), identity.id(), () -> ring.self().epoch(), tls.map(PeerTls::keys));
@@ -167,7 +169,7 @@ final class MemberSide implements Place {
                 certificates -> certificates.onChange(statements::forget),
                 () -> log.info("chunk checksums are unsigned, as this ring has no certificates:"
                         + " no member can be quarantined"));
-        PeerSessions peers = new PeerSessions(ring);
+        peers = new PeerSessions(ring);
         HolderSessions holders = new HolderSessions(peers, System::nanoTime);
         paths = new DataPaths(
                 new TcpTransport(tls, config.peer().io(), holders, System::nanoTime, timeouts),
@@ -175,7 +177,7 @@ final class MemberSide implements Place {
                 ring::address,
                 System::nanoTime,
                 timeouts);
-        transport = parts.add("transport", PrivateReads.reader(transport(rdma, peers, holders)));
+        transport = parts.add("transport", PrivateReads.reader(transport(holders)));
     }
 
     private ChunkServer bindData(InetSocketAddress address) throws IOException {
@@ -186,7 +188,7 @@ final class MemberSide implements Place {
                 : ChunkServer.bind(address, served, tls, io, limiters.upload(), sent, timeouts);
     }
 
-    private Member self(Identity identity, boolean rdma) {
+    private Member self(Identity identity) {
         return new Member(
                 identity.id(),
                 identity.epoch(),
@@ -197,7 +199,7 @@ final class MemberSide implements Place {
                 config.node().rack(),
                 config.node().zone(),
                 MemberVersion.add(
-                        PeerTransports.announced(config, rdma, nvmeof.exports().isPresent()), CommandLineApp.version()),
+                        PeerTransports.announced(config, rdma.isOffered(), nvmeof.exports().isPresent()), CommandLineApp.version()),
                 config.ring().weight());
     }
 
@@ -275,9 +277,9 @@ final class MemberSide implements Place {
                 .findFirst();
     }
 
-    private Transport transport(Optional<RdmaSide> rdma, PeerSessions peers, HolderSessions holders) {
+    private Transport transport(HolderSessions holders) {
         return new FallbackTransport(
-                nvmeof.preferred(new DiskLeases(ring, peers), rdma.flatMap(side -> side.preferred(holders)), timeouts),
+                nvmeof.preferred(new DiskLeases(ring, peers), rdma.start(holders), timeouts).stream().map(preferred -> preferred.except(peers::isLimited)).toList(),
                 paths,
                 (name, bytes) -> {
                     if (!name.equals(RdmaTransport.NAME)) { // RDMA counts its own bytes, per rail
@@ -408,7 +410,8 @@ final class MemberSide implements Place {
 
     /** The configured features that are not working, one sentence each. */
     List<Problem> problems() {
-        return Stream.concat(nvmeof.problems().stream(), paths.problems().stream())
+        List<Problem> failing = transport.parts().stream().flatMap(part -> peers.problem(part).stream()).toList();
+        return Stream.of(rdma.problems(), nvmeof.problems(), failing, paths.problems()).flatMap(List::stream)
                 .toList();
     }
 

@@ -3,14 +3,23 @@ package ringpull.node;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.net.SocketException;
+import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import ringpull.core.config.Config;
+import ringpull.core.limits.Periodic;
 import ringpull.core.metrics.Meters;
-import ringpull.host.os.HostAddress;
+import ringpull.core.text.Problem;
+import ringpull.host.os.NetworkAdapter;
 import ringpull.transport.ChunkSource;
 import ringpull.transport.FallbackTransport;
 import ringpull.transport.rdma.RdmaServer;
@@ -19,53 +28,36 @@ import ringpull.transport.rdma.RdmaTransport;
 import ringpull.transport.session.HolderSessions;
 import ringpull.transport.session.Sessions;
 
-/** Sets up RDMA if it is configured. If it is unavailable, the reason is logged and transfers use TCP. */
+/** Sets up RDMA if it is configured, follows the adapters as they fail and return, and reports what does not work. */
 final class RdmaSide implements AutoCloseable {
     private static final Logger log = LoggerFactory.getLogger(RdmaSide.class);
 
+    private static final Duration PERIOD = Duration.ofSeconds(2);
+
     private final Config.Rdma config;
-    private final List<InetAddress> rails;
-    private final RdmaServer server;
+    private final Sessions sessions;
     private final Meters meters;
+    private final RailTable table;
+    private final Periodic timer = Periodic.platform("rdma-rails");
+    private final Map<InetAddress, InetSocketAddress> bound = new HashMap<>();
+    private @Nullable RdmaServer server;
+    private volatile List<InetSocketAddress> places = List.of();
+    private volatile List<Problem> problems = List.of();
 
-    private RdmaSide(Config.Rdma config, List<InetAddress> rails, RdmaServer server, Meters meters) {
+    RdmaSide(Config.Rdma config, ChunkSource source, Sessions sessions, Meters meters) {
         this.config = config;
-        this.rails = rails;
-        this.server = server;
+        this.sessions = sessions;
         this.meters = meters;
-    }
-
-    /** Whether RDMA is configured and each of its addresses is currently on an RDMA device. */
-    static boolean isPossible(Config.Rdma config) {
+        this.table = new RailTable(config.addresses(), RdmaSupport::isOnDevice);
         if (!config.wanted()) {
-            return false;
+            return;
+        }
+        if (!isPossible(config)) {
+            unavailable(RdmaSupport.problem().orElse("there is no RDMA device, or ibverbs-providers is missing"));
+            return;
         }
         try {
-            return RdmaSupport.isOn(rails(config));
-        } catch (HostAddress.Unusable e) {
-            return false;
-        }
-    }
-
-    private static List<InetAddress> rails(Config.Rdma config) throws HostAddress.Unusable {
-        List<InetAddress> rails = new ArrayList<>();
-        for (String address : config.addresses()) {
-            rails.add(HostAddress.named("[peer] rdma", address));
-        }
-        return rails;
-    }
-
-    /** Starts the RDMA server. */
-    static Optional<RdmaSide> open(Config.Rdma config, ChunkSource source, Sessions sessions, Meters meters) {
-        if (!config.wanted()) {
-            return Optional.empty();
-        }
-        try {
-            List<InetAddress> rails = rails(config);
-            RdmaServer server = RdmaServer.bind(
-                    rails.stream()
-                            .map(rail -> new InetSocketAddress(rail, config.port()))
-                            .toList(),
+            server = new RdmaServer(
                     source,
                     sessions,
                     RdmaServer.windows(config.memoryBytes()),
@@ -74,42 +66,118 @@ final class RdmaSide implements AutoCloseable {
                     (rail, bytes) -> meters.served(RdmaTransport.NAME, rail.getHostAddress(), bytes));
             meters.gauge("ringpull.rdma.readers", server, RdmaServer::connections);
             meters.counter("ringpull.rdma.refusals", server, RdmaServer::refusals);
-            return Optional.of(new RdmaSide(config, rails, server, meters));
         } catch (IOException e) {
-            log.warn(
-                    "RDMA is unavailable, so transfers use TCP: {} (run \"ringpull doctor\" for details)",
-                    e.getMessage());
+            unavailable(e.getMessage());
+        }
+    }
+
+    /** Whether RDMA is configured, and this host has a device. Its links and addresses may come later. */
+    static boolean isPossible(Config.Rdma config) {
+        return config.wanted() && RdmaSupport.hasDevice();
+    }
+
+    private void unavailable(@Nullable String cause) {
+        problems = List.of(new Problem(
+                "rdma-unavailable", "RDMA cannot be used, so transfers use TCP (" + cause + "): run ringpull doctor"));
+    }
+
+    boolean isOffered() {
+        return server != null;
+    }
+
+    /** The server's addresses, by rail. */
+    List<InetSocketAddress> places() {
+        return places;
+    }
+
+    List<Problem> problems() {
+        return problems;
+    }
+
+    /** Opens the rails, and returns the transport for reading; empty if there is none. The caller closes it. */
+    Optional<FallbackTransport.Preferred> start(HolderSessions holders) {
+        RdmaServer serving = server;
+        if (serving == null) {
+            return Optional.empty();
+        }
+        try {
+            RdmaTransport reading = new RdmaTransport(
+                    RdmaTransport.receiveSlotCount(config.memoryBytes()),
+                    holders,
+                    config.maxWait(),
+                    config.spin(),
+                    (rail, bytes) -> meters.carried(RdmaTransport.NAME, rail.getHostAddress(), bytes));
+            meters.gauge("ringpull.rdma.holders", reading, RdmaTransport::connections);
+            meters.gauge("ringpull.rdma.pinned.bytes", this, _ -> serving.pinnedBytes() + reading.pinnedBytes());
+            refresh(serving, reading);
+            timer.start(PERIOD, () -> refresh(serving, reading));
+            return Optional.of(reading.preferred());
+        } catch (IOException e) {
+            unavailable(e.getMessage());
             return Optional.empty();
         }
     }
 
-    /** The server's addresses. */
-    List<InetSocketAddress> places() {
-        return server.addresses();
+    private void refresh(RdmaServer serving, RdmaTransport reading) {
+        List<RailTable.Slot> slots;
+        try {
+            slots = table.update(NetworkAdapter.all());
+        } catch (SocketException e) {
+            log.debug("the network interfaces cannot be listed", e); // one may have been removed meanwhile
+            return;
+        }
+        Set<InetAddress> working = new HashSet<>();
+        List<Problem> found = new ArrayList<>();
+        for (int position = 0; position < slots.size(); position++) {
+            RailTable.Slot slot = slots.get(position);
+            try {
+                NetworkAdapter adapter = slot.adapter().orElseThrow(() -> new IOException("no RDMA adapter with an address matches it"));
+                if (!adapter.up()) {
+                    throw new IOException("its link is down, or its address is gone");
+                }
+                InetAddress address = adapter.address();
+                bound.put(address, serving.listen(new InetSocketAddress(address, config.port()), config.trafficClass()));
+                reading.addRail(adapter.subnet(), position, config.trafficClass());
+                working.add(address);
+                reading.fault(address).ifPresent(cause -> found.add(problem(slot, cause)));
+            } catch (IOException e) {
+                found.add(problem(slot, e.getMessage()));
+            }
+        }
+        reading.retainRails(working);
+        reading.retry();
+        problems = List.copyOf(found);
+        announce(slots);
     }
 
-    /** Creates the RDMA transport for reading; empty if that fails. The caller closes it. */
-    Optional<FallbackTransport.Preferred> preferred(HolderSessions sessions) {
-        try {
-            RdmaTransport rdma = new RdmaTransport(
-                    rails,
-                    RdmaTransport.receiveSlotCount(config.memoryBytes()),
-                    sessions,
-                    config.maxWait(),
-                    config.spin(),
-                    (rail, bytes) -> meters.carried(RdmaTransport.NAME, rail.getHostAddress(), bytes));
-            meters.gauge("ringpull.rdma.holders", rdma, RdmaTransport::connections);
-            meters.gauge("ringpull.rdma.pinned.bytes", this, side -> side.server.pinnedBytes() + rdma.pinnedBytes());
-            return Optional.of(
-                    new FallbackTransport.Preferred(rdma, (holder, blob, range) -> rdma.isReady(holder, range)));
-        } catch (IOException e) {
-            log.warn("blobs are not read over RDMA: {}", e.getMessage());
-            return Optional.empty();
+    private static Problem problem(RailTable.Slot slot, @Nullable String cause) {
+        return new Problem(
+                "rdma-rail",
+                slot.adapter().map(NetworkAdapter::name).orElse(slot.entry()),
+                "RDMA does not work at " + slot.adapter().map(NetworkAdapter::toString).orElse(slot.entry()) + " (" + cause
+                        + "): run ringpull doctor, and check the cable and the switch");
+    }
+
+    /** A rail that is down stays announced, so that readers return to it. A missing one is replaced by any other. */
+    private void announce(List<RailTable.Slot> slots) {
+        List<Optional<InetSocketAddress>> known = slots.stream()
+                .map(slot -> slot.adapter()
+                        .map(NetworkAdapter::address)
+                        .map(address -> bound.getOrDefault(address, new InetSocketAddress(address, config.port()))))
+                .toList();
+        Optional<InetSocketAddress> any = known.stream().flatMap(Optional::stream).findFirst();
+        List<InetSocketAddress> now = known.stream().flatMap(place -> place.or(() -> any).stream()).toList();
+        if (!now.equals(places)) {
+            places = now;
+            sessions.clear(); // readers learn the addresses only with a new session
         }
     }
 
     @Override
     public void close() {
-        server.close();
+        timer.close();
+        if (server != null) {
+            server.close();
+        }
     }
 }

@@ -6,6 +6,7 @@ import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.function.BiConsumer;
 import java.util.function.ObjLongConsumer;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -25,10 +26,24 @@ public final class FallbackTransport implements Transport {
     private final ObjLongConsumer<String> receivedBytes;
     private final BiConsumer<String, String> fellBack;
 
-    /** A transport, and the condition under which it is used. */
-    public record Preferred(Transport transport, Fit fit) {}
+    /**
+     * A transport, and the condition under which it is used.
+     *
+     * @param refusalIsFinal whether a holder that is busy or lacks a range would answer the same over any transport
+     */
+    public record Preferred(Transport transport, Fit fit, boolean refusalIsFinal) {
+        public Preferred(Transport transport, Fit fit) {
+            this(transport, fit, false);
+        }
 
-    /** Decides whether a read should be tried over a transport. Must not block. */
+        /** Returns a copy that is not used for these holders. */
+        public Preferred except(Predicate<InetSocketAddress> holders) {
+            return new Preferred(
+                    transport, (holder, blob, range) -> !holders.test(holder) && fit.fits(holder, blob, range), refusalIsFinal);
+        }
+    }
+
+    /** Decides whether a read should be tried over a transport. May wait briefly for a connection. */
     @FunctionalInterface
     public interface Fit {
         boolean fits(InetSocketAddress holder, Digest blob, ByteRange range);
@@ -71,6 +86,9 @@ public final class FallbackTransport implements Transport {
             } catch (TransferException.SinkFailed e) {
                 throw e;
             } catch (TransferException e) {
+                if (preferred.refusalIsFinal() && !(e instanceof TransferException.Unreachable)) {
+                    throw e;
+                }
                 log.debug("retrying {} over another transport: {}", blob, e.getMessage());
                 fellBack.accept(preferred.transport().name(), always.name());
             }

@@ -2,6 +2,7 @@ package ringpull.transport;
 
 import java.net.InetSocketAddress;
 import java.util.List;
+import java.util.Map;
 import ringpull.core.blob.ByteRange;
 import ringpull.core.blob.Digest;
 
@@ -30,6 +31,11 @@ public interface Transport extends AutoCloseable {
 
     /** Reports that bytes read from this holder differed from its stored blob: they were corrupted in transit. */
     default void reportCorruption(InetSocketAddress holder) {}
+
+    /** Returns the holders for which this transport keeps failing, each with the cause. Does not block. */
+    default Map<InetSocketAddress, String> faults() {
+        return Map.of();
+    }
 
     /** The transports among which this one chooses. */
     default List<Transport> parts() {

@@ -35,7 +35,7 @@ class ConfigFileTest {
         assertThat(config.peer())
                 .hasToString("Peer[address=Optional.empty, hostAddress=Optional.empty, controlPort=7746, dataPort=7747,"
                         + " tls=Optional.empty, secret=Optional.empty, insecure=false, data=TLS, io=AUTO, dscp=0,"
-                        + " rdma=Rdma[addresses=[], port=7749, memoryBytes=268435456, maxWait=PT1S, spin=PT0S]]");
+                        + " rdma=Rdma[addresses=[], port=7749, memoryBytes=268435456, maxWait=PT1S, spin=PT0S, trafficClass=0]]");
         assertThat(config.ring().seeds()).isEmpty();
         assertThat(config.ring().remoteCommands()).isTrue();
         assertThat(config.store())
@@ -88,6 +88,7 @@ class ConfigFileTest {
             rdma_memory = "1 GiB"
             rdma_patience = "500 ms"
             rdma_spin = "0.05 ms"
+            rdma_traffic_class = 106
             [ring]
             cluster = "lab"
             seeds = ["gpu-1", "gpu-2:7746", "[fd00::1]:7746"]
@@ -191,7 +192,7 @@ class ConfigFileTest {
                         + " tls=Optional[Tls[cert=/c.pem, key=/k.pem, ca=/ca.pem, revoked=Optional[/r.txt]]],"
                         + " secret=Optional.empty, insecure=false, data=PLAIN, io=IO_URING, dscp=8,"
                         + " rdma=Rdma[addresses=[10.8.0.0/16, ib1], port=9, memoryBytes=1073741824,"
-                        + " maxWait=PT0.5S, spin=PT0.00005S]]");
+                        + " maxWait=PT0.5S, spin=PT0.00005S, trafficClass=106]]");
         assertThat(config.ring())
                 .hasToString("Ring[cluster=lab, seeds=[gpu-1, gpu-2:7746, [fd00::1]:7746], announce=ZONE, weight=7,"
                         + " remoteCommands=false]");
@@ -281,6 +282,7 @@ class ConfigFileTest {
         [peer]~rdma = "10.0.0.1"                 | f:2: [peer] rdma must be a list
         [peer]~rdma_memory = "1 MiB"             | f:2: [peer] rdma_memory must be a size
         [peer]~rdma_memory = "1 TiB"             | f:2: [peer] rdma_memory must be a size
+        [peer]~rdma_traffic_class = 256          | f:2: [peer] rdma_traffic_class must be
         [peer]~rdma_patience = "0 s"             | f:2: [peer] rdma_patience must be a duration within bounds
         [peer]~data_port = 7746                  | port 7746 is used twice
         [ring]~seeds = "gpu-1"                   | f:2: [ring] seeds must be a list

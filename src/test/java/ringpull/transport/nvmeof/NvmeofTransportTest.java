@@ -12,6 +12,7 @@ import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -142,6 +143,23 @@ class NvmeofTransportTest extends TransportContract {
             assertThatThrownBy(() -> once.read(holder, digest, new ByteRange(0, 10), new TestBlobs.MemorySink(0, 10)))
                     .hasMessageContaining("a moment ago");
             Await.until("every connection ended", () -> targets().connections() == 0);
+        }
+    }
+
+    @Test
+    void repeatedFailureIsAFault() throws Exception {
+        AtomicLong now = new AtomicLong();
+        NvmeofTransport.Times times = NvmeofTransport.Times.of(Timeouts.STRETCHED);
+        try (NvmeofTransport failing = new NvmeofTransport(targets(), targets(), times, now::get)) {
+            targets().failFrom(0);
+            for (int failures = 0; failures < 2; failures++) {
+                assertThat(failing.faults()).isEmpty();
+                now.addAndGet(times.avoid().plusSeconds(1).toNanos());
+                assertThatThrownBy(() -> failing.read(holder, digest, new ByteRange(0, 10), new TestBlobs.MemorySink(0, 10)))
+                        .isInstanceOf(TransferException.Unreachable.class);
+            }
+
+            assertThat(failing.faults()).containsOnlyKeys(holder);
         }
     }
 

@@ -76,7 +76,7 @@ final class RawHolder implements AutoCloseable, Link.Listener {
 
     @Override
     public void received(RdmaMessage message) {
-        if (message instanceof RdmaMessage.Ask ask) {
+        if (message instanceof RdmaMessage.Ask ask && !ask.blob().equals(RdmaMessage.PING)) {
             asks.add(ask);
         }
     }

@@ -12,6 +12,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledIfEnvironmentVariable;
 import ringpull.EndToEnd;
 import ringpull.core.blob.ByteRange;
+import ringpull.core.config.AddressRange;
 import ringpull.transport.Await;
 import ringpull.transport.ChunkSource;
 import ringpull.transport.Transport;
@@ -37,26 +38,26 @@ class RdmaContractTest extends TransportContract {
     @Override
     protected InetSocketAddress serve(ChunkSource source) throws IOException {
         faulty = new FaultySource(source);
-        server = RdmaServer.bind(
-                List.of(new InetSocketAddress(Fabric.host(1), 0)),
+        server = new RdmaServer(
                 faulty,
                 sessions,
                 WINDOWS,
                 (rail, bytes) -> served.addAndGet(bytes),
                 RdmaFixture.LONG_TIMEOUTS);
-        return server.addresses().getFirst();
+        return server.listen(new InetSocketAddress(Fabric.host(1), 0), 0);
     }
 
     /** The contract's holders are known by where they serve RDMA. */
     @Override
     protected Transport transport() throws IOException {
-        return new RdmaTransport(
-                List.of(Fabric.host(2)),
+        RdmaTransport reader = new RdmaTransport(
                 RECEIVE_SLOTS,
                 new HolderSessions(
                         new TestAdmission(holder -> sessions.make("reader").at(List.of(holder))), System::nanoTime),
                 (rail, bytes) -> fetched.addAndGet(bytes),
                 RdmaFixture.LONG_TIMEOUTS);
+ reader.addRail(new AddressRange(Fabric.host(2), 24), 0, 0);
+ return reader;
     }
 
     @Override

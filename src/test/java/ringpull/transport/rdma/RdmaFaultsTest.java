@@ -16,8 +16,10 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
@@ -52,6 +54,8 @@ class RdmaFaultsTest {
             Duration.ofSeconds(3),
             Duration.ofSeconds(60),
             Duration.ZERO);
+
+    private static final RdmaTimes SHORT_STALL = RdmaFixture.times(RdmaFixture.LONG_TIMEOUTS.connect(), Duration.ofSeconds(4), Duration.ZERO);
 
     @TempDir
     Path folder;
@@ -209,10 +213,12 @@ class RdmaFaultsTest {
         memory.serve(holder.holder(), holder.blobs);
         RdmaTransport rdma = holder.reader(RdmaFixture.LONG_TIMEOUTS);
         FallbackTransport both = new FallbackTransport(
-                List.of(new FallbackTransport.Preferred(rdma, (at, blob, range) -> rdma.isReady(at, range))),
+                List.of(rdma.preferred()),
                 memory,
                 (name, bytes) -> brought.merge(name, bytes, Long::sum),
                 (from, to) -> fellBack.incrementAndGet());
+
+        Await.until("a connection", () -> rdma.isReady(holder.holder()));
 
         assertThat(holder.read(both)).isEqualTo(holder.blob);
 
@@ -221,49 +227,60 @@ class RdmaFaultsTest {
                 .isEqualTo(Map.of(RdmaTransport.NAME, 2L << 20, memory.name(), (long) RdmaFixture.SIZE - (2 << 20)));
     }
 
-    /** The kernel itself would try for a minute and more. However many holders there are, none of the others is waited for. */
     @Test
-    void fabricThatDropsAllPacketsCostsOneTimeout() throws Exception {
-        Duration maxWait = Duration.ofSeconds(3);
+    void deadFabricFailsNoReadAndIsReported() throws Exception {
         RdmaFixture holder = fixture(RdmaFixture.LONG_TIMEOUTS, 1);
         InetSocketAddress nobody = new InetSocketAddress(Fabric.host(99), 4711);
         RdmaTransport rdma = holder.reader(
-                RdmaTimes.of(maxWait, Duration.ZERO),
+                RdmaTimes.of(Duration.ofMillis(500), Duration.ZERO),
                 new TestAdmission(at -> holder.sessions.make("reader").at(List.of(nobody))));
         AtomicInteger fellBack = new AtomicInteger();
         MemoryTransport memory = new MemoryTransport();
-        List<InetSocketAddress> holders = IntStream.rangeClosed(1, 5)
-                .mapToObj(port -> new InetSocketAddress(Fabric.host(1), port))
-                .toList();
-        holders.forEach(at -> memory.serve(at, holder.blobs));
+        memory.serve(holder.holder(), holder.blobs);
         FallbackTransport both = new FallbackTransport(
-                List.of(new FallbackTransport.Preferred(rdma, (at, blob, range) -> rdma.isReady(at, range))),
-                memory,
-                (name, bytes) -> {},
-                (from, to) -> fellBack.incrementAndGet());
+                List.of(rdma.preferred()), memory, (name, bytes) -> {}, (from, to) -> fellBack.incrementAndGet());
 
-        long start = System.nanoTime();
-        for (InetSocketAddress each : holders) {
-            assertThat(holder.read(both, each)).isEqualTo(holder.blob);
-        }
+        assertThat(holder.read(both)).isEqualTo(holder.blob);
 
-        assertThat(Duration.ofNanos(System.nanoTime() - start)).isGreaterThanOrEqualTo(maxWait);
-        assertThat(fellBack).hasValue(1);
+        assertThat(fellBack).hasValue(0);
+        Await.until("a fault", () -> {
+            rdma.retry();
+            return rdma.faults().containsKey(holder.holder());
+        });
     }
 
-    /** As over iWARP with the cable pulled: nothing fails, and nothing comes. */
+    /** As over iWARP with the cable pulled: nothing fails, and nothing arrives. */
     @Test
-    void aConnectionOnWhichNothingIsHeardIsLeft() throws Exception {
+    void silentHolderLosesOnlyItsOwnConnection() throws Exception {
+        RdmaFixture healthy = fixture(RdmaFixture.LONG_TIMEOUTS, 1);
+        Session session = healthy.sessions.make("reader");
+        RdmaTransport rdma = healthy.reader(SHORT_STALL, new TestAdmission(at -> session.at(List.of(at))));
+        Await.until("a connection", () -> rdma.isReady(healthy.holder()));
+        try (RawHolder silent = new RawHolder(session);
+                ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
+            InetSocketAddress address = silent.address();
+            Future<byte[]> read = threads.submit(() -> healthy.read(rdma, address));
+            silent.accept();
+
+            silent.awaitEnd();
+
+            assertThatThrownBy(read::get).hasRootCauseInstanceOf(RdmaTimeout.class);
+        }
+        Await.until("one connection is left", () -> rdma.connections() == 1);
+        assertThat(healthy.read(rdma)).isEqualTo(healthy.blob);
+    }
+
+    @Test
+    void holderWithStalledDiskKeepsItsConnection() throws Exception {
         RdmaFixture holder = fixture(RdmaFixture.LONG_TIMEOUTS, 1);
-        RdmaTransport rdma = holder.reader(
-                RdmaFixture.times(RdmaFixture.LONG_TIMEOUTS.connect(), Duration.ofMillis(500), Duration.ZERO));
+        RdmaTransport rdma = holder.reader(SHORT_STALL);
         holder.source.holdAfter(0);
 
         assertThatThrownBy(() -> holder.read(rdma))
                 .isInstanceOf(TransferException.Unreachable.class)
                 .hasMessageContaining("offered nothing");
 
-        assertThat(rdma.isReady(holder.holder(), new ByteRange(0, 1))).isFalse();
+        assertThat(rdma.isReady(holder.holder())).isTrue();
     }
 
     @Test

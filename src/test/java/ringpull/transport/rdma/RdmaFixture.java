@@ -10,6 +10,7 @@ import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
 import ringpull.core.blob.ByteRange;
 import ringpull.core.blob.Digest;
+import ringpull.core.config.AddressRange;
 import ringpull.transport.Await;
 import ringpull.transport.TestBlobs;
 import ringpull.transport.TransferException;
@@ -50,13 +51,13 @@ final class RdmaFixture {
         source = new FaultySource(blobs);
         blob = blobs.add(SIZE, 1);
         digest = Digest.of(blob);
-        server = RdmaServer.bind(
-                List.of(new InetSocketAddress(Fabric.host(1), 0)),
+        server = new RdmaServer(
                 source,
                 sessions,
                 windows,
                 (rail, bytes) -> {},
                 times);
+ server.listen(new InetSocketAddress(Fabric.host(1), 0), 0);
     }
 
     InetSocketAddress holder() {
@@ -69,12 +70,12 @@ final class RdmaFixture {
 
     RdmaTransport reader(RdmaTimes times, TestAdmission admission) throws IOException {
         RdmaTransport reader = new RdmaTransport(
-                List.of(Fabric.host(2)),
                 8,
                 new HolderSessions(admission, System::nanoTime),
                 (rail, bytes) -> fetched.addAndGet(bytes),
                 times);
         readers.add(reader);
+ reader.addRail(new AddressRange(Fabric.host(2), 24), 0, 0);
         return reader;
     }
 

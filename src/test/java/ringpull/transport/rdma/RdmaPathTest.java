@@ -6,99 +6,187 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.atomic.AtomicInteger;
-import java.util.concurrent.atomic.AtomicLong;
+import java.util.Set;
+import java.util.concurrent.Executor;
 import org.junit.jupiter.api.Test;
-import ringpull.transport.Await;
 import ringpull.transport.TransferException;
 
-/** How a holder fares that cannot be connected to, by a clock of ours. */
+/** The choice of a holder's route, with a simulated clock and fabric. */
 class RdmaPathTest {
-    private final AtomicLong now = new AtomicLong(-5_000_000_000L); // a monotonic clock may be below zero
-    private final AtomicInteger tries = new AtomicInteger();
-    private final AtomicInteger timeouts = new AtomicInteger();
-    private final InetSocketAddress holder = new InetSocketAddress(InetAddress.getLoopbackAddress(), 7);
-    private IOException failure = new IOException("no way");
-    private final RdmaPath path = new RdmaPath(
-            holder,
-            ended -> {
-                tries.incrementAndGet();
-                throw failure;
-            },
-            timeouts::incrementAndGet,
-            now::get);
+    private static final Route BEST = route(0);
+    private static final Route OTHER = route(1);
 
-    private void fail() {
-        assertThatThrownBy(path::connection)
-                .isInstanceOf(TransferException.Unreachable.class)
-                .hasMessageContaining(holder.toString())
-                .hasMessageContaining("no way");
+    private long nowNanos = -5_000_000_000L; // a monotonic clock may be below zero
+    private boolean full;
+    private final Set<Route> dead = new HashSet<>();
+    private final List<Route> attempts = new ArrayList<>();
+    private final RdmaPath<Connection> path = path(Duration.ZERO, Runnable::run);
+
+    private static Route route(int rail) {
+        return new Route(InetAddress.ofLiteral("10.8." + rail + ".1"), new InetSocketAddress(InetAddress.ofLiteral("10.8." + rail + ".2"), 7));
+    }
+
+    private static final class Connection implements RdmaPath.Connection {
+        private final Route route;
+        private Optional<IOException> failure = Optional.empty();
+        private boolean retired;
+
+        Connection(Route route) {
+            this.route = route;
+        }
+
+        @Override
+        public Route route() {
+            return route;
+        }
+
+        @Override
+        public boolean isOpen() {
+            return !retired && failure.isEmpty();
+        }
+
+        @Override
+        public Optional<IOException> failure() {
+            return failure;
+        }
+
+        @Override
+        public void retire() {
+            retired = true;
+        }
+    }
+
+    private RdmaPath<Connection> path(Duration grace, Executor background) {
+        RdmaPath.Connector<Connection> fabric = new RdmaPath.Connector<>() {
+            @Override
+            public List<Route> routes() {
+                return List.of(BEST, OTHER);
+            }
+
+            @Override
+            public Connection connect(Route route) throws IOException, TransferException {
+                attempts.add(route);
+                if (dead.contains(route)) {
+                    throw new IOException("no answer");
+                }
+                if (full) {
+                    throw new TransferException.Busy("full");
+                }
+                return new Connection(route);
+            }
+        };
+        return new RdmaPath<>(BEST.target(), fabric, grace, background, () -> nowNanos);
+    }
+
+    private Connection connection() throws TransferException, InterruptedException {
+        return path.connection(Duration.ZERO);
     }
 
     private void pass(long millis) {
-        now.addAndGet(millis * 1_000_000);
+        nowNanos += millis * 1_000_000;
+        path.retry();
     }
 
     @Test
-    void theFirstReadTriesItAndTheNextOnesDoNot() {
+    void isNotReadyWhileConnecting() throws Exception {
+        List<Runnable> searches = new ArrayList<>();
+        RdmaPath<Connection> slow = path(Duration.ofMillis(1), searches::add);
+
+        assertThat(slow.isReady()).isFalse();
+        assertThatThrownBy(() -> slow.connection(Duration.ofMillis(1))).isInstanceOf(TransferException.Unreachable.class);
+
+        assertThat(searches).hasSize(1);
+        searches.getFirst().run();
+        assertThat(slow.isReady()).isTrue();
+    }
+
+    @Test
+    void firstReadUsesConnectionThatIsMadeWithinTheGrace() throws Exception {
+        assertThat(path(Duration.ofHours(1), Thread::startVirtualThread).isReady()).isTrue();
+    }
+
+    @Test
+    void leavesFailedRouteAndReturnsToIt() throws Exception {
+        connection().failure = Optional.of(new IOException("timed out"));
+        dead.add(BEST);
+        Connection detour = connection();
+        assertThat(attempts).containsExactly(BEST, OTHER);
+
+        pass(1000);
+        pass(2000);
+        assertThat(connection()).isSameAs(detour);
+        assertThat(path.fault()).isEmpty();
+        assertThat(path.fault(BEST.rail())).isPresent();
+        assertThat(path.fault(OTHER.rail())).isEmpty();
+
+        dead.clear();
+        pass(4000);
+        assertThat(connection().route).isEqualTo(BEST);
+        assertThat(detour.retired).isTrue();
+    }
+
+    @Test
+    void ordinaryEndCausesNoBackoff() throws Exception {
+        connection().retire();
+
         assertThat(path.isReady()).isTrue();
-        fail();
-        assertThat(path.isReady()).isFalse();
-        assertThat(tries).hasValue(1);
+        assertThat(attempts).containsExactly(BEST, BEST);
     }
 
     @Test
-    void afterItsPauseItIsTriedInTheBackgroundAndThePauseDoubles() throws Exception {
-        fail();
-        for (long pause : new long[] {1000, 2000, 4000, 8000, 16_000, 32_000, 64_000, 64_000}) {
-            int before = tries.get();
-            pass(pause - 1);
-            assertThat(path.isReady()).isFalse();
-            assertThat(tries).hasValue(before);
-            pass(1);
-            assertThat(path.isReady()).isFalse();
-            Await.until("another try", () -> tries.get() == before + 1 && !path.isConnecting());
+    void deadFabricIsRetriedLessOftenAndReportedUntilItReturns() throws Exception {
+        dead.addAll(List.of(BEST, OTHER));
+        assertThat(path.isReady()).isFalse();
+        assertThat(path.fault()).isEmpty();
+        for (long pause : new long[] {1000, 2000, 4000, 8000, 16_000, 32_000, 32_000}) {
+            attempts.clear();
+            pass(pause - 1000);
+            assertThat(attempts).isEmpty();
+            pass(1000);
+            assertThat(attempts).containsExactly(BEST, OTHER);
         }
+        assertThat(path.fault()).contains("from 10.8.0.1 to 10.8.0.2: no answer");
+
+        dead.clear();
+        pass(32_000);
+        assertThat(path.fault()).isEmpty();
     }
 
     @Test
-    void aHolderThatIsFullIsBusy() {
-        failure = new CmEndpoint.Rejected("full", Optional.of(Handshake.Rejection.BUSY));
-
-        assertThatThrownBy(path::connection).isInstanceOf(TransferException.Busy.class);
-    }
-
-    @Test
-    void onlyTimeoutsAreReportedAndOnlyOnce() throws Exception {
-        fail();
-        assertThat(timeouts).hasValue(0);
-        failure = new RdmaTimeout("no way");
-        path.succeeded();
-        fail();
-        assertThat(timeouts).hasValue(1);
-        for (int again = 1; again <= 3; again++) {
-            fail();
+    void fabricThatConnectsButCarriesNothingIsReportedUntilAReadSucceeds() throws Exception {
+        for (int i = 0; i < 3; i++) {
+            connection().failure = Optional.of(new IOException("timed out"));
         }
-        assertThat(timeouts).hasValue(1);
+        Connection last = connection();
+        assertThat(path.fault()).isPresent();
+
+        path.succeeded(last);
+        assertThat(path.fault()).isEmpty();
     }
 
     @Test
-    void suspectPathIsNotTriedFirst() throws Exception {
-        path.markSuspect();
-        assertThat(path.isReady()).isFalse();
-        Await.until("a try in the background", () -> tries.get() == 1 && !path.isConnecting());
-        assertThat(path.isReady()).isFalse();
-        path.markSuspect(); // says nothing new
-        assertThat(path.isReady()).isFalse();
-        assertThat(tries).hasValue(1);
+    void fullHolderIsNoFaultAndIsNotTriedOnOtherRails() {
+        full = true;
+        for (int i = 0; i < 5; i++) {
+            assertThatThrownBy(this::connection).isInstanceOf(TransferException.Busy.class);
+        }
+
+        assertThat(attempts).containsOnly(BEST);
+        assertThat(path.fault()).isEmpty();
     }
 
     @Test
-    void afterCloseNothingIsTried() {
+    void afterCloseNothingIsTried() throws Exception {
+        Connection last = connection();
         path.close();
 
-        assertThatThrownBy(path::connection).isInstanceOf(TransferException.Unreachable.class);
-        assertThat(tries).hasValue(0);
+        assertThatThrownBy(this::connection).isInstanceOf(TransferException.Unreachable.class);
+        assertThat(attempts).hasSize(1);
+        assertThat(last.retired).isTrue();
     }
 }

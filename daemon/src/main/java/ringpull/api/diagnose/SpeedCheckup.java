@@ -38,8 +38,13 @@ public record SpeedCheckup(
         String node = holder.name();
         boolean usesTls = isCertified && !PeerTransports.isPlain(holder);
         List<SpeedReply.Stage.Builder> stages = new ArrayList<>();
+        boolean isLimited = restrictions.with(Restriction.LIMITED).contains(holder.id());
         for (Transport transport : transports.parts()) {
-            if (PeerTransports.serves(holder, transport.name())) {
+            if (isLimited && !transport.name().equals("tcp")) {
+                stages.add(SpeedReply.Stage.newBuilder()
+                        .setName(transport.name())
+                        .setNote("not used, because " + node + " has [limits] upload"));
+            } else if (PeerTransports.serves(holder, transport.name())) {
                 SpeedReply.Stage.Builder stage =
                         new TransportSpeed(transport, holder).measure(TRANSPORT_PERIOD, timeouts.of(Wait.ADMIN_CALL));
                 boolean isEncrypted = usesTls && transport.name().equals("tcp");
@@ -68,7 +73,7 @@ public record SpeedCheckup(
                 ring.self().name(),
                 node,
                 stages.stream().map(SpeedReply.Stage.Builder::build).toList(),
-                restrictions.with(Restriction.LIMITED).contains(holder.id()));
+                isLimited);
     }
 
     Member member(String name) {

@@ -73,7 +73,7 @@ final class SpeedLimit {
                                 ? "[peer] data = \"plain\" on " + node
                                         + " saves the encryption, if the network is trusted"
                                 : "allow both daemons more CPU cores, or use [peer] rdma");
-            case "rdma" -> "list more devices in [peer] rdma, or raise [peer] rdma_spin";
+            case "rdma" -> "allow both daemons more CPU cores, or raise [peer] rdma_spin";
             default -> "set [nvmeof] fabric to \"rdma\" if the network has it, or use [peer] rdma";
         };
     }

@@ -9,10 +9,17 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.NavigableMap;
 import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
 import ringpull.cluster.ring.Member;
+import ringpull.cluster.ring.MemberId;
 import ringpull.cluster.ring.Membership.MemberState;
+import ringpull.cluster.ring.Restriction;
 import ringpull.cluster.ring.wire.RingNode;
+import ringpull.core.text.Problem;
+import ringpull.transport.Transport;
 import ringpull.transport.session.Admission;
 import ringpull.transport.session.Session;
 import ringpull.transport.session.Sessions;
@@ -78,6 +85,28 @@ public final class PeerSessions implements Admission {
         } catch (IllegalArgumentException e) {
             throw new IOException(String.valueOf(e.getMessage()), e);
         }
+    }
+
+    /** Whether this holder announces a limit on its uploads, with which it serves only over TCP. */
+    public boolean isLimited(InetSocketAddress holder) {
+        Set<MemberId> limited = ring.with(Restriction.LIMITED);
+        return !limited.isEmpty() && member(holder).filter(member -> limited.contains(member.id())).isPresent();
+    }
+
+    /** Returns a problem if this transport keeps failing for live members that offer it. */
+    public Optional<Problem> problem(Transport transport) {
+        NavigableMap<String, String> causes = new TreeMap<>();
+        transport.faults().forEach((holder, cause) -> member(holder)
+                .filter(member -> PeerTransports.serves(member, transport.name()))
+                .ifPresent(member -> causes.put(member.name(), cause)));
+        return Optional.ofNullable(causes.firstEntry())
+                .map(first -> new Problem(
+                        "transport-failing",
+                        transport.name(),
+                        "the transport " + transport.name() + " does not work with " + first.getKey()
+                                + (causes.size() > 1 ? " and " + (causes.size() - 1) + " more" : "")
+                                + ", so downloads use TCP (" + first.getValue()
+                                + "): run ringpull doctor on both nodes, and check the switches between them"));
     }
 
     Optional<Member> member(InetSocketAddress holder) {

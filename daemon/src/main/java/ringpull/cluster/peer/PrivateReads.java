@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import ringpull.core.blob.BlobFile;
@@ -53,6 +54,11 @@ public final class PrivateReads {
         public void reportCorruption(InetSocketAddress holder) {
             transport.reportCorruption(holder);
         }
+
+        @Override
+        public Map<InetSocketAddress, String> faults() {
+ return transport.faults();
+}
 
         @Override
         public List<Transport> parts() {

@@ -102,6 +102,9 @@ public enum ProblemType {
 
     DATA_PORT_CLOSED(Text.PUBLIC, "the node cannot connect to another node's data port"),
     MTU_BLACK_HOLE(Text.PUBLIC, "large packets do not reach another node"),
+    RDMA_UNAVAILABLE(Text.PUBLIC, "RDMA is configured, but cannot be used"),
+    RDMA_RAIL(Text.PUBLIC, "an RDMA adapter does not work"),
+    TRANSPORT_FAILING(Text.PRIVATE, "RDMA or NVMe-oF does not work with some nodes"),
     NVMEOF_HELPER(Text.PUBLIC, "NVMe-oF does not work without the helper"),
     NVMEOF_HOST(Text.PUBLIC, "blobs are not read over NVMe-oF"),
     NVMEOF_TARGET(Text.PUBLIC, "blobs are not exported over NVMe-oF"),

@@ -2,13 +2,10 @@ package ringpull.host.os;
 
 import java.net.Inet4Address;
 import java.net.InetAddress;
-import java.net.InterfaceAddress;
-import java.net.NetworkInterface;
 import java.net.SocketException;
 import java.net.UnknownHostException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.regex.Pattern;
 
@@ -30,28 +27,11 @@ record HostInterface(String name, InetAddress address, boolean bridge, boolean s
 
     /** All addresses of interfaces that are up, in the kernel's order. */
     static List<HostInterface> all() throws SocketException {
-        List<HostInterface> all = new ArrayList<>();
-        for (NetworkInterface each : NetworkInterface.networkInterfaces().toList()) {
-            if (!isUp(each)) {
-                continue;
-            }
-            boolean bridge = Files.exists(Path.of("/sys/class/net", each.getName(), "bridge"));
-            for (InterfaceAddress address : each.getInterfaceAddresses()) {
-                InetAddress plain = withoutScope(address.getAddress());
-                boolean single = address.getNetworkPrefixLength() == Byte.SIZE * plain.getAddress().length;
-                all.add(new HostInterface(each.getName(), plain, bridge, single));
-            }
-        }
-        return all;
-    }
-
-    /** Returns false for an interface that was removed after it was listed, which is common with containers. */
-    private static boolean isUp(NetworkInterface listed) {
-        try {
-            return listed.isUp();
-        } catch (SocketException e) {
-            return false;
-        }
+        return NetworkAdapter.all().stream()
+                .filter(NetworkAdapter::up)
+                .map(each -> new HostInterface(
+                        each.name(), each.address(), Files.exists(Path.of("/sys/class/net", each.name(), "bridge")), each.subnet().single()))
+                .toList();
     }
 
     /** Linux lists only 127.0.0.1 for the loopback interface, but all of 127.0.0.0/8 belongs to it. */

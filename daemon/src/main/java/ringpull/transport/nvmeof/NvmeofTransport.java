@@ -15,6 +15,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.function.LongSupplier;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -57,7 +58,11 @@ public final class NvmeofTransport implements Transport {
     private final Map<InetSocketAddress, HolderConnection> connections = new HashMap<>();
     private final List<HolderConnection> retired = new ArrayList<>();
     private final Set<InetSocketAddress> avoided;
+    private final Map<InetSocketAddress, Failures> failures;
     private boolean closed;
+
+    /** The times that a holder was skipped since the last complete read from it, and the last cause. */
+    private record Failures(int count, String cause) {}
 
     /**
      * Timeouts and intervals.
@@ -92,6 +97,7 @@ public final class NvmeofTransport implements Transport {
         this.times = times;
         this.nanoTime = nanoTime;
         this.avoided = Caches.set(AVOIDED_MAX, times.avoid(), nanoTime);
+        this.failures = Caches.map(AVOIDED_MAX, Duration.ofHours(1), nanoTime);
         sweeper.start(times.diskIdle().dividedBy(2), this::sweep);
     }
 
@@ -134,6 +140,7 @@ public final class NvmeofTransport implements Transport {
                 OpenDisk disk = opening.isEmpty() ? null : RangeRead.await(opening.get(), times.open());
                 if (disk != null && disk.enter()) {
                     read(connection, disk, blob, range, sink);
+                    failures.remove(holder);
                     return;
                 }
             }
@@ -199,7 +206,9 @@ public final class NvmeofTransport implements Transport {
             if (closed) {
                 return;
             }
-            avoided.add(holder);
+            if (avoided.add(holder)) {
+                failures.merge(holder, new Failures(1, String.valueOf(why.getMessage())), (old, last) -> new Failures(old.count + 1, last.cause));
+            }
             if (failed != null && connections.remove(holder, failed)) {
                 retired.add(failed);
             }
@@ -221,6 +230,13 @@ public final class NvmeofTransport implements Transport {
         if (known != null) {
             avoid(holder, known, new IOException("the data read from its disk was corrupt"));
         }
+    }
+
+    @Override
+    public Map<InetSocketAddress, String> faults() {
+        return failures.entrySet().stream()
+                .filter(each -> each.getValue().count > 1)
+                .collect(Collectors.toMap(Map.Entry::getKey, each -> each.getValue().cause));
     }
 
     private void sweep() {

@@ -73,6 +73,13 @@ final class CmEndpoint implements AutoCloseable {
         Native.bind(number(), address.getAddress(), port);
     }
 
+    /** Must precede {@link #listen} or {@link #resolve}. With 0, the host's default applies. */
+    void setTrafficClass(int trafficClass) throws IOException {
+        if (trafficClass != 0) {
+            Native.setTrafficClass(number(), trafficClass);
+        }
+    }
+
     void listen(int backlog) throws IOException {
         id.listen(backlog);
     }

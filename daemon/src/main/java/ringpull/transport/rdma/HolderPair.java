@@ -151,6 +151,10 @@ final class HolderPair extends Pair implements ServedRange.Results {
             link().send(new RdmaMessage.Refuse(ask.number(), RdmaMessage.Reason.SESSION_OVER, ""));
             return;
         }
+        if (ask.blob().equals(RdmaMessage.PING)) { // must not wait for the disk threads
+            link().send(new RdmaMessage.Refuse(ask.number(), RdmaMessage.Reason.NOT_HELD, ""));
+            return;
+        }
         if (diskWorks.isFull()) {
             String text = "cancelled ranges are not closed yet";
             link().send(new RdmaMessage.Refuse(ask.number(), RdmaMessage.Reason.BUSY, text));

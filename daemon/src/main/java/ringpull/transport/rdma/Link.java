@@ -37,7 +37,7 @@ final class Link implements AutoCloseable {
     private static final int SENDS = 32;
     private static final int WAITING_MAX = 1024;
     private static final int POLLED_MAX = 16;
-    private static final long POLL_NANOS_MAX = TimeUnit.MILLISECONDS.toNanos(200);
+    static final long POLL_NANOS_MAX = TimeUnit.MILLISECONDS.toNanos(200);
 
     /** {@code IBV_WC_SUCCESS}. */
     private static final int SUCCESS = 0;

@@ -15,7 +15,7 @@ final class Native {
     static final int COMPLETION = 2;
 
     /** {@code NATIVE_VERSION} in {@code native/disni/jni_ringpull.c}. */
-    static final int VERSION = 4;
+    static final int VERSION = 5;
 
     private static final Optional<String> PROBLEM = load();
 
@@ -61,6 +61,8 @@ final class Native {
     static native void bind(long id, byte[] ip, int port) throws IOException;
 
     static native void resolveAddress(long id, byte[] source, byte[] target, int port, int millis) throws IOException;
+
+    static native void setTrafficClass(long id, int trafficClass) throws IOException;
 
     static native int localPort(long id) throws IOException;
 

@@ -126,10 +126,6 @@ final class OfferedPieces {
         return !offers.isEmpty();
     }
 
-    boolean hasOffersOf(RdmaRead read) {
-        return offers.stream().anyMatch(offer -> offer.read == read);
-    }
-
     boolean isIdle() {
         return offers.isEmpty() && fetches.isEmpty();
     }

@@ -13,7 +13,14 @@ import java.net.InetAddress;
  * READ instead. Thread-safe.
  */
 final class Rail implements AutoCloseable {
-    private final InetAddress address;
+    /**
+     * {@code IBV_ACCESS_RELAXED_ORDERING}, which is ignored where it is not supported. It is safe here because data is used
+     * only after its completion, and nothing polls the memory itself.
+     */
+    private static final int RELAXED_ORDERING = 1 << 20;
+
+    private final int trafficClass;
+    private final CmEndpoint anchor;
     private final Closing closing = new Closing();
     private final IbvPd domain;
     private final DevicePort port;
@@ -22,11 +29,11 @@ final class Rail implements AutoCloseable {
     /**
      * @throws IOException if no device has this address, or the memory cannot be pinned
      */
-    Rail(InetAddress address, SlotMemory receiveSlots) throws IOException {
-        this.address = address;
+    Rail(InetAddress address, int trafficClass, SlotMemory receiveSlots) throws IOException {
+        this.trafficClass = trafficClass;
         try {
             // This endpoint keeps the device open while there are no connections.
-            CmEndpoint anchor = new CmEndpoint();
+            anchor = new CmEndpoint();
             closing.step("anchor", anchor::close);
             anchor.bind(address, 0);
             domain = domain(anchor, closing);
@@ -56,7 +63,7 @@ final class Rail implements AutoCloseable {
 
     static long register(IbvPd domain, long address, long bytes, int access, int[] keys) throws IOException {
         try {
-            return Native.register(((NatObject) domain).getObjId(), address, bytes, access, keys);
+            return Native.register(((NatObject) domain).getObjId(), address, bytes, access | RELAXED_ORDERING, keys);
         } catch (IOException e) {
             throw new IOException(
                     e.getMessage() + " (" + (bytes >> 20)
@@ -65,8 +72,18 @@ final class Rail implements AutoCloseable {
         }
     }
 
-    InetAddress address() {
-        return address;
+    int trafficClass() {
+        return trafficClass;
+    }
+
+    /** Whether the address has lost its device since the last call, as when a driver is reloaded. Not thread-safe. */
+    boolean isRemoved() {
+        try {
+            anchor.refuseEnd();
+            return false;
+        } catch (IOException e) {
+            return true;
+        }
     }
 
     IbvPd domain() {

@@ -17,6 +17,9 @@ sealed interface RdmaMessage {
     int AUTH_TAG_BYTES = 32;
     int TEXT_BYTES_MAX = 120;
 
+    /** No blob has this digest, so a holder of any release refuses a request for it, which shows that it is alive. */
+    Digest PING = Digest.ofBytes(new byte[Digest.SIZE_BYTES]);
+
     /** The number of the range request that this message refers to. */
     int number();
 

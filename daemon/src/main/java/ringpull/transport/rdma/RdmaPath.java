@@ -1,191 +1,280 @@
 package ringpull.transport.rdma;
 
 import java.io.IOException;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
-import java.util.concurrent.CompletableFuture;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
-import ringpull.core.limits.Tasks;
 import ringpull.transport.TransferException;
 
 /**
- * The path from one local rail to one holder: its connection and its failure count. After a failure the path is not
- * used for an exponential backoff period, and is then reconnected in the background. Thread-safe.
+ * The path to one holder: one connection, on the best route that works. A search for that route runs in the background,
+ * also while a worse route is in use. A failed route is skipped for an exponential backoff period. Thread-safe.
  */
-final class RdmaPath {
+final class RdmaPath<C extends RdmaPath.Connection> {
     private static final long FIRST_PAUSE_NANOS = TimeUnit.SECONDS.toNanos(1);
-    private static final int DOUBLINGS_MAX = 6;
+    private static final int DOUBLINGS_MAX = 5;
+
+    /** This many failures in a row are a lasting fault. Fewer also occur when the holder restarts or pauses. */
+    private static final int LASTING = 3;
 
     private final InetSocketAddress holder;
-    private final Connector connector;
-    private final Runnable onTimeout;
+    private final Connector<C> connector;
+    private final Duration grace;
+    private final Executor background;
     private final LongSupplier nanoTime;
-    private @Nullable CompletableFuture<ReaderPair> pair;
-    private int failures;
-    private long retryAtNanos;
+    private final Map<Route, Failure> failures = new HashMap<>();
+    private @Nullable C current;
+    private boolean searching;
+    private long searchAtNanos;
+    private Deadline graceEnd = Deadline.in(Duration.ZERO);
     private boolean closed;
 
-    /** Starts a connection. */
-    @FunctionalInterface
-    interface Connector {
-        /**
-         * @param ended must be called once, when the connection ends or cannot be established
-         */
-        ReaderPair connect(Consumer<ReaderPair> ended) throws IOException, TransferException, InterruptedException;
+    /** The searches since the last connection in which all attempts failed, and those that the holder refused. */
+    private int failedSearches;
+
+    private int refusedSearches;
+
+    /** The connections that have failed since the last complete read. */
+    private int failedConnections;
+
+    private String cause = "no connection was established";
+    private boolean holderIsFull;
+
+    private record Failure(int count, long retryAtNanos, String cause) {}
+
+    /** An established connection. */
+    interface Connection {
+        Route route();
+
+        /** Whether it accepts further reads. */
+        boolean isOpen();
+
+        /** Returns why it ended, unless that was an ordinary end, such as after an idle period. */
+        Optional<IOException> failure();
+
+        /** Closes it once the reads in progress have finished. */
+        void retire();
+    }
+
+    /** Both methods may block. A {@link TransferException} is the holder's refusal, which says nothing about the fabric. */
+    interface Connector<C> {
+        /** Returns the routes to the holder, best first. */
+        List<Route> routes() throws TransferException, InterruptedException;
+
+        C connect(Route route) throws IOException, TransferException, InterruptedException;
     }
 
     /**
-     * @param onTimeout run after an unexpected timeout: the first failure, or one on an established connection
-     * @param nanoTime a monotonic clock, like {@link System#nanoTime}
+     * @param grace how long reads wait for a new connection, if nothing has failed before
+     * @param nanoTime a monotonic clock for the backoff, like {@link System#nanoTime}
      */
-    RdmaPath(InetSocketAddress holder, Connector connector, Runnable onTimeout, LongSupplier nanoTime) {
+    RdmaPath(InetSocketAddress holder, Connector<C> connector, Duration grace, Executor background, LongSupplier nanoTime) {
         this.holder = holder;
         this.connector = connector;
-        this.onTimeout = onTimeout;
+        this.grace = grace;
+        this.background = background;
         this.nanoTime = nanoTime;
+        this.searchAtNanos = nanoTime.getAsLong();
     }
 
-    /** Whether a read should use this path now. Starts a reconnect in the background if the backoff has elapsed. */
-    synchronized boolean isReady() {
-        CompletableFuture<ReaderPair> there = pair;
-        if (there != null) {
-            return failures == 0 || there.isDone();
+    /** Whether there is a connection. Starts a search if one is due, and waits at most for the grace period. */
+    synchronized boolean isReady() throws InterruptedException {
+        dropEnded();
+        if (hasPassed(searchAtNanos)) {
+            beginSearch(false);
         }
-        if (!closed && failures > 0 && nanoTime.getAsLong() - retryAtNanos >= 0) {
-            var _ = begin();
+        awaitSearch(graceEnd);
+        return current != null;
+    }
+
+    /** Returns the connection. If there is none, waits for a search, whatever the backoff. */
+    synchronized C connection(Duration timeout) throws TransferException, InterruptedException {
+        dropEnded();
+        if (current == null) {
+            beginSearch(true);
+            awaitSearch(Deadline.in(timeout));
         }
-        return failures == 0;
+        if (current != null) {
+            return current;
+        }
+        throw holderIsFull
+                ? new TransferException.Busy(cause)
+                : new TransferException.Unreachable(holder + " cannot be reached over RDMA: " + cause);
     }
 
-    synchronized boolean isConnecting() {
-        return pair != null;
+    /** Repeats failed attempts without a read, so that a fault is reported for as long as it lasts, and no longer. */
+    synchronized void retry() {
+        dropEnded();
+        if ((failedSearches > 0 || (current != null && !failures.isEmpty())) && hasPassed(searchAtNanos)) {
+            beginSearch(false);
+        }
     }
 
-    /** Returns the connection, and establishes it first if necessary. The connect timeout limits the wait. */
-    ReaderPair connection() throws TransferException, InterruptedException {
-        CompletableFuture<ReaderPair> connecting;
-        synchronized (this) {
-            if (closed) {
-                throw new TransferException.Unreachable(holder + " cannot be read from: the transport was closed");
+    private void awaitSearch(Deadline deadline) throws InterruptedException {
+        while (current == null && searching) {
+            int millis = deadline.millis();
+            if (millis == 0) {
+                return;
             }
-            connecting = pair == null ? begin() : pair;
+            wait(millis);
         }
-        return Tasks.result(connecting, this::failure);
     }
 
-    private TransferException failure(Throwable cause) {
-        if (cause instanceof CmEndpoint.Rejected rejected
-                && rejected.why().filter(Handshake.Rejection.BUSY::equals).isPresent()) {
-            return new TransferException.Busy(holder + " has too many RDMA connections already");
+    private void dropEnded() {
+        C old = current;
+        if (old == null || old.isOpen()) {
+            return;
         }
-        return new TransferException.Unreachable(holder + " cannot be reached over RDMA: " + cause.getMessage(), cause);
-    }
-
-    private CompletableFuture<ReaderPair> begin() {
-        CompletableFuture<ReaderPair> begun = new CompletableFuture<>();
-        pair = begun;
-        Thread.ofVirtual().name("rdma-connect").start(() -> {
-            try {
-                begun.complete(connect(begun));
-            } catch (IOException | TransferException | RuntimeException e) {
-                failed(begun, e instanceof RdmaTimeout);
-                begun.completeExceptionally(e);
-            } catch (InterruptedException e) {
-                failed(begun, false);
-                begun.completeExceptionally(new IOException("interrupted", e));
-            }
+        current = null;
+        searchAtNanos = nanoTime.getAsLong();
+        old.retire();
+        old.failure().ifPresent(why -> {
+            failedConnections++;
+            cause = failed(old.route(), why);
         });
-        return begun;
     }
 
-    private ReaderPair connect(CompletableFuture<ReaderPair> begun)
-            throws IOException, TransferException, InterruptedException {
-        ReaderPair first = connector.connect(over -> ended(begun, over));
+    private void beginSearch(boolean forced) {
+        if (!searching && !closed) {
+            searching = true;
+            holderIsFull = false;
+            graceEnd = Deadline.in(failures.isEmpty() && refusedSearches == 0 ? grace : Duration.ZERO);
+            background.execute(() -> search(forced));
+        }
+    }
+
+    private void search(boolean forced) {
         try {
-            return first.awaitReady();
-        } catch (CmEndpoint.Rejected e) {
-            boolean stale = e.why().filter(Handshake.Rejection.UNKNOWN::equals).isPresent();
-            if (!stale || !first.sessionHadWorked()) {
-                throw e;
+            List<Route> routes = connector.routes();
+            List<Route> candidates = candidates(routes, forced);
+            for (Route route : candidates) {
+                try {
+                    connected(connector.connect(route));
+                    return;
+                } catch (IOException e) {
+                    var _ = failed(route, e);
+                }
             }
-        }
-        // The holder no longer knows the session, for example after a restart. Retry with a new one.
-        return connector.connect(over -> ended(begun, over)).awaitReady();
-    }
-
-    private void ended(CompletableFuture<ReaderPair> begun, ReaderPair over) {
-        if (over.endedIdle()) {
-            drop(begun);
-        } else if (begun.isDone()) {
-            failed(begun, over.timedOut());
-        }
-    }
-
-    @SuppressWarnings("ReferenceEquality") // attempts are compared by identity
-    private synchronized void drop(CompletableFuture<ReaderPair> begun) {
-        if (pair == begun && begun.isDone()) {
-            pair = null;
+            if (!candidates.isEmpty()) {
+                foundNone(routes.getFirst());
+            }
+        } catch (TransferException e) {
+            refused(e);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        } finally {
+            endSearch();
         }
     }
 
-    private void failed(CompletableFuture<ReaderPair> begun, boolean timedOut) {
-        int failed = countFailure(begun);
-        boolean surprising = failed == 1 || (failed > 0 && begun.isDone());
-        if (timedOut && surprising) {
-            onTimeout.run();
+    /** Returns the routes that are better than the current one, and not in their backoff. */
+    private synchronized List<Route> candidates(List<Route> routes, boolean forced) {
+        Route used = current == null ? null : current.route();
+        List<Route> better = routes.stream().takeWhile(route -> !route.equals(used)).toList();
+        failures.keySet().removeIf(route -> !better.contains(route) && !route.equals(used));
+        List<Route> due = better.stream().filter(this::isDue).toList();
+        return forced && due.isEmpty() ? better : due;
+    }
+
+    private boolean isDue(Route route) {
+        Failure failure = failures.get(route);
+        return failure == null || hasPassed(failure.retryAtNanos);
+    }
+
+    private synchronized void connected(C made) {
+        dropEnded();
+        if (closed) {
+            made.retire();
+            return;
+        }
+        if (current != null) {
+            current.retire();
+        }
+        current = made;
+        failedSearches = 0;
+        refusedSearches = 0;
+    }
+
+    /** Begins or doubles a route's backoff, and returns a description of the failure. */
+    private synchronized String failed(Route route, IOException why) {
+        Failure last = failures.get(route);
+        int count = last == null ? 1 : last.count + 1;
+        Failure failure = new Failure(count, afterPause(count), route + ": " + why.getMessage());
+        failures.put(route, failure);
+        return failure.cause;
+    }
+
+    /** Only the best route's failure is reported, because other routes may never have worked. */
+    private synchronized void foundNone(Route best) {
+        Failure failure = failures.get(best);
+        if (current == null && failure != null) {
+            failedSearches++;
+            cause = failure.cause;
         }
     }
 
-    /** Counts a failure. Returns the number since the last successful read, or 0 if this attempt is not current. */
-    @SuppressWarnings("ReferenceEquality") // attempts are compared by identity
-    private synchronized int countFailure(CompletableFuture<ReaderPair> begun) {
-        if (pair != begun) {
-            return 0;
-        }
-        pair = null;
-        retryAtNanos = nanoTime.getAsLong() + (FIRST_PAUSE_NANOS << Math.min(failures, DOUBLINGS_MAX));
-        return ++failures;
+    private synchronized void refused(TransferException why) {
+        refusedSearches++;
+        failedSearches = 0;
+        failedConnections = 0;
+        holderIsFull = why instanceof TransferException.Busy;
+        cause = String.valueOf(why.getMessage());
     }
 
-    /**
-     * Marks this path as suspect after a timeout on any path. It is not ready for reads until a new connection shows
-     * that it works. A later call to {@link #isReady} starts that connection in the background.
-     */
-    synchronized void markSuspect() {
-        CompletableFuture<ReaderPair> there = pair;
-        boolean expected = failures > 0;
-        if (there != null && there.isDone() && !there.isCompletedExceptionally()) {
-            there.join().replace();
-            pair = null;
-            expected = false;
-        }
-        if (!expected) {
-            failures = Math.max(failures, 1);
-            retryAtNanos = nanoTime.getAsLong();
-        }
+    private synchronized void endSearch() {
+        searching = false;
+        searchAtNanos = afterPause(refusedSearches);
+        notifyAll();
     }
 
-    /** Stops using this connection, without counting a failure. */
-    synchronized void leave(ReaderPair old) {
-        CompletableFuture<ReaderPair> there = pair;
-        if (there != null && there.isDone() && !there.isCompletedExceptionally() && there.join() == old) {
-            pair = null;
+    private long afterPause(int count) {
+        return nanoTime.getAsLong() + (FIRST_PAUSE_NANOS << Math.clamp(count - 1L, 0, DOUBLINGS_MAX));
+    }
+
+    private boolean hasPassed(long nanos) {
+        return nanoTime.getAsLong() - nanos >= 0;
+    }
+
+    /** Records a complete read. A connection alone does not end the backoff, because a route may drop only large packets. */
+    synchronized void succeeded(C over) {
+        if (over.isOpen()) {
+            failures.remove(over.route());
+            failedConnections = 0;
         }
     }
 
-    /** Resets the failure count after a range was read completely. */
-    synchronized void succeeded() {
-        failures = 0;
+    /** Returns the cause if no route to the holder works. */
+    synchronized Optional<String> fault() {
+        return failedSearches >= LASTING || failedConnections >= LASTING ? Optional.of(cause) : Optional.empty();
     }
 
-    /** Ends the connection, and prevents new ones. */
+    synchronized boolean uses(InetAddress rail) {
+        return current != null && current.route().rail().equals(rail);
+    }
+
+    /** Returns the cause if this rail keeps failing, while there is a connection to the holder. */
+    synchronized Optional<String> fault(InetAddress rail) {
+        return failures.entrySet().stream()
+                .filter(each -> current != null && each.getKey().rail().equals(rail) && each.getValue().count >= LASTING)
+                .map(each -> each.getValue().cause)
+                .findFirst();
+    }
+
+    /** Retires the connection, and prevents new ones. */
     synchronized void close() {
         closed = true;
-        CompletableFuture<ReaderPair> there = pair;
-        if (there != null && there.isDone() && !there.isCompletedExceptionally()) {
-            there.join().end("no longer used");
+        cause = "the transport was closed";
+        if (current != null) {
+            current.retire();
+            current = null;
         }
     }
 }

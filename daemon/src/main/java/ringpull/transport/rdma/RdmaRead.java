@@ -24,10 +24,8 @@ final class RdmaRead {
     private int takenSlots;
     private boolean begun;
 
-    /** The offset of the next expected offer, and the time of the holder's last progress. Connection thread only. */
+    /** The offset of the next expected offer. Connection thread only. */
     private long offeredEnd;
-
-    private long movedAtNanos;
 
     /** The number of pieces offered but not yet received, and a refusal that followed them. Connection thread only. */
     private int underWayPieces;
@@ -56,13 +54,12 @@ final class RdmaRead {
      * Records an offer if it is the next piece and has the full size, and returns whether it did. The size check
      * prevents a holder from trickling bytes.
      */
-    boolean accepts(RdmaMessage.Piece piece, long nowNanos) {
+    boolean accepts(RdmaMessage.Piece piece) {
         boolean next = piece.offset() == offeredEnd
                 && piece.length() > 0
                 && piece.length() == Math.min(SlotMemory.SLOT_BYTES, range.end() - offeredEnd);
         if (next) {
             offeredEnd += piece.length();
-            movedAtNanos = nowNanos;
             underWayPieces++;
         }
         return next;
@@ -91,14 +88,6 @@ final class RdmaRead {
         return offeredEnd == range.end();
     }
 
-    void asked(long nowNanos) {
-        movedAtNanos = nowNanos;
-    }
-
-    long movedAtNanos() {
-        return movedAtNanos;
-    }
-
     /** Reserves space for one more piece. Returns false if the limit is reached or the read has ended. */
     synchronized boolean reserve() {
         if (takenSlots == SLOTS_MAX || isOver()) {
@@ -110,10 +99,6 @@ final class RdmaRead {
 
     synchronized void unreserve() {
         takenSlots--;
-    }
-
-    synchronized boolean isFull() {
-        return takenSlots == SLOTS_MAX;
     }
 
     /** Whether the read was cancelled or has failed. */

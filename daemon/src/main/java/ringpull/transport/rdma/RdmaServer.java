@@ -1,15 +1,17 @@
 package ringpull.transport.rdma;
 
+import com.google.common.util.concurrent.Uninterruptibles;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.ArrayDeque;
-import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.Deque;
 import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ExecutorService;
@@ -34,10 +36,13 @@ public final class RdmaServer implements AutoCloseable {
     private static final Duration CLOSE_WAIT = Duration.ofSeconds(10);
 
     private final ServerResources parts;
-    private final List<Listener> listeners = new ArrayList<>();
+
+    /** Has its own lock, because closing a listener waits for a thread that takes this object's. */
+    private final Map<InetAddress, Listener> listeners = new LinkedHashMap<>();
+
     private final Deque<StagingWindow> freeWindows = new ArrayDeque<>();
     private final Set<HolderPair> pairs = new HashSet<>();
-    private boolean closed;
+    private volatile boolean closed;
     private long refusals;
 
     /** Returns how many readers this much pinned memory can serve. The {@link RdmaTransport} uses a quarter of it. */
@@ -46,17 +51,16 @@ public final class RdmaServer implements AutoCloseable {
     }
 
     /**
-     * Listens at these addresses of RDMA devices, and starts serving. Port 0 selects any free port.
+     * Creates a server without addresses; see {@link #listen}.
      *
      * @param windows maximum number of concurrent readers; each uses 8 MiB of pinned memory
      * @param maxWait timeout for one SEND or READ
      * @param spin maximum time that a thread busy-polls for completions before it sleeps; zero disables this
      * @param servedBytes called on the connection's thread with the local address and the size of each piece that a
      *     reader releases
-     * @throws IOException if RDMA is not available, or an address is not on an RDMA device or cannot be bound
+     * @throws IOException if RDMA is not available
      */
-    public static RdmaServer bind(
-            List<InetSocketAddress> addresses,
+    public RdmaServer(
             ChunkSource source,
             Sessions sessions,
             int windows,
@@ -64,11 +68,10 @@ public final class RdmaServer implements AutoCloseable {
             Duration spin,
             ObjLongConsumer<InetAddress> servedBytes)
             throws IOException {
-        return bind(addresses, source, sessions, windows, servedBytes, RdmaTimes.of(maxWait, spin));
+        this(source, sessions, windows, servedBytes, RdmaTimes.of(maxWait, spin));
     }
 
-    static RdmaServer bind(
-            List<InetSocketAddress> addresses,
+    RdmaServer(
             ChunkSource source,
             Sessions sessions,
             int windows,
@@ -76,25 +79,6 @@ public final class RdmaServer implements AutoCloseable {
             RdmaTimes times)
             throws IOException {
         RdmaSupport.check();
-        RdmaServer server = new RdmaServer(source, sessions, windows, servedBytes, times);
-        try {
-            for (InetSocketAddress address : addresses) {
-                server.listen(address);
-            }
-            return server;
-        } catch (IOException | RuntimeException e) {
-            server.close();
-            throw e;
-        }
-    }
-
-    private RdmaServer(
-            ChunkSource source,
-            Sessions sessions,
-            int windows,
-            ObjLongConsumer<InetAddress> servedBytes,
-            RdmaTimes times)
-            throws IOException {
         SlotMemory staging = new SlotMemory(windows * StagingWindow.SLOTS);
         for (int window = 0; window < windows; window++) {
             freeWindows.add(new StagingWindow(staging, window * StagingWindow.SLOTS));
@@ -128,7 +112,7 @@ public final class RdmaServer implements AutoCloseable {
                     if (event.isPresent() && event.get().type() == CmEvent.CONNECT_REQUEST) {
                         requested(event.get(), address.getAddress());
                     } else if (event.isPresent() && event.get().type() == CmEvent.DEVICE_REMOVAL) {
-                        log.warn("the RDMA device of {} was removed; no longer serving RDMA at this address", address);
+                        log.info("the RDMA device of {} was removed", address);
                         return;
                     }
                 } catch (IOException e) {
@@ -138,23 +122,49 @@ public final class RdmaServer implements AutoCloseable {
             }
         }
 
-        void close() throws InterruptedException {
+        void close() {
             ending = true;
             endpoint.waker().run();
-            thread.join();
+            Uninterruptibles.joinUninterruptibly(thread);
             endpoint.close();
         }
     }
 
-    private void listen(InetSocketAddress address) throws IOException {
+    /**
+     * Serves at this address of an RDMA device. If it does so already, it binds again only after the device was removed.
+     *
+     * @param trafficClass 0 keeps the host's default. RoCE ignores it here, and uses the reader's in both directions
+     * @return the address, with the port that was chosen for port 0
+     */
+    public InetSocketAddress listen(InetSocketAddress address, int trafficClass) throws IOException {
+        synchronized (listeners) {
+            if (closed) {
+                throw new IOException("the server was closed");
+            }
+            Listener old = listeners.get(address.getAddress());
+            if (old != null && old.thread.isAlive()) {
+                return old.address;
+            }
+            if (old != null) {
+                listeners.remove(address.getAddress());
+                old.close();
+            }
+            Listener listener = bind(address, trafficClass);
+            listeners.put(address.getAddress(), listener);
+            return listener.address;
+        }
+    }
+
+    private Listener bind(InetSocketAddress address, int trafficClass) throws IOException {
         CmEndpoint endpoint = new CmEndpoint();
         try {
             endpoint.bind(address.getAddress(), address.getPort());
+            endpoint.setTrafficClass(trafficClass);
             endpoint.listen(BACKLOG);
             DevicePort port = DevicePort.of(endpoint);
             Listener listener = new Listener(address.getAddress(), endpoint);
-            listeners.add(listener);
             log.info("serving RDMA at {}: {}", listener.address, port);
+            return listener;
         } catch (IOException e) {
             endpoint.close();
             throw new IOException("cannot serve RDMA at " + address + ": " + e.getMessage(), e);
@@ -217,7 +227,7 @@ public final class RdmaServer implements AutoCloseable {
 
     /** Returns the listening addresses, with the ports that were actually bound. */
     public List<InetSocketAddress> addresses() {
-        return listeners.stream().map(listener -> listener.address).toList();
+synchronized (listeners) { return listeners.values().stream().map(listener -> listener.address).toList(); }
     }
 
     /** Returns the number of connected readers. */
@@ -245,10 +255,7 @@ public final class RdmaServer implements AutoCloseable {
             closed = true;
         }
         try {
-            for (Listener listener : listeners) {
-                listener.close();
-            }
-            listeners.clear();
+synchronized (listeners) { listeners.values().forEach(Listener::close); listeners.clear(); }
             synchronized (this) {
                 pairs.forEach(pair -> pair.end("this node is stopping"));
             }

@@ -4,7 +4,6 @@ import java.io.IOException;
 import java.net.InetAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.List;
 import java.util.Optional;
 
 /** Whether this process can use RDMA at all. */
@@ -27,19 +26,26 @@ public final class RdmaSupport {
         return Native.problem();
     }
 
-    /** Whether all of these addresses are currently on RDMA devices of this host. */
-    public static boolean isOn(List<InetAddress> addresses) {
+    /** Whether this process can open any RDMA device, whatever the state of its link. */
+    public static boolean hasDevice() {
         if (problem().isPresent()) {
             return false;
         }
-        for (InetAddress address : addresses) {
-            try (CmEndpoint endpoint = new CmEndpoint()) {
-                endpoint.bind(address, 0);
-            } catch (IOException e) {
-                return false;
-            }
+        try (CmEndpoint _ = new CmEndpoint()) {
+            return true;
+        } catch (IOException e) {
+            return false;
         }
-        return true;
+    }
+
+    /** Whether this address is currently on an RDMA device. Requires {@link #hasDevice}. */
+    public static boolean isOnDevice(InetAddress address) {
+        try (CmEndpoint endpoint = new CmEndpoint()) {
+            endpoint.bind(address, 0);
+            return true;
+        } catch (IOException e) {
+            return false;
+        }
     }
 
     static void check() throws IOException {

@@ -7,6 +7,7 @@ import java.nio.ByteBuffer;
 import java.nio.channels.ClosedByInterruptException;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -14,10 +15,12 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.SequencedMap;
 import java.util.Set;
-import java.util.function.Consumer;
 import java.util.function.ObjLongConsumer;
+import org.jspecify.annotations.Nullable;
 import ringpull.core.blob.ByteRange;
 import ringpull.core.blob.Digest;
+import ringpull.core.config.AddressRange;
+import ringpull.transport.FallbackTransport;
 import ringpull.transport.ReadSink;
 import ringpull.transport.TransferException;
 import ringpull.transport.Transport;
@@ -25,8 +28,8 @@ import ringpull.transport.session.HolderSessions;
 
 /**
  * Reads ranges with RDMA READs into this node's receive memory. As in other transports, a holder is identified by the
- * address of its data port; its session lists its RDMA addresses. A rail is a local address on an RDMA device. The rail
- * for a range is chosen by the range's position in the blob, and another rail is used while that one is failing.
+ * address of its data port; its session lists its RDMA addresses. A rail is a local address on an RDMA device. There is
+ * one connection to each holder, and the holders are spread over the rails.
  */
 public final class RdmaTransport implements Transport {
     /** The value of {@link #name}. */
@@ -41,16 +44,17 @@ public final class RdmaTransport implements Transport {
     private final ObjLongConsumer<InetAddress> fetchedBytes;
     private final RdmaTimes times;
     private final SlotMemory receiveSlots;
-    private final List<Rail> rails = new ArrayList<>();
-    private final RailChoice choice;
-    private final SequencedMap<Place, RdmaPath> paths = new LinkedHashMap<>(16, 0.75f, true);
+    private final SequencedMap<InetSocketAddress, RdmaPath<ReaderPair>> paths = new LinkedHashMap<>(16, 0.75f, true);
     private final Set<ReaderPair> pairs = new HashSet<>();
-    private boolean closed;
+    private volatile boolean closed;
 
-    /** Whether a connection has timed out, and no read has succeeded since. */
-    private boolean isSuspect;
+    /** The rails for new connections. Each of them is also in {@link #opened}. */
+    private final Map<InetAddress, Working> rails = new HashMap<>();
 
-    private record Place(InetSocketAddress holder, int rail) {}
+    /** All open rails. Its lock is taken before this object's, and keeps slow native calls from delaying reads. */
+    private final List<Rail> opened = new ArrayList<>();
+
+    private record Working(Rail rail, Route.Start start) {}
 
     /** Returns the number of receive slots for this much pinned memory. The {@link RdmaServer} uses the rest. */
     public static int receiveSlotCount(long memoryBytes) {
@@ -58,26 +62,25 @@ public final class RdmaTransport implements Transport {
     }
 
     /**
-     * @param addresses local addresses, each on an RDMA device
+     * Creates a transport without rails; see {@link #addRail}.
+     *
      * @param slots the number of 1 MiB slots of receive memory, all of which is pinned
      * @param maxWait timeout for connecting, and for one READ
      * @param spin maximum time that a thread busy-polls for completions before it sleeps; zero disables this
      * @param fetchedBytes called with the rail's address and the size of each piece received
-     * @throws IOException if RDMA is not available, an address is not on an RDMA device, or the memory cannot be pinned
+     * @throws IOException if RDMA is not available
      */
     public RdmaTransport(
-            List<InetAddress> addresses,
             int slots,
             HolderSessions sessions,
             Duration maxWait,
             Duration spin,
             ObjLongConsumer<InetAddress> fetchedBytes)
             throws IOException {
-        this(addresses, slots, sessions, fetchedBytes, RdmaTimes.of(maxWait, spin));
+        this(slots, sessions, fetchedBytes, RdmaTimes.of(maxWait, spin));
     }
 
     RdmaTransport(
-            List<InetAddress> addresses,
             int slots,
             HolderSessions sessions,
             ObjLongConsumer<InetAddress> fetchedBytes,
@@ -88,17 +91,50 @@ public final class RdmaTransport implements Transport {
         this.fetchedBytes = fetchedBytes;
         this.times = times;
         this.receiveSlots = new SlotMemory(slots);
-        try {
-            for (InetAddress address : addresses) {
-                rails.add(new Rail(address, receiveSlots));
+    }
+
+    /**
+     * Uses this rail from now on. If it is in use already, it is opened again only after its device was removed.
+     *
+     * @param subnet a local address on an RDMA device, with the length of its network's prefix
+     * @param position its index among this node's rails, including those that are down
+     * @param trafficClass for its connections; 0 keeps the host's default
+     * @throws IOException if the address is not on an RDMA device, or the memory cannot be pinned
+     */
+    public void addRail(AddressRange subnet, int position, int trafficClass) throws IOException {
+        synchronized (opened) {
+            if (closed) {
+                throw new IOException("the transport was closed");
             }
-        } catch (IOException | RuntimeException e) {
-            rails.forEach(Rail::close);
-            receiveSlots.close();
-            throw e;
+            Rail rail = rail(subnet.address());
+            if (rail == null || rail.isRemoved()) {
+                rail = new Rail(subnet.address(), trafficClass, receiveSlots);
+                opened.add(rail);
+            }
+            synchronized (this) {
+                rails.put(subnet.address(), new Working(rail, new Route.Start(subnet, position)));
+            }
         }
-        choice = new RailChoice(
-                rails.stream().mapToInt(rail -> rail.port().mbit()).toArray());
+    }
+
+    private synchronized @Nullable Rail rail(InetAddress address) {
+        Working working = rails.get(address);
+        return working == null ? null : working.rail;
+    }
+
+    /** Ends the connections on all other rails. Such a rail is closed by the first call after they have gone. */
+    public void retainRails(Set<InetAddress> addresses) {
+        synchronized (opened) {
+            Set<Rail> unused = new HashSet<>(opened);
+            synchronized (this) {
+                rails.keySet().retainAll(addresses);
+                rails.values().forEach(working -> unused.remove(working.rail));
+                pairs.stream().filter(pair -> unused.contains(pair.rail())).forEach(pair -> pair.end("the rail is down"));
+                pairs.forEach(pair -> unused.remove(pair.rail()));
+            }
+            opened.removeAll(unused);
+            unused.forEach(Rail::close);
+        }
     }
 
     @Override
@@ -106,9 +142,19 @@ public final class RdmaTransport implements Transport {
         return NAME;
     }
 
-    /** Whether to try RDMA for this read: the holder offers it, and a path to the holder has not failed recently. */
-    public boolean isReady(InetSocketAddress holder, ByteRange range) {
-        return sessions.offersRdma(holder) && ready(holder, range).isPresent();
+    /** Returns this transport with the condition for its use. It serves the same ranges as TCP, so its refusals are final. */
+    public FallbackTransport.Preferred preferred() {
+        return new FallbackTransport.Preferred(this, (holder, _, _) -> isReady(holder), true);
+    }
+
+    /** Whether there is a connection to this holder. If not, one is made in the background; see {@link RdmaTimes#grace}. */
+    boolean isReady(InetSocketAddress holder) {
+        try {
+            return sessions.offersRdma(holder) && path(holder).isReady();
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            return false;
+        }
     }
 
     @Override
@@ -120,7 +166,7 @@ public final class RdmaTransport implements Transport {
         if (range.length() == 0) {
             return;
         }
-        RdmaPath path = ready(holder, range).orElseGet(() -> path(holder, rail(range)));
+        RdmaPath<ReaderPair> path = path(holder);
         RdmaRead read = new RdmaRead(blob, range, receiveSlots);
         ReaderPair pair = submit(path, holder, read);
         try {
@@ -130,20 +176,17 @@ public final class RdmaTransport implements Transport {
                 throw e;
             }
             // The holder may end the session at any time. Retry once with a new one.
-            path.leave(pair);
-            pair.end("its session has expired");
             RdmaRead again = new RdmaRead(blob, range, receiveSlots);
-            deliver(submit(path, holder, again), again, to);
+            pair = submit(path, holder, again);
+            deliver(pair, again, to);
         }
-        path.succeeded();
-        trust();
+        path.succeeded(pair);
     }
 
-    private static ReaderPair submit(RdmaPath path, InetSocketAddress holder, RdmaRead read)
+    private ReaderPair submit(RdmaPath<ReaderPair> path, InetSocketAddress holder, RdmaRead read)
             throws TransferException, InterruptedException {
-        ReaderPair pair = path.connection();
+        ReaderPair pair = path.connection(times.connect().multipliedBy(2)); // enough to get past one dead route
         if (!pair.submit(read)) {
-            path.leave(pair);
             throw new TransferException.Unreachable(holder + " closed the connection");
         }
         return pair;
@@ -161,7 +204,7 @@ public final class RdmaTransport implements Transport {
                     pair.consumed();
                 }
                 at += piece.length();
-                fetchedBytes.accept(pair.rail(), piece.length());
+                fetchedBytes.accept(pair.route().rail(), piece.length());
             }
         } finally {
             if (at < read.range().end()) {
@@ -183,78 +226,99 @@ public final class RdmaTransport implements Transport {
         }
     }
 
-    private int rail(ByteRange range) {
-        return choice.of(range.offset() / SlotMemory.SLOT_BYTES);
+    private synchronized RdmaPath<ReaderPair> path(InetSocketAddress holder) {
+        RdmaPath<ReaderPair> path = paths.computeIfAbsent(holder, _ -> new RdmaPath<>(
+                holder, new HolderConnector(holder), times.grace(),
+                search -> Thread.ofVirtual().name("rdma-connect").start(search), System::nanoTime));
+        if (closed) {
+            path.close();
+        }
+        if (paths.size() > PATHS_MAX) {
+            paths.pollFirstEntry().getValue().close();
+        }
+        return path;
     }
 
-    /** Returns the path on the range's own rail, or else on the next rail that has not failed recently. */
-    private Optional<RdmaPath> ready(InetSocketAddress holder, ByteRange range) {
-        for (int next = 0; next < rails.size(); next++) {
-            RdmaPath path = path(holder, (rail(range) + next) % rails.size());
-            if (path.isReady()) {
-                return Optional.of(path);
+    /** Tries failed routes again in the background, once their backoff has elapsed. Should be called periodically. */
+    public synchronized void retry() {
+        paths.values().forEach(RdmaPath::retry);
+    }
+
+    @Override
+    public synchronized Map<InetSocketAddress, String> faults() {
+        Map<InetSocketAddress, String> faults = new HashMap<>();
+        paths.forEach((holder, path) -> path.fault().ifPresent(cause -> faults.put(holder, cause)));
+        return faults;
+    }
+
+    /** Returns the cause if this rail reaches no holder, and fails for several. With only one, the fault may be the holder's. */
+    public synchronized Optional<String> fault(InetAddress rail) {
+        return paths.values().stream().anyMatch(path -> path.uses(rail))
+                ? Optional.empty()
+                : paths.values().stream().flatMap(path -> path.fault(rail).stream()).skip(1).findFirst();
+    }
+
+    private synchronized List<Route.Start> starts() {
+        return rails.values().stream().map(Working::start).toList();
+    }
+
+    private final class HolderConnector implements RdmaPath.Connector<ReaderPair> {
+        private final InetSocketAddress holder;
+
+        HolderConnector(InetSocketAddress holder) {
+            this.holder = holder;
+        }
+
+        private HolderSessions.Held session() throws TransferException, InterruptedException {
+            if (closed || !sessions.offersRdma(holder)) {
+                throw new TransferException.Unreachable("one of the two nodes has stopped using RDMA");
+            }
+            return sessions.get(holder);
+        }
+
+        @Override
+        public List<Route> routes() throws TransferException, InterruptedException {
+            List<Route> routes = Route.all(starts(), session().session().rdma());
+            if (routes.isEmpty()) {
+                throw new TransferException.Unreachable("the two nodes have no working adapters of the same IP version");
+            }
+            return routes;
+        }
+
+        @Override
+        public ReaderPair connect(Route route) throws IOException, TransferException, InterruptedException {
+            HolderSessions.Held session = session();
+            try {
+                return connect(route, session);
+            } catch (TransferException.Unreachable e) {
+                if (!session.hasWorked()) {
+                    throw e;
+                }
+                // The holder no longer knows the session, for example after a restart. Retry with a new one.
+                return connect(route, session());
             }
         }
-        return Optional.empty();
-    }
 
-    private RdmaPath path(InetSocketAddress holder, int rail) {
-        synchronized (this) {
-            RdmaPath path = paths.computeIfAbsent(new Place(holder, rail), this::newPath);
-            if (closed) {
-                path.close();
+        private ReaderPair connect(Route route, HolderSessions.Held session)
+                throws IOException, TransferException, InterruptedException {
+            try {
+                return start(holder, route, session).awaitReady();
+            } catch (CmEndpoint.Rejected e) {
+                throw e.why().orElseThrow(() -> e) == Handshake.Rejection.BUSY
+                        ? new TransferException.Busy(holder + " has too many RDMA connections already")
+                        : new TransferException.Unreachable(String.valueOf(e.getMessage()), e);
             }
-            if (paths.size() > PATHS_MAX) {
-                Map.Entry<Place, RdmaPath> oldest = paths.pollFirstEntry();
-                oldest.getValue().close();
-            }
-            return path;
         }
     }
 
-    private RdmaPath newPath(Place place) {
-        RdmaPath made = new RdmaPath(place.holder, ended -> connect(place, ended), this::markSuspect, System::nanoTime);
-        if (isSuspect) {
-            made.markSuspect();
+    private synchronized ReaderPair start(InetSocketAddress holder, Route route, HolderSessions.Held session)
+            throws IOException {
+        Rail rail = rail(route.rail());
+        if (closed || rail == null) {
+            throw new IOException("the rail is down");
         }
-        return made;
-    }
-
-    /**
-     * Marks all paths as suspect after one timeout. A fabric that drops all packets then delays only one read, instead
-     * of one per path.
-     */
-    private synchronized void markSuspect() {
-        isSuspect = true;
-        paths.values().forEach(RdmaPath::markSuspect);
-    }
-
-    private synchronized void trust() {
-        isSuspect = false;
-    }
-
-    private ReaderPair connect(Place place, Consumer<ReaderPair> ended)
-            throws IOException, TransferException, InterruptedException {
-        HolderSessions.Held session = sessions.get(place.holder);
-        List<InetSocketAddress> targets = session.session().rdma();
-        if (targets.isEmpty()) {
-            throw new TransferException.Unreachable(place.holder + " does not serve RDMA any more");
-        }
-        ReaderPair pair = new ReaderPair(
-                rails.get(place.rail),
-                place.holder,
-                targets.get(place.rail % targets.size()),
-                receiveSlots,
-                session,
-                times,
-                ended,
-                this::gone);
-        synchronized (this) {
-            if (closed) {
-                throw new IOException("the transport was closed");
-            }
-            pairs.add(pair);
-        }
+        ReaderPair pair = new ReaderPair(rail, holder, route, receiveSlots, session, times, this::gone);
+        pairs.add(pair);
         pair.start("read-rdma");
         return pair;
     }
@@ -307,7 +371,7 @@ public final class RdmaTransport implements Transport {
                     wait();
                 }
             }
-            rails.forEach(Rail::close);
+            retainRails(Set.of());
             receiveSlots.awaitAll();
             receiveSlots.close();
         } catch (InterruptedException e) {

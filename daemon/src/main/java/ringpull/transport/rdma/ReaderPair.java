@@ -2,33 +2,38 @@ package ringpull.transport.rdma;
 
 import com.ibm.disni.verbs.IbvPd;
 import java.io.IOException;
-import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
-import ringpull.core.limits.Tasks;
+import ringpull.core.blob.ByteRange;
 import ringpull.transport.TransferException;
 import ringpull.transport.session.HolderSessions;
 
 /** The reader's end of a connection. It requests ranges, reads the offered pieces, and releases their leases. */
-final class ReaderPair extends Pair {
-    /** Maximum number of outstanding range requests. Further ones are queued here. */
-    private static final int ASKED_RANGES_MAX = HolderPair.RANGES_MAX;
+final class ReaderPair extends Pair implements RdmaPath.Connection {
+    /** Maximum number of outstanding range requests, which leaves one for a ping. Further ones are queued here. */
+    private static final int ASKED_RANGES_MAX = HolderPair.RANGES_MAX - 1;
+
+    /** The request number of a ping. Those of ranges start at 1. */
+    private static final int PING_NUMBER = 0;
 
     private final Rail rail;
     private final InetSocketAddress holder;
-    private final InetSocketAddress target;
+    private final Route route;
     private final SlotMemory receiveSlots;
     private final HolderSessions.Held session;
     private final Handshake.Request request;
-    private final Consumer<ReaderPair> ended;
     private final Consumer<ReaderPair> gone;
     private final CompletableFuture<ReaderPair> ready = new CompletableFuture<>();
     private final Map<Integer, RdmaRead> active = new HashMap<>();
@@ -37,47 +42,57 @@ final class ReaderPair extends Pair {
     private final OfferedPieces pieces;
     private Handshake.@Nullable RequestMacs macs;
     private int numbers;
-    private boolean notified;
-    private boolean replaced;
-    private volatile boolean timedOut;
+    private volatile boolean ended;
+    private volatile @Nullable IOException failure;
+    private boolean retired;
+    private boolean pinging;
     private long usedAtNanos = turnNanos();
-    private long heardAtNanos = usedAtNanos;
+    private long tickedAtNanos = usedAtNanos;
+
+    /** How long reads have waited for any message, and how long for an offer. */
+    private long silentNanos;
+
+    private long starvedNanos;
     private Deadline deadline;
 
     /**
-     * @param ended called once when the connection ends, whether or not it was ever established
      * @param gone called once when all of its resources have been released
      */
     ReaderPair(
             Rail rail,
             InetSocketAddress holder,
-            InetSocketAddress target,
+            Route route,
             SlotMemory receiveSlots,
             HolderSessions.Held session,
             RdmaTimes times,
-            Consumer<ReaderPair> ended,
             Consumer<ReaderPair> gone) {
         super(times);
         this.rail = rail;
         this.holder = holder;
-        this.target = target;
+        this.route = route;
         this.receiveSlots = receiveSlots;
         this.keys = new ReceiveKeys(rail, receiveSlots);
         this.pieces = new OfferedPieces(holder, keys, receiveSlots, times.operation());
         this.session = session;
         this.request = new Handshake.Request(session.session());
-        this.ended = ended;
         this.gone = gone;
         this.deadline = Deadline.in(times.connect());
     }
 
-    /** Waits until the connection is established or has failed. The connect timeout limits the wait. */
+    /**
+     * Waits until the connection is established or has failed. The connection's thread cannot always keep its deadline:
+     * soft iWARP connects within the system call, which takes minutes on a dead fabric.
+     */
     ReaderPair awaitReady() throws IOException, InterruptedException {
-        return Tasks.result(ready, Tasks::asIOException);
-    }
-
-    boolean sessionHadWorked() {
-        return session.hasWorked();
+        long millis = times().connect().toMillis();
+        try {
+            return ready.get(millis, TimeUnit.MILLISECONDS);
+        } catch (ExecutionException e) {
+            throw e.getCause() instanceof IOException why ? why : new IOException(e);
+        } catch (TimeoutException e) {
+            end("established too late");
+            throw new IOException("no answer within " + millis + " ms", e);
+        }
     }
 
     /** Whether the holder has rejected this connection's session. */
@@ -85,23 +100,28 @@ final class ReaderPair extends Pair {
         return session.isRefused();
     }
 
-    InetAddress rail() {
-        return rail.address();
+    Rail rail() {
+        return rail;
     }
 
-    /** Whether the connection ended while it was idle, which does not count as a failure. */
-    boolean endedIdle() {
-        return isIdle();
+    @Override
+    public Route route() {
+        return route;
     }
 
-    /** Whether the connection ended because of a timeout. */
-    boolean timedOut() {
-        return timedOut;
+    @Override
+    public boolean isOpen() {
+        return !ended && !isSessionRefused();
     }
 
-    /** Marks the connection as replaced. It closes once the reads in progress have finished. */
-    void replace() {
-        order(() -> replaced = true);
+    @Override
+    public Optional<IOException> failure() {
+        return Optional.ofNullable(failure);
+    }
+
+    @Override
+    public void retire() {
+        order(() -> retired = true);
     }
 
     /** Submits a read. Returns false if the connection has ended. */
@@ -137,7 +157,8 @@ final class ReaderPair extends Pair {
         deadline = Deadline.in(times().connect());
         CmEndpoint endpoint = new CmEndpoint();
         try {
-            endpoint.resolve(rail.address(), target, deadline);
+            endpoint.setTrafficClass(rail.trafficClass());
+            endpoint.resolve(route.rail(), route.target(), deadline);
             return endpoint;
         } catch (IOException e) {
             endpoint.close();
@@ -164,7 +185,17 @@ final class ReaderPair extends Pair {
         macs = request.accepted(acceptance)
                 .orElseThrow(() -> new IOException("the server failed session authentication"));
         session.work();
+        ping(); // the holder closes a new connection on which nothing is requested
         ready.complete(this);
+    }
+
+    private void ping() throws IOException {
+        Handshake.RequestMacs ours = macs;
+        if (ours != null && !pinging) {
+            pinging = true;
+            ByteRange range = new ByteRange(0, 1);
+            link().send(new RdmaMessage.Ask(PING_NUMBER, RdmaMessage.PING, range, ours.next(RdmaMessage.PING, range)));
+        }
     }
 
     private void askMore() throws IOException {
@@ -174,7 +205,6 @@ final class ReaderPair extends Pair {
             RdmaRead next = waiting.removeFirst();
             if (!next.isOver()) {
                 usedAtNanos = nowNanos;
-                next.asked(nowNanos);
                 active.put(++numbers, next);
                 link().send(new RdmaMessage.Ask(
                         numbers, next.blob(), next.range(), ours.next(next.blob(), next.range())));
@@ -184,9 +214,10 @@ final class ReaderPair extends Pair {
 
     @Override
     public void received(RdmaMessage message) throws IOException {
-        heardAtNanos = turnNanos();
+        silentNanos = 0;
         switch (message) {
             case RdmaMessage.Piece piece -> offered(piece);
+            case RdmaMessage.Refuse refusal when refusal.number() == PING_NUMBER -> pinging = false;
             case RdmaMessage.Refuse refusal -> refused(refusal);
             case RdmaMessage.Ask _, RdmaMessage.Done _, RdmaMessage.Cancel _ ->
                 throw new IOException("the holder sent a message that only a reader may send");
@@ -201,9 +232,10 @@ final class ReaderPair extends Pair {
             return;
         }
         long nowNanos = turnNanos();
-        if (!read.accepts(piece, nowNanos)) {
+        if (!read.accepts(piece)) {
             throw new IOException("the holder offered data out of order");
         }
+        starvedNanos = 0;
         long leaseMillis = Math.clamp(piece.leaseMillis(), 0, times().lease().toMillis());
         pieces.add(read, piece, nowNanos + TimeUnit.MILLISECONDS.toNanos(leaseMillis));
         if (read.isOffered()) {
@@ -251,21 +283,10 @@ final class ReaderPair extends Pair {
 
     @Override
     void tick(long nowNanos) throws IOException {
+        watchHolder(Math.min(nowNanos - tickedAtNanos, Link.POLL_NANOS_MAX));
+        tickedAtNanos = nowNanos;
         for (Map.Entry<Integer, RdmaRead> each : List.copyOf(active.entrySet())) {
-            RdmaRead read = each.getValue();
-            if (!read.isOver()
-                    && !hasOffers(read)
-                    && nowNanos - read.movedAtNanos() > times().stall().toNanos()) {
-                String message =
-                        holder + " offered nothing for " + times().stall().toMillis() + " ms";
-                if (nowNanos - heardAtNanos > times().stall().toNanos()) {
-                    // Over iWARP, a SEND completes before the other end has received it. This silence is therefore the
-                    // only sign that the fabric is dropping all packets.
-                    throw new RdmaTimeout(message);
-                }
-                read.fail(new TransferException.Unreachable(message));
-            }
-            if (read.isOver()) {
+            if (each.getValue().isOver()) {
                 active.remove(each.getKey());
                 link().send(new RdmaMessage.Cancel(each.getKey()));
             }
@@ -274,17 +295,35 @@ final class ReaderPair extends Pair {
         if (pieces.hasOffers()) {
             fetch();
         }
-        if (isIdle() && replaced) {
-            throw new IOException("replaced by another connection");
+        if (isIdle() && retired) {
+            throw new IOException("no longer used");
         }
         if (isIdle() && nowNanos - usedAtNanos > times().idle().toNanos()) {
             throw new IOException("not used for " + times().idle().toSeconds() + " s");
         }
     }
 
-    /** Whether the read is waiting for this node rather than the holder, in which case it must not time out. */
-    private boolean hasOffers(RdmaRead read) {
-        return read.isFull() || pieces.hasOffersOf(read);
+    /**
+     * Distinguishes a busy holder, which answers a ping and keeps its connection, from a dead route. Over iWARP, a SEND
+     * completes before the other end has received it, so silence is the only sign of the latter.
+     */
+    private void watchHolder(long elapsedNanos) throws IOException {
+        Duration stall = times().stall();
+        // While pieces are on offer, the holder may be waiting for this node to release them.
+        boolean waits = !active.isEmpty() && pieces.isIdle();
+        silentNanos = waits ? silentNanos + elapsedNanos : 0;
+        starvedNanos = waits ? starvedNanos + elapsedNanos : 0;
+        if (pinging && silentNanos > stall.toNanos()) {
+            throw new RdmaTimeout("no message for " + stall.toMillis() + " ms");
+        }
+        if (silentNanos > stall.toNanos() / 4) {
+            ping();
+        }
+        if (starvedNanos > 2 * stall.toNanos()) {
+            starvedNanos = 0;
+            String message = holder + " offered nothing for " + 2 * stall.toMillis() + " ms";
+            active.values().forEach(read -> read.fail(new TransferException.Unreachable(message)));
+        }
     }
 
     @Override
@@ -303,10 +342,9 @@ final class ReaderPair extends Pair {
      */
     @Override
     void broke(IOException why) {
-        if (!notified) {
-            notified = true;
-            timedOut = why instanceof RdmaTimeout;
-            ended.accept(this);
+        if (!ended) {
+            failure = isIdle() && !(why instanceof RdmaTimeout) ? null : why;
+            ended = true;
             ready.completeExceptionally(why);
         }
         TransferException broken =

@@ -12,13 +12,12 @@ import javax.crypto.spec.SecretKeySpec;
  * defines how it is used. {@link #toString} omits the secret.
  *
  * <p>The RDMA addresses are sent with the session rather than announced in the ring, because they are useless without a
- * session. Neither carries link rates or GIDs: the reader's kernel resolves the GID from the address, and the reader
- * distributes chunks according to the rates of its own links.
+ * session. Neither carries link rates or GIDs: the reader's kernel resolves the GID from the address.
  *
  * @param id the session's identifier, in hex; not secret
  * @param secret known only to the holder and the reader
  * @param lifetime how long the session is valid after its creation
- * @param rdma the addresses at which the holder serves blobs over RDMA, best first; empty if it does not
+ * @param rdma the addresses at which the holder serves blobs over RDMA, by rail; empty if it does not
  */
 public record Session(String id, SecretKey secret, Duration lifetime, List<InetSocketAddress> rdma) {
     /** The MAC algorithm that is used with the secret. */
