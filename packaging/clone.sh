@@ -39,6 +39,19 @@ look_for_tools() {
   [[ ${#missing[@]} == 0 ]]
 }
 
+has_rdma_headers() {
+  local compiler
+  compiler=${CC:-$(type -P cc || type -P gcc || type -P clang)} || return
+  "$compiler" -E -include infiniband/verbs.h -include rdma/rdma_cma.h -x c /dev/null >/dev/null 2>&1
+}
+
+# Offers to install RDMA's headers. Only a release requires them; for other packages, packaging/build prints a warning.
+ask_for_rdma() {
+  missing=() apt=() dnf=()
+  lack "the headers of rdma-core" 'libibverbs-dev librdmacm-dev ibverbs-providers' rdma-core-devel
+  (bring_tools 'RDMA needs these files') || [[ " $* " != *" --release "* ]] || die "a release must include RDMA"
+}
+
 lack() {
   missing+=("$1") apt+=("$2") dnf+=("$3")
 }
@@ -51,7 +64,7 @@ apt_has_no_jdk() {
 # Installs the missing tools from the distribution's packages, if it has them and the user agrees. Otherwise prints the command to run.
 bring_tools() {
   local command answer
-  printf 'ringpull: these required tools are missing:\n' >&2
+  printf 'ringpull: %s:\n' "$1" >&2
   printf '  %s\n' "${missing[@]}" >&2
   if [[ $(rpm --eval '%{?rhel}' 2>/dev/null) == 9 && " ${dnf[*]} " == *" maven "* ]]; then
     # EL 9's default Maven is 3.6.3.
@@ -90,7 +103,7 @@ build() {
   mkdir -p "$app" || die "cannot write $app"
   exec 9>"$app/.lock"
   flock 9
-  if stale; then
+  if stale || [[ $old == without-rdma ]]; then
     touch "$app/.building"
     printf 'ringpull: building; the first time Maven downloads the libraries, which takes minutes' >&2
     (cd "$here" && JAVA_HOME=$jdk exec mvn -B -q -ntp -Dmaven.test.skip=true -pl daemon -am package) >"$log" 2>&1 </dev/null 9>&- &
@@ -133,7 +146,7 @@ stale && old=yes || old=no
 if [[ $old == yes || ${1:-} == test || ${1:-} == package ]]; then
   tool=javac wanted='JDK 25 or newer'
   if ! look_for_tools "${@:-}"; then
-    bring_tools
+    bring_tools 'these required tools are missing'
     look_for_tools "${@:-}" || die "still missing: ${missing[*]}${old_maven:+. $apache}"
   fi
 else
@@ -150,6 +163,11 @@ if [[ ${1:-} == test ]]; then
     esac
   done
   JAVA_HOME=$jdk exec mvn -B verify ${arguments[@]+"${arguments[@]}"}
+fi
+if [[ ${1:-} == package ]]; then
+  has_rdma_headers || ask_for_rdma "$@"
+  # The headers may have been installed since the last build.
+  if has_rdma_headers && ! compgen -G "$app/native/*/libdisni.so" >/dev/null; then old='without-rdma'; fi
 fi
 [[ $old == no ]] || build
 if [[ ${1:-} == package ]]; then RINGPULL_JAVA=$jdk exec "$here/packaging/build" "${@:2}"; fi

@@ -127,6 +127,32 @@ class LauncherInCloneTest {
     }
 
     @Test
+    void packagingAsksForRdmaAndOnlyAReleaseRequiresIt() throws IOException, InterruptedException {
+        programsForPackaging();
+        program("cc", "exit 1");
+
+        Launched ran = run("package");
+        assertThat(ran.errors()).contains("libibverbs-dev librdmacm-dev");
+        assertThat(ran.output()).isEqualTo("packaged\n");
+
+        Launched release = run("package", "--release");
+        assertThat(release.exit()).isEqualTo(1);
+        assertThat(release.output()).isEmpty();
+        assertThat(run("test").errors()).isEmpty();
+
+        program("cc", "");
+        assertThat(run("package").errors()).doesNotContain("libibverbs-dev");
+    }
+
+    private void programsForPackaging() throws IOException {
+        for (String name : List.of("mvn", "ip", "flock", "touch", "mv")) {
+            program(name, "");
+        }
+        program("sleep", "exec /bin/sleep 0.05");
+        program("../clone/packaging/build", "echo packaged");
+    }
+
+    @Test
     void onlyPushingNeedsSkopeo() throws IOException, InterruptedException {
         assertThat(run("package", "image").errors()).doesNotContain("skopeo");
         assertThat(run("package", "--push", "localhost/ringpull").errors()).contains("skopeo");
