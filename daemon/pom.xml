@@ -157,6 +157,15 @@
               <resources><resource><directory>${project.basedir}/../native/target</directory><includes><include>*/lib*.so</include></includes></resource></resources>
             </configuration>
           </execution>
+          <execution>
+            <id>rdma-drop-in</id>
+            <phase>process-resources</phase>
+            <goals><goal>copy-resources</goal></goals>
+            <configuration>
+              <outputDirectory>${project.build.outputDirectory}/ringpull/cli/join</outputDirectory>
+              <resources><resource><directory>${project.basedir}/../systemd</directory><includes><include>ringpull-rdma.conf</include></includes></resource></resources>
+            </configuration>
+          </execution>
         </executions>
       </plugin>
       <plugin>

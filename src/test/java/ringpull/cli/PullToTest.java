@@ -13,6 +13,7 @@ import java.time.Instant;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.stream.Stream;
@@ -75,6 +76,7 @@ class PullToTest {
                 Optional.empty(),
                 Optional.empty(),
                 "java",
+                Map.of(),
                 List.of(),
                 List.of(),
                 List.of(),

@@ -10,6 +10,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import ringpull.api.control.DaemonStatus;
@@ -37,6 +38,7 @@ class QuestionsTest extends DaemonFixture {
                 Optional.empty(),
                 Optional.empty(),
                 "libringpull, sha-ni",
+                Map.of("rdma", 3L << 30, "tcp", 1L << 30),
                 List.of(problems),
                 List.of(),
                 List.of(),
@@ -75,6 +77,15 @@ class QuestionsTest extends DaemonFixture {
                 .doesNotContain("setup");
         JsonNode json = ringpull("status", "--json").json();
         assertThat(json.get("last_client_request_age_seconds").isNull()).isTrue();
+    }
+
+    @Test
+    void statusShowsTheShareOfEachTransport() {
+        status(Optional.empty());
+
+        assertThat(ringpull("status").out()).contains("last hour: rdma 75 % (3.0 GiB), tcp 25 % (1.0 GiB)");
+        assertThat(ringpull("status", "--json").json().at("/transports/1"))
+                .hasToString("{\"name\":\"tcp\",\"received_bytes\":1073741824,\"share\":0.25}");
     }
 
     @Test

@@ -30,6 +30,7 @@ class JoinTest {
     private static final String SYSTEMCTL = """
         #!/bin/sh
         cd "$(dirname "$0")" || exit
+        [ "$1" != daemon-reload ] || exec touch units-reloaded
         for unit; do :; done
         [ "$unit" = ringpull ] || exit 4
         [ "$1" = restart ] || { echo loaded; exit; }
@@ -109,7 +110,26 @@ class JoinTest {
         assertThat(second.directory.resolve("ringpull.toml")).content().contains("address = \"e0\"");
         restartsOnlyForKeysThatNeedIt(second, join);
         namesAClosedPort(second, join);
+        enablesRdmaAndSaysThatItLacksAnAdapter(second, join);
         leaves(second);
+    }
+
+    private static void enablesRdmaAndSaysThatItLacksAnAdapter(Node node, List<String> join)
+            throws IOException, InterruptedException {
+        Path dropIn = node.directory.resolve("etc-systemd/system/ringpull.service.d/rdma.conf");
+        assertThat(dropIn).doesNotExist();
+
+        Programs.Outcome joined = node.ringpull(
+                Stream.concat(join.stream(), Stream.of("--rdma", "e0")).toList());
+
+        assertThat(joined.exit()).as(joined.output()).isEqualTo(3);
+        assertThat(joined.output())
+                .contains("not encrypted", "RDMA is not used")
+                .containsOnlyOnce("restarted: ringpull");
+        assertThat(dropIn).exists();
+        assertThat(node.directory.resolve("units-reloaded")).exists();
+        List<String> status = NodeProcess.command(List.of("status", "--socket", node.directory + "/r.sock"));
+        assertThat(node.enter(status).output()).contains("  - RDMA ");
     }
 
     private static void restartsOnlyForKeysThatNeedIt(Node node, List<String> join)
@@ -204,6 +224,7 @@ class JoinTest {
                 """.formatted(host.name(), directory);
             Files.writeString(directory.resolve("ringpull.toml"), toml);
             Files.createDirectories(directory.resolve("etc-containerd"));
+            Files.createDirectories(directory.resolve("etc-systemd"));
             Files.writeString(directory.resolve("etc-containerd/config.toml"), CONTAINERD);
             List<String> daemon = NodeProcess.command(List.of("daemon", "--config", directory + "/ringpull.toml"));
             Files.writeString(directory.resolve("start"), "exec " + String.join(" ", daemon));
@@ -223,8 +244,9 @@ class JoinTest {
             List<String> command = new ArrayList<>(List.of(
                     "sh",
                     "-c",
-                    "mount --bind \"$0\" /etc/containerd && exec \"$@\"",
-                    directory + "/etc-containerd",
+                    "mount --bind \"$0-containerd\" /etc/containerd && mount --bind \"$0-systemd\" /etc/systemd &&"
+                            + " exec \"$@\"",
+                    directory + "/etc",
                     "env",
                     "PATH=" + path));
             command.addAll(NodeProcess.command(all));

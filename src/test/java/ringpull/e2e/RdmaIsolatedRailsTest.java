@@ -105,10 +105,16 @@ class RdmaIsolatedRailsTest {
             for (int number = 1; number <= 4; number++) {
                 NodeConfig config = ring.config("n" + number)
                         .quota("90 %")
-                        .peer("address = '10.7.0." + number + "'", "data = 'plain'", "rdma = ['10.8.0.0/16']", "rdma_memory = '64 MiB'")
+                        .peer(
+                                "address = '10.7.0." + number + "'",
+                                "data = 'plain'",
+                                "rdma = ['10.8.0.0/16']",
+                                "rdma_memory = '64 MiB'")
                         .more("[limits]\nback_off = false\ndownload = '2 MiB'");
                 nodes.add(NodeProcess.start(
-                        nodes.isEmpty() ? config : config.joining(nodes.getFirst().control()),
+                        nodes.isEmpty()
+                                ? config
+                                : config.joining(nodes.getFirst().control()),
                         List.of("nsenter", "--net=/run/netns/n" + number),
                         List.of()));
             }
@@ -135,7 +141,8 @@ class RdmaIsolatedRailsTest {
             pull.get();
         }
         double rdma = over("rdma");
-        System.out.println("RDMA's share of all bytes after " + phase + ": " + Math.round(100 * rdma / (rdma + over("tcp"))) + " %");
+        System.out.println("RDMA's share of all bytes after " + phase + ": "
+                + Math.round(100 * rdma / (rdma + over("tcp"))) + " %");
     }
 
     private static double problems(NodeProcess node) throws IOException, InterruptedException {
@@ -160,7 +167,8 @@ class RdmaIsolatedRailsTest {
     }
 
     private void shell(String script) throws IOException, InterruptedException {
-        Programs.Outcome outcome = Programs.run(directory.resolve("shell.log"), Cluster.CEILING, List.of("bash", "-ec", script));
+        Programs.Outcome outcome =
+                Programs.run(directory.resolve("shell.log"), Cluster.CEILING, List.of("bash", "-ec", script));
         assertThat(outcome.exit()).as(outcome.output()).isZero();
     }
 }

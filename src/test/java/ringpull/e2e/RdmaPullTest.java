@@ -34,7 +34,8 @@ class RdmaPullTest extends RdmaRing {
         assertThat(fallbacks(second)).isZero();
         Cluster.awaitHolder(third, "n1", Digest.of(blob));
         Cluster.awaitHolder(third, "n2", Digest.of(blob));
-        NodeProcess.Condition counted = () -> servedOverRdma(first) + servedOverRdma(second) >= overRdma(second) + overRdma(third);
+        NodeProcess.Condition counted =
+                () -> servedOverRdma(first) + servedOverRdma(second) >= overRdma(second) + overRdma(third);
         first.await("the holders' parts to be counted", Cluster.CEILING, counted);
         double byFirst = servedOverRdma(first);
         double bySecond = servedOverRdma(second);
@@ -70,7 +71,9 @@ class RdmaPullTest extends RdmaRing {
         NodeProcess second = node(2);
         connect(second, first);
         long before = overRdma(second);
-        Files.writeString(first.config().directory().resolve("ringpull.toml"), first.config().more("[limits]\nupload = '100 MiB'").toml());
+        Files.writeString(
+                first.config().directory().resolve("ringpull.toml"),
+                first.config().more("[limits]\nupload = '100 MiB'").toml());
         Cluster.ringpull(first, "reload");
         assertThat(ring.pull(first, blob, true)).isEqualTo(blob);
         Cluster.awaitHolder(second, "n1", Digest.of(blob));
@@ -78,6 +81,9 @@ class RdmaPullTest extends RdmaRing {
         assertThat(ring.pull(second, blob, false)).isEqualTo(blob);
 
         assertThat(overRdma(second)).isEqualTo(before);
+        Cluster.awaitIdle(second);
+        assertThat(second.metric("ringpull_problems", Map.of("kind", "transport")))
+                .isZero();
     }
 
     private static double servedOverRdma(NodeProcess holder) throws IOException, InterruptedException {

@@ -103,7 +103,8 @@ class RdmaInGuestTest {
     @MaySkip("a guest kernel with soft iWARP")
     void daemonsGoOnWhenOneOfFourRailsIsCut() throws Exception {
         String space = "mount -t tmpfs -o size=70% tmpfs /run/tmp\n";
-        String output = passes(Guest.Kernel.USER_MODE, Guest.SOFT_IWARP + space, "", "ringpull.e2e.RdmaIsolatedRailsTest");
+        String output =
+                passes(Guest.Kernel.USER_MODE, Guest.SOFT_IWARP + space, "", "ringpull.e2e.RdmaIsolatedRailsTest");
 
         output.lines().filter(line -> line.startsWith("RDMA's share")).forEach(System.out::println);
     }

@@ -21,7 +21,9 @@ class RailTableTest {
 
     private static List<String> update(RailTable table, NetworkAdapter... host) {
         return table.update(List.of(host)).stream()
-                .map(slot -> slot.adapter().map(each -> each.name() + (each.up() ? "" : " down")).orElse("missing"))
+                .map(slot -> slot.adapter()
+                        .map(each -> each.name() + (each.up() ? "" : " down"))
+                        .orElse("missing"))
                 .toList();
     }
 
@@ -30,7 +32,14 @@ class RailTableTest {
         NetworkAdapter ethernet = adapter("eth0", "10.8.200.1", true);
         RailTable table = new RailTable(List.of("10.8.0.0/16", "ib9"), address -> !address.equals(ethernet.address()));
 
-        assertThat(update(table, ethernet, rail(0), adapter("ib0", "10.8.0.2", true), rail(1), rail(9), adapter("ib5", "10.9.0.1", true)))
+        assertThat(update(
+                        table,
+                        ethernet,
+                        rail(0),
+                        adapter("ib0", "10.8.0.2", true),
+                        rail(1),
+                        rail(9),
+                        adapter("ib5", "10.9.0.1", true)))
                 .containsExactly("ib0", "ib9", "ib1");
     }
 
@@ -38,7 +47,8 @@ class RailTableTest {
     void railsKeepTheirPositionsWhileOthersFailAndReturn() {
         RailTable table = new RailTable(List.of("ib0", "10.8.1.0/24", "10.8.2.1"), _ -> true);
 
-        assertThat(update(table, rail(2), adapter("ib1", "10.8.1.1", false))).containsExactly("missing", "ib1 down", "ib2");
+        assertThat(update(table, rail(2), adapter("ib1", "10.8.1.1", false)))
+                .containsExactly("missing", "ib1 down", "ib2");
         assertThat(update(table, rail(1), rail(0))).containsExactly("ib0", "ib1", "ib2 down");
         assertThat(update(table, rail(2), rail(1), rail(0))).containsExactly("ib0", "ib1", "ib2");
     }
@@ -47,6 +57,8 @@ class RailTableTest {
     void usesNoMoreRailsThanASessionCanList() {
         RailTable table = new RailTable(List.of("10.8.0.0/16"), _ -> true);
 
-        assertThat(table.update(IntStream.range(0, 16).mapToObj(RailTableTest::rail).toList())).hasSize(Session.RDMA_MAX);
+        assertThat(table.update(
+                        IntStream.range(0, 16).mapToObj(RailTableTest::rail).toList()))
+                .hasSize(Session.RDMA_MAX);
     }
 }

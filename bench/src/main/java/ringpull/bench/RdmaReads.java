@@ -79,13 +79,7 @@ final class RdmaReads {
         Sessions sessions = new Sessions(System::nanoTime);
         InetAddress device = InetAddress.ofLiteral(address);
         Turns turns = new Turns(bytes, digest, directory.resolve("copy"));
-        try (RdmaServer server = new RdmaServer(
-                        source,
-                        sessions,
-                        2,
-                        MAX_WAIT,
-                        Duration.ZERO,
-                        (rail, served) -> {});
+        try (RdmaServer server = new RdmaServer(source, sessions, 2, MAX_WAIT, Duration.ZERO, (rail, served) -> {});
                 RdmaTransport transport = new RdmaTransport(
                         16,
                         new HolderSessions(new LocalAdmission(sessions, server), System::nanoTime),

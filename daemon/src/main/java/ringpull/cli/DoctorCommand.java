@@ -124,7 +124,7 @@ final class DoctorCommand implements Callable<Integer> {
         out.println();
         out.println(
                 report.rdmaUsable()
-                        ? "RDMA is used with members that have it too"
+                        ? "RDMA can be used with members that have it too; ringpull status shows whether it works"
                         : report.rdmaWanted()
                                 ? "RDMA is NOT used: blobs go over TCP"
                                 : "RDMA is not used: [peer] rdma names no address");

@@ -5,6 +5,7 @@ import java.io.PrintWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Callable;
@@ -100,6 +101,15 @@ final class JoinCommand implements Callable<Integer> {
     private Optional<String> address = Optional.empty();
 
     @Option(
+            names = "--rdma",
+            paramLabel = "NETWORK",
+            split = ",",
+            description = "Transfer blobs over the RDMA adapters in this network, such as 10.8.0.0/16, or with this"
+                + " interface name. Blobs are then NOT encrypted, also over TCP. Sets [peer] rdma and data, and lets"
+                + " the systemd unit use the adapters. Exits with code 3 if this host cannot use RDMA.")
+    private List<String> rdma = new ArrayList<>();
+
+    @Option(
             names = "--no-containerd",
             description = "Do not configure containerd. For nodes without containerd, or where another tool"
                     + " configures it.")
@@ -138,7 +148,7 @@ final class JoinCommand implements Callable<Integer> {
         LocalDaemon daemon = new LocalDaemon(files.config().node().controlSocket(), out);
         NodeFiles.Plan plan;
         try {
-            plan = files.joining(seeds(), address, secrets);
+            plan = files.joining(seeds(), address, rdma, secrets);
         } catch (ManualEditRequired e) {
             daemon.report(e);
             return ExitCode.ACTION_NEEDED;
@@ -152,6 +162,10 @@ final class JoinCommand implements Callable<Integer> {
             out.println("nothing to change: this node has these seeds and this secret");
         }
         files.write(plan).forEach(out::println);
+        if (!rdma.isEmpty()) {
+            out.println("with RDMA, blobs are not encrypted, also when this node sends them over TCP");
+            daemon.allowRdma();
+        }
 
         if (!daemon.follow(files.file(), plan.toml().isEmpty())) {
             return ExitCode.ACTION_NEEDED;
@@ -165,9 +179,10 @@ final class JoinCommand implements Callable<Integer> {
         if (!withoutContainerd) {
             SharingAdvice.of(plan.config()).ifPresent(out::println);
         }
+        boolean rdmaWorks = rdma.isEmpty() || daemon.canUseRdma(plan.config());
         out.println();
         daemon.printMembers();
-        return met && done ? ExitCode.DONE : ExitCode.ACTION_NEEDED;
+        return met && done && rdmaWorks ? ExitCode.DONE : ExitCode.ACTION_NEEDED;
     }
 
     /** Expands host lists. An IPv6 address has brackets too, and a path or a DNS name after a scheme may have commas. */

@@ -69,6 +69,7 @@ final class Json {
             case String text -> NODES.textNode(text);
             case Boolean flag -> NODES.booleanNode(flag);
             case Integer number -> NODES.numberNode(number.intValue());
+            case Double number -> NODES.numberNode(number.doubleValue());
             case Long millis when name.endsWith(AGE) -> NODES.numberNode(millis / 1000.0);
             case Long millis
             when name.endsWith(INSTANT) ->

@@ -11,8 +11,12 @@ import java.util.Optional;
 import ringpull.api.client.CommandFailed;
 import ringpull.api.client.ControlClient;
 import ringpull.api.client.ExitCode;
+import ringpull.cli.doctor.Diagnosis;
+import ringpull.cli.doctor.Doctor;
 import ringpull.cli.join.ManualEditRequired;
+import ringpull.cli.join.RdmaDropIn;
 import ringpull.cli.join.Service;
+import ringpull.core.config.Config;
 import ringpull.host.setup.SetupFinding;
 import ringpull.v1.ReloadReply;
 import ringpull.v1.StatusReply;
@@ -49,6 +53,29 @@ record LocalDaemon(Path socket, PrintWriter out) {
         out.println("restarted: ringpull"
                 + (status.isPresent() ? ", because " + config + " has changed since its start" : ""));
         return true;
+    }
+
+    /** Lets the daemon's unit use RDMA, and restarts it if that is new. Without systemd, nothing restricts the daemon. */
+    void allowRdma() throws IOException, InterruptedException {
+        if (!Service.RINGPULL.isKnown()) {
+            return;
+        }
+        boolean isNew = RdmaDropIn.install(RdmaDropIn.STANDARD);
+        Service.reloadUnits(); // also completes an interrupted run
+        if (isNew) {
+            out.println("written: " + RdmaDropIn.STANDARD);
+            Service.RINGPULL.restart();
+            out.println("restarted: ringpull");
+        }
+    }
+
+    /** Prints what prevents RDMA, if anything. The unit loads the kernel's modules, so it must have started. */
+    boolean canUseRdma(Config config) throws IOException {
+        Doctor.Report host = new Doctor(config).examine();
+        host.rdmaDiagnoses().stream()
+                .filter(each -> each.level() == Diagnosis.Level.BAD)
+                .forEach(each -> report("RDMA is not used (" + each.subject() + "): " + each.text(), each.advice()));
+        return host.rdmaUsable();
     }
 
     /** Returns whether a reload gives the daemon all settings of this file. With new seeds, it would keep the members of its previous ring. */

@@ -48,7 +48,8 @@ import ringpull.v1.StatusReply;
                 + " failed], problems, hasher, saved {nodes, nodes_counted, node {day {served_bytes, origin_bytes,"
                 + " share}, week}, ring} (week is like day, and ring like node), unpacker {unpacked, declined} (null:"
                 + " off), labels, last_containerd_request_age_seconds, last_verifier_request_age_seconds, downloads"
-                + " [name, received_bytes, size_bytes, bytes_per_second] (empty for ordinary users)",
+                + " [name, received_bytes, size_bytes, bytes_per_second] (empty for ordinary users), transports [name,"
+                + " received_bytes, share] (from other nodes, in the last hour)",
             "",
             "Keys with --everywhere: nodes, nodes_answered, nodes_with_problems, problems and notes [id, summary,"
                     + " nodes, details [text, nodes], details_omitted], missed [node, reason, detail]"
@@ -172,6 +173,13 @@ final class StatusCommand extends ControlCommand {
         out.println("members              " + status.getMembersAlive() + " alive, " + status.getMembersSuspect()
                 + " suspect, " + status.getMembersDead() + " dead or left"
                 + (others > 0 ? "" : "; " + (pod ? ALONE_IN_POD : ALONE)));
+        if (status.getTransportsCount() > 0) {
+            out.println("transports           last hour: "
+                    + status.getTransportsList().stream()
+                            .map(each -> each.getName() + " " + Math.round(100 * each.getShare()) + " % ("
+                                    + Text.bytes(each.getReceivedBytes()) + ")")
+                            .collect(Collectors.joining(", ")));
+        }
         savings.ifPresent(figures -> SavingsReport.print(figures, out));
         if (status.hasUnpacker()) {
             StatusReply.Unpacker layers = status.getUnpacker();

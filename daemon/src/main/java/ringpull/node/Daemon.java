@@ -452,6 +452,7 @@ final class Daemon implements AutoCloseable {
                 containerd().lastMirrorRequest().map(at -> Duration.between(at, now)),
                 containerd().lastVerifierRequest().map(at -> Duration.between(at, now)),
                 Sha256.fastest().name(),
+                metrics.meters().recentlyCarried(),
                 problems().all(),
                 jobs.prefetched(),
                 DownloadList.of(fetching.fetcher.downloads()),

@@ -153,9 +153,7 @@ final class MemberSide implements Place {
         control.add(new BatchService(served, limiters.upload(), bytes -> meters.served("inline", bytes), timeouts));
         control.add(new DiskLeaseService(nvmeof.exports(), Pressure.ofCpu()));
 
-        ring = parts.add(
-                "ring",
-                RingNode.start(control, self(identity), seeded, new StoredBlobs(store), timeouts));
+        ring = parts.add("ring", RingNode.start(control, self(identity), seeded, new StoredBlobs(store), timeouts));
         roster = rememberMembers(node);
         LadderSignatures signatures = new LadderSignatures(
                 config.ring().cluster(), identity.id(), () -> ring.self().epoch(), tls.map(PeerTls::keys));
@@ -199,7 +197,9 @@ final class MemberSide implements Place {
                 config.node().rack(),
                 config.node().zone(),
                 MemberVersion.add(
-                        PeerTransports.announced(config, rdma.isOffered(), nvmeof.exports().isPresent()), CommandLineApp.version()),
+                        PeerTransports.announced(
+                                config, rdma.isOffered(), nvmeof.exports().isPresent()),
+                        CommandLineApp.version()),
                 config.ring().weight());
     }
 
@@ -279,7 +279,9 @@ final class MemberSide implements Place {
 
     private Transport transport(HolderSessions holders) {
         return new FallbackTransport(
-                nvmeof.preferred(new DiskLeases(ring, peers), rdma.start(holders), timeouts).stream().map(preferred -> preferred.except(peers::isLimited)).toList(),
+                nvmeof.preferred(new DiskLeases(ring, peers), rdma.start(holders), timeouts).stream()
+                        .map(preferred -> preferred.except(peers::isLimited))
+                        .toList(),
                 paths,
                 (name, bytes) -> {
                     if (!name.equals(RdmaTransport.NAME)) { // RDMA counts its own bytes, per rail
@@ -410,8 +412,11 @@ final class MemberSide implements Place {
 
     /** The configured features that are not working, one sentence each. */
     List<Problem> problems() {
-        List<Problem> failing = transport.parts().stream().flatMap(part -> peers.problem(part).stream()).toList();
-        return Stream.of(rdma.problems(), nvmeof.problems(), failing, paths.problems()).flatMap(List::stream)
+        List<Problem> failing = transport.parts().stream()
+                .flatMap(part -> peers.problem(part).stream())
+                .toList();
+        return Stream.of(rdma.problems(), nvmeof.problems(), failing, paths.problems())
+                .flatMap(List::stream)
                 .toList();
     }
 

@@ -31,14 +31,23 @@ final class RailTable {
 
     /** Returns the rails by position, given the host's current addresses. */
     List<Slot> update(List<NetworkAdapter> host) {
-        slots.replaceAll(slot -> new Slot(slot.entry, slot.adapter.map(old -> NetworkAdapter.select(slot.entry, host).stream()
-                .filter(now -> now.name().equals(old.name()) || now.address().equals(old.address()))
-                .findFirst()
-                .orElse(new NetworkAdapter(old.name(), old.subnet(), false)))));
+        slots.replaceAll(slot -> new Slot(
+                slot.entry,
+                slot.adapter.map(old -> NetworkAdapter.select(slot.entry, host).stream()
+                        .filter(now ->
+                                now.name().equals(old.name()) || now.address().equals(old.address()))
+                        .findFirst()
+                        .orElse(new NetworkAdapter(old.name(), old.subnet(), false)))));
         for (int position = 0; position < entries.size(); position++) {
             if (slots.get(position).adapter.isEmpty()) {
                 String entry = entries.get(position);
-                slots.set(position, new Slot(entry, NetworkAdapter.select(entry, host).stream().filter(this::mayBeRail).findFirst()));
+                slots.set(
+                        position,
+                        new Slot(
+                                entry,
+                                NetworkAdapter.select(entry, host).stream()
+                                        .filter(this::mayBeRail)
+                                        .findFirst()));
             }
         }
         for (String entry : entries) {

@@ -131,12 +131,14 @@ final class RdmaSide implements AutoCloseable {
         for (int position = 0; position < slots.size(); position++) {
             RailTable.Slot slot = slots.get(position);
             try {
-                NetworkAdapter adapter = slot.adapter().orElseThrow(() -> new IOException("no RDMA adapter with an address matches it"));
+                NetworkAdapter adapter =
+                        slot.adapter().orElseThrow(() -> new IOException("no RDMA adapter with an address matches it"));
                 if (!adapter.up()) {
                     throw new IOException("its link is down, or its address is gone");
                 }
                 InetAddress address = adapter.address();
-                bound.put(address, serving.listen(new InetSocketAddress(address, config.port()), config.trafficClass()));
+                bound.put(
+                        address, serving.listen(new InetSocketAddress(address, config.port()), config.trafficClass()));
                 reading.addRail(adapter.subnet(), position, config.trafficClass());
                 working.add(address);
                 reading.fault(address).ifPresent(cause -> found.add(problem(slot, cause)));
@@ -154,7 +156,8 @@ final class RdmaSide implements AutoCloseable {
         return new Problem(
                 "rdma-rail",
                 slot.adapter().map(NetworkAdapter::name).orElse(slot.entry()),
-                "RDMA does not work at " + slot.adapter().map(NetworkAdapter::toString).orElse(slot.entry()) + " (" + cause
+                "RDMA does not work at "
+                        + slot.adapter().map(NetworkAdapter::toString).orElse(slot.entry()) + " (" + cause
                         + "): run ringpull doctor, and check the cable and the switch");
     }
 
@@ -165,8 +168,10 @@ final class RdmaSide implements AutoCloseable {
                         .map(NetworkAdapter::address)
                         .map(address -> bound.getOrDefault(address, new InetSocketAddress(address, config.port()))))
                 .toList();
-        Optional<InetSocketAddress> any = known.stream().flatMap(Optional::stream).findFirst();
-        List<InetSocketAddress> now = known.stream().flatMap(place -> place.or(() -> any).stream()).toList();
+        Optional<InetSocketAddress> any =
+                known.stream().flatMap(Optional::stream).findFirst();
+        List<InetSocketAddress> now =
+                known.stream().flatMap(place -> place.or(() -> any).stream()).toList();
         if (!now.equals(places)) {
             places = now;
             sessions.clear(); // readers learn the addresses only with a new session

@@ -39,7 +39,9 @@ public final class FallbackTransport implements Transport {
         /** Returns a copy that is not used for these holders. */
         public Preferred except(Predicate<InetSocketAddress> holders) {
             return new Preferred(
-                    transport, (holder, blob, range) -> !holders.test(holder) && fit.fits(holder, blob, range), refusalIsFinal);
+                    transport,
+                    (holder, blob, range) -> !holders.test(holder) && fit.fits(holder, blob, range),
+                    refusalIsFinal);
         }
     }
 

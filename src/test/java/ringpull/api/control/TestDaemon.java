@@ -11,6 +11,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -77,6 +78,7 @@ public final class TestDaemon implements AutoCloseable {
             Optional.empty(),
             Optional.empty(),
             "java",
+            Map.of(),
             List.of(),
             List.of(),
             List.of(),

@@ -62,7 +62,7 @@ class DoctorTest {
                 "rdma = " + TestConfig.list(addresses));
         NvmeofHost unwanted = new NvmeofHost(config.nvmeof(), sys, sys, sys, NvmeofHost::askHelper);
         MirrorPort mirror = new MirrorPort(config.mirror(), new PrivilegedPorts(1024, false), _ -> Optional.empty());
-        return new Doctor(mirror, List.of(), config.peer(), sys, limits, libraryProblem, unwanted).examine();
+        return new Doctor(mirror, List.of(), config, sys, limits, libraryProblem, unwanted).examine();
     }
 
     private static Diagnosis about(Doctor.Report report, String subject) {
@@ -85,6 +85,31 @@ class DoctorTest {
         port("4: ACTIVE", "RoCE v2");
 
         assertThat(about(examine(Optional.empty()), "[peer] rdma").level()).isEqualTo(Diagnosis.Level.NOTE);
+        assertThat(about(examine(Optional.empty()), "[peer] rdma").advice()).contains("IP addresses");
+        write("class/infiniband/mlx5_0/ports/1/gid_attrs/ndevs/3", "lo\n");
+        assertThat(about(examine(Optional.empty()), "[peer] rdma").advice()).endsWith("ringpull join SEED --rdma lo");
+    }
+
+    @Test
+    void efaIsNeitherAdvisedNorUsable() throws IOException {
+        port("4: ACTIVE", "RoCE v2");
+        write("class/infiniband/mlx5_0/device/vendor", "0x1d0f\n");
+
+        Doctor.Report report = examine(Optional.empty());
+
+        assertThat(about(report, "[peer] rdma").level()).isEqualTo(Diagnosis.Level.OK);
+        assertThat(about(report, "mlx5_0 port 1").text()).contains("EFA");
+        assertThat(examine(Optional.empty(), "127.0.0.1").rdmaUsable()).isFalse();
+    }
+
+    @Test
+    void missingRailDoesNotPreventRdma() throws IOException {
+        port("4: ACTIVE", "RoCE v2");
+
+        Doctor.Report report = examine(Optional.empty(), "nothing0", "127.0.0.0/8");
+
+        assertThat(report.rdmaUsable()).isTrue();
+        assertThat(about(report, "address nothing0").level()).isEqualTo(Diagnosis.Level.NOTE);
     }
 
     @Test

@@ -12,6 +12,7 @@ import java.util.Optional;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import ringpull.core.config.Config;
 import ringpull.core.config.ConfigException;
 import ringpull.core.pki.RingSecret;
 
@@ -57,8 +58,8 @@ class NodeFilesTest {
     void anErrorNamesAPathWithRegexCharactersUnchanged() throws IOException {
         Path file = Files.createDirectory(directory.resolve("a$9\\b")).resolve("ringpull.toml");
 
-        assertThatThrownBy(
-                        () -> NodeFiles.read(file).joining(List.of("node-1:99999"), Optional.empty(), List.of(secret)))
+        assertThatThrownBy(() -> NodeFiles.read(file)
+                        .joining(List.of("node-1:99999"), Optional.empty(), List.of(), List.of(secret)))
                 .isInstanceOf(IOException.class)
                 .hasMessageContaining(file + ":");
     }
@@ -68,7 +69,7 @@ class NodeFilesTest {
         join(secret);
 
         assertThat(NodeFiles.read(toml)
-                        .joining(SEEDS, Optional.empty(), List.of(secret))
+                        .joining(SEEDS, Optional.empty(), List.of(), List.of(secret))
                         .changesNothing())
                 .isTrue();
     }
@@ -78,7 +79,7 @@ class NodeFilesTest {
         join(secret);
         Files.delete(toml);
 
-        NodeFiles.Plan plan = NodeFiles.read(toml).joining(SEEDS, Optional.empty(), List.of(secret));
+        NodeFiles.Plan plan = NodeFiles.read(toml).joining(SEEDS, Optional.empty(), List.of(), List.of(secret));
 
         assertThat(plan.secret()).isEmpty();
         assertThat(plan.toml()).isPresent();
@@ -101,7 +102,7 @@ class NodeFilesTest {
         Files.copy(STANDARD, toml);
         for (String address : List.of("lo", "127.0.0.5")) {
             NodeFiles files = NodeFiles.read(toml);
-            files.write(files.joining(SEEDS, Optional.of(address), List.of(secret)));
+            files.write(files.joining(SEEDS, Optional.of(address), List.of(), List.of(secret)));
             assertThat(NodeFiles.read(toml).config().peer().address()).contains(address);
         }
         assertThat(join(secret).changesNothing()).isTrue();
@@ -110,14 +111,48 @@ class NodeFilesTest {
 
         Files.writeString(toml, "[peer]\naddress = 'lo'\n");
         NodeFiles files = NodeFiles.read(toml);
-        files.write(files.joining(SEEDS, Optional.of("127.0.0.5"), List.of(secret)));
+        files.write(files.joining(SEEDS, Optional.of("127.0.0.5"), List.of(), List.of(secret)));
         leave();
         assertThat(NodeFiles.read(toml).config().peer().address()).contains("127.0.0.5");
     }
 
     @Test
+    void rdmaTurnsEncryptionOffUntilTheNodeLeaves() throws IOException, ManualEditRequired {
+        Files.writeString(toml, "[peer]\naddress = 'lo'\ndata = 'tls'\n");
+        NodeFiles files = NodeFiles.read(toml);
+        assertThatThrownBy(() -> files.joining(SEEDS, Optional.empty(), List.of("nothing0"), List.of(secret)))
+                .hasMessageContaining("--rdma nothing0");
+        List<String> rdma = List.of("nothing0", "127.0.0.0/8");
+
+        files.write(files.joining(SEEDS, Optional.empty(), rdma, List.of(secret)));
+
+        NodeFiles joined = NodeFiles.read(toml);
+        assertThat(joined.config().peer().rdma().addresses()).isEqualTo(rdma);
+        assertThat(joined.config().peer().data()).isEqualTo(Config.Data.PLAIN);
+        assertThat(joined.joining(SEEDS, Optional.empty(), rdma, List.of(secret))
+                        .changesNothing())
+                .isTrue();
+        assertThat(join(secret).changesNothing()).isTrue();
+        leave();
+        assertThat(toml).content().contains("address").doesNotContain("rdma", "plain");
+    }
+
+    @Test
+    void rdmaDropInIsInstalledOnceAndAnEditedOneIsKept() throws IOException {
+        Path file = toml.resolveSibling("ringpull.service.d/rdma.conf");
+
+        assertThat(RdmaDropIn.install(file)).isTrue();
+        assertThat(file).hasSameTextualContentAs(STANDARD.resolveSibling("ringpull-rdma.conf"));
+
+        Files.writeString(file, "edited");
+        assertThat(RdmaDropIn.install(file)).isFalse();
+        assertThat(file).hasContent("edited");
+    }
+
+    @Test
     void anAddressThatThisHostLacksIsRefused() {
-        assertThatThrownBy(() -> NodeFiles.read(toml).joining(SEEDS, Optional.of("nothing0"), List.of(secret)))
+        assertThatThrownBy(
+                        () -> NodeFiles.read(toml).joining(SEEDS, Optional.of("nothing0"), List.of(), List.of(secret)))
                 .hasMessageContaining("nothing was changed")
                 .hasMessageContaining("nothing0");
     }
@@ -196,7 +231,7 @@ class NodeFilesTest {
 
     private NodeFiles.Plan join(RingSecret given) throws IOException, ManualEditRequired {
         NodeFiles files = NodeFiles.read(toml);
-        NodeFiles.Plan plan = files.joining(SEEDS, Optional.empty(), List.of(given));
+        NodeFiles.Plan plan = files.joining(SEEDS, Optional.empty(), List.of(), List.of(given));
         files.write(plan);
         return plan;
     }

@@ -35,7 +35,8 @@ class ConfigFileTest {
         assertThat(config.peer())
                 .hasToString("Peer[address=Optional.empty, hostAddress=Optional.empty, controlPort=7746, dataPort=7747,"
                         + " tls=Optional.empty, secret=Optional.empty, insecure=false, data=TLS, io=AUTO, dscp=0,"
-                        + " rdma=Rdma[addresses=[], port=7749, memoryBytes=268435456, maxWait=PT1S, spin=PT0S, trafficClass=0]]");
+                        + " rdma=Rdma[addresses=[], port=7749, memoryBytes=268435456, maxWait=PT1S, spin=PT0S,"
+                        + " trafficClass=0]]");
         assertThat(config.ring().seeds()).isEmpty();
         assertThat(config.ring().remoteCommands()).isTrue();
         assertThat(config.store())

@@ -155,7 +155,8 @@ class NvmeofTransportTest extends TransportContract {
             for (int failures = 0; failures < 2; failures++) {
                 assertThat(failing.faults()).isEmpty();
                 now.addAndGet(times.avoid().plusSeconds(1).toNanos());
-                assertThatThrownBy(() -> failing.read(holder, digest, new ByteRange(0, 10), new TestBlobs.MemorySink(0, 10)))
+                assertThatThrownBy(() ->
+                                failing.read(holder, digest, new ByteRange(0, 10), new TestBlobs.MemorySink(0, 10)))
                         .isInstanceOf(TransferException.Unreachable.class);
             }
 

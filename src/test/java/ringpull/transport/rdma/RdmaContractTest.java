@@ -39,11 +39,7 @@ class RdmaContractTest extends TransportContract {
     protected InetSocketAddress serve(ChunkSource source) throws IOException {
         faulty = new FaultySource(source);
         server = new RdmaServer(
-                faulty,
-                sessions,
-                WINDOWS,
-                (rail, bytes) -> served.addAndGet(bytes),
-                RdmaFixture.LONG_TIMEOUTS);
+                faulty, sessions, WINDOWS, (rail, bytes) -> served.addAndGet(bytes), RdmaFixture.LONG_TIMEOUTS);
         return server.listen(new InetSocketAddress(Fabric.host(1), 0), 0);
     }
 
@@ -56,8 +52,8 @@ class RdmaContractTest extends TransportContract {
                         new TestAdmission(holder -> sessions.make("reader").at(List.of(holder))), System::nanoTime),
                 (rail, bytes) -> fetched.addAndGet(bytes),
                 RdmaFixture.LONG_TIMEOUTS);
- reader.addRail(new AddressRange(Fabric.host(2), 24), 0, 0);
- return reader;
+        reader.addRail(new AddressRange(Fabric.host(2), 24), 0, 0);
+        return reader;
     }
 
     @Override

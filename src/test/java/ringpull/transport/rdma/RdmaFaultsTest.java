@@ -55,7 +55,8 @@ class RdmaFaultsTest {
             Duration.ofSeconds(60),
             Duration.ZERO);
 
-    private static final RdmaTimes SHORT_STALL = RdmaFixture.times(RdmaFixture.LONG_TIMEOUTS.connect(), Duration.ofSeconds(4), Duration.ZERO);
+    private static final RdmaTimes SHORT_STALL =
+            RdmaFixture.times(RdmaFixture.LONG_TIMEOUTS.connect(), Duration.ofSeconds(4), Duration.ZERO);
 
     @TempDir
     Path folder;

@@ -51,13 +51,8 @@ final class RdmaFixture {
         source = new FaultySource(blobs);
         blob = blobs.add(SIZE, 1);
         digest = Digest.of(blob);
-        server = new RdmaServer(
-                source,
-                sessions,
-                windows,
-                (rail, bytes) -> {},
-                times);
- server.listen(new InetSocketAddress(Fabric.host(1), 0), 0);
+        server = new RdmaServer(source, sessions, windows, (rail, bytes) -> {}, times);
+        server.listen(new InetSocketAddress(Fabric.host(1), 0), 0);
     }
 
     InetSocketAddress holder() {
@@ -70,12 +65,9 @@ final class RdmaFixture {
 
     RdmaTransport reader(RdmaTimes times, TestAdmission admission) throws IOException {
         RdmaTransport reader = new RdmaTransport(
-                8,
-                new HolderSessions(admission, System::nanoTime),
-                (rail, bytes) -> fetched.addAndGet(bytes),
-                times);
+                8, new HolderSessions(admission, System::nanoTime), (rail, bytes) -> fetched.addAndGet(bytes), times);
         readers.add(reader);
- reader.addRail(new AddressRange(Fabric.host(2), 24), 0, 0);
+        reader.addRail(new AddressRange(Fabric.host(2), 24), 0, 0);
         return reader;
     }
 

@@ -28,7 +28,9 @@ class RdmaPathTest {
     private final RdmaPath<Connection> path = path(Duration.ZERO, Runnable::run);
 
     private static Route route(int rail) {
-        return new Route(InetAddress.ofLiteral("10.8." + rail + ".1"), new InetSocketAddress(InetAddress.ofLiteral("10.8." + rail + ".2"), 7));
+        return new Route(
+                InetAddress.ofLiteral("10.8." + rail + ".1"),
+                new InetSocketAddress(InetAddress.ofLiteral("10.8." + rail + ".2"), 7));
     }
 
     private static final class Connection implements RdmaPath.Connection {
@@ -98,7 +100,8 @@ class RdmaPathTest {
         RdmaPath<Connection> slow = path(Duration.ofMillis(1), searches::add);
 
         assertThat(slow.isReady()).isFalse();
-        assertThatThrownBy(() -> slow.connection(Duration.ofMillis(1))).isInstanceOf(TransferException.Unreachable.class);
+        assertThatThrownBy(() -> slow.connection(Duration.ofMillis(1)))
+                .isInstanceOf(TransferException.Unreachable.class);
 
         assertThat(searches).hasSize(1);
         searches.getFirst().run();
@@ -107,7 +110,8 @@ class RdmaPathTest {
 
     @Test
     void firstReadUsesConnectionThatIsMadeWithinTheGrace() throws Exception {
-        assertThat(path(Duration.ofHours(1), Thread::startVirtualThread).isReady()).isTrue();
+        assertThat(path(Duration.ofHours(1), Thread::startVirtualThread).isReady())
+                .isTrue();
     }
 
     @Test

@@ -39,7 +39,8 @@ class RdmaRailsTest {
     /** The reader also polls for completions before it sleeps. */
     @Test
     void oneRailIsUsedAndAnotherWhileItIsDown() throws Exception {
-        RdmaTimes times = RdmaFixture.times(RdmaFixture.LONG_TIMEOUTS.connect(), RdmaFixture.LONG_TIMEOUTS.stall(), Duration.ofNanos(50_000));
+        RdmaTimes times = RdmaFixture.times(
+                RdmaFixture.LONG_TIMEOUTS.connect(), RdmaFixture.LONG_TIMEOUTS.stall(), Duration.ofNanos(50_000));
         TestBlobs blobs = new TestBlobs(folder);
         byte[] blob = blobs.add(SIZE, 1);
         List<InetAddress> rails = List.of(Fabric.host(2), Fabric.host6(2));
@@ -47,7 +48,9 @@ class RdmaRailsTest {
         try (RdmaServer server = new RdmaServer(blobs, sessions, 3, (_, _) -> {}, times);
                 RdmaTransport reader = new RdmaTransport(
                         4,
-                        new HolderSessions(new TestAdmission(_ -> sessions.make("reader").at(server.addresses())), System::nanoTime),
+                        new HolderSessions(
+                                new TestAdmission(_ -> sessions.make("reader").at(server.addresses())),
+                                System::nanoTime),
                         (rail, _) -> used.add(rail),
                         times)) {
             InetSocketAddress holder = server.listen(new InetSocketAddress(Fabric.host(1), 0), TRAFFIC_CLASS);
@@ -64,7 +67,10 @@ class RdmaRailsTest {
             assertThat(railOfRead(reader, holder, blob)).isEqualTo(other);
 
             reader.addRail(new AddressRange(best, 24), rails.indexOf(best), TRAFFIC_CLASS);
-            Await.until("the rail is used again", () -> reader.isReady(holder) && railOfRead(reader, holder, blob).equals(best));
+            Await.until(
+                    "the rail is used again",
+                    () -> reader.isReady(holder)
+                            && railOfRead(reader, holder, blob).equals(best));
             Await.until("one connection is left", () -> server.connections() == 1);
         }
         Await.until("no native object is left", () -> Native.handles() <= handles);

@@ -19,8 +19,12 @@ class RouteTest {
 
     private static List<Route> routes(int prefix, List<Integer> ours, int holder, List<Integer> theirs) {
         return Route.all(
-                ours.stream().map(rail -> new Route.Start(new AddressRange(address(rail, 1), prefix), rail)).toList(),
-                theirs.stream().map(rail -> new InetSocketAddress(address(rail, holder), 7749)).toList());
+                ours.stream()
+                        .map(rail -> new Route.Start(new AddressRange(address(rail, 1), prefix), rail))
+                        .toList(),
+                theirs.stream()
+                        .map(rail -> new InetSocketAddress(address(rail, holder), 7749))
+                        .toList());
     }
 
     private static InetAddress address(int rail, int host) {
@@ -57,6 +61,8 @@ class RouteTest {
 
     @Test
     void shiftedPositionsInOneSubnetStillLeaveEveryRail() {
-        assertThat(routes(16, ALL, 2, ALL.subList(1, 8))).filteredOn(RouteTest::staysOnItsRail).hasSize(7);
+        assertThat(routes(16, ALL, 2, ALL.subList(1, 8)))
+                .filteredOn(RouteTest::staysOnItsRail)
+                .hasSize(7);
     }
 }

@@ -3,6 +3,7 @@ package ringpull.api.control;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import ringpull.jobs.prefetch.Prefetched;
 import ringpull.v1.StatusReply;
@@ -17,6 +18,7 @@ import ringpull.v1.StatusReply;
  * @param sinceLastContainerdRequest the same for containerd's requests for images
  * @param sinceLastVerifierRequest the same for containerd's image verifier
  * @param hasher the SHA-256 implementation
+ * @param transports the bytes received from members in the last hour, by transport
  * @param problems descriptions of the current problems and their remedies; empty if there are none
  * @param prefetched the state of each {@code [prefetch]} entry
  * @param downloads those that are running
@@ -30,6 +32,7 @@ public record DaemonStatus(
         Optional<Duration> sinceLastContainerdRequest,
         Optional<Duration> sinceLastVerifierRequest,
         String hasher,
+        Map<String, Long> transports,
         List<String> problems,
         List<Prefetched> prefetched,
         List<StatusReply.Download> downloads,

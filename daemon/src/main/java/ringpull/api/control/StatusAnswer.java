@@ -2,6 +2,7 @@ package ringpull.api.control;
 
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import ringpull.catalog.signature.Signatures;
 import ringpull.cluster.ring.Membership.MemberState;
 import ringpull.cluster.ring.Membership.Status;
@@ -37,6 +38,7 @@ final class StatusAnswer {
         StatusReply.Builder reply = StatusReply.newBuilder()
                 .setVersion(daemon.version())
                 .setHasher(daemon.hasher())
+                .addAllTransports(transports(daemon.transports()))
                 .addAllDownloads(daemon.downloads())
                 .setReadySinceMs(daemon.readySince().toEpochMilli())
                 .setStoreUsedBytes(usage.usedBytes())
@@ -79,5 +81,18 @@ final class StatusAnswer {
 
     private static int count(List<MemberState> members, Status status) {
         return (int) members.stream().filter(m -> m.status() == status).count();
+    }
+
+    private static List<StatusReply.Transport> transports(Map<String, Long> bytes) {
+        double total =
+                (double) bytes.values().stream().mapToLong(Long::longValue).sum();
+        return bytes.entrySet().stream()
+                .sorted(Map.Entry.<String, Long>comparingByValue().reversed())
+                .map(each -> StatusReply.Transport.newBuilder()
+                        .setName(each.getKey())
+                        .setReceivedBytes(each.getValue())
+                        .setShare(each.getValue() / total)
+                        .build())
+                .toList();
     }
 }

@@ -1,9 +1,6 @@
 package ringpull.cli.doctor;
 
 import java.io.IOException;
-import java.net.InetAddress;
-import java.net.NetworkInterface;
-import java.net.SocketException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -11,23 +8,27 @@ import java.util.List;
 import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import ringpull.core.config.Config;
-import ringpull.host.os.HostAddress;
+import ringpull.host.os.NetworkAdapter;
 import ringpull.host.os.PortOwner;
 import ringpull.host.os.PrivilegedPorts;
 import ringpull.host.setup.Setup;
 import ringpull.host.setup.SetupFinding;
 import ringpull.transport.rdma.RdmaSupport;
+import ringpull.transport.session.Session;
 
 /** Checks whether this host meets the requirements of the daemon's configuration. Makes no changes. */
 public final class Doctor {
     private static final Pattern LOCKED = Pattern.compile("Max locked memory +(\\d+|unlimited) .*");
     private static final int JUMBO_MTU = 4200;
     private static final String ROCE_V2 = "RoCE v2";
+    private static final String AMAZON_PCI_VENDOR = "0x1d0f";
 
     private final MirrorPort mirror;
     private final List<SetupFinding> containerdWarnings;
     private final Config.Peer peer;
+    private final List<String> seeds;
     private final Path sys;
     private final Path limits;
     private final Optional<String> libraryProblem;
@@ -66,7 +67,7 @@ public final class Doctor {
         this(
                 new MirrorPort(config.mirror(), PrivilegedPorts.here(), PortOwner::of),
                 Setup.warnings(),
-                config.peer(),
+                config,
                 Path.of("/sys"),
                 Path.of("/proc/self/limits"),
                 RdmaSupport.problem(),
@@ -81,7 +82,7 @@ public final class Doctor {
     Doctor(
             MirrorPort mirror,
             List<SetupFinding> containerdWarnings,
-            Config.Peer peer,
+            Config config,
             Path sys,
             Path limits,
             Optional<String> libraryProblem,
@@ -89,7 +90,8 @@ public final class Doctor {
         this.mirror = mirror;
         this.containerdWarnings = containerdWarnings;
         this.nvmeof = nvmeof;
-        this.peer = peer;
+        this.peer = config.peer();
+        this.seeds = config.ring().seeds();
         this.sys = sys;
         this.limits = limits;
         this.libraryProblem = libraryProblem;
@@ -99,18 +101,18 @@ public final class Doctor {
     public Report examine() throws IOException {
         List<RdmaPort> ports = RdmaPort.all(sys);
         boolean wanted = peer.rdma().wanted();
-        configuration(wanted, ports);
+        List<RdmaPort> supported = ports.stream().filter(port -> !isEfa(port)).toList();
+        List<NetworkAdapter> adapters = NetworkAdapter.all();
+        configuration(wanted, supported, adapters);
         library(wanted);
         ports.forEach(this::port);
-        if (wanted && ports.isEmpty()) {
+        if (wanted && supported.isEmpty()) {
             diagnoses.add(Diagnosis.bad(
                     "devices",
-                    "the kernel reports no RDMA device",
+                    "the kernel reports no supported RDMA device",
                     "load the network card's driver, or remove the addresses from [peer] rdma"));
         }
-        for (String address : peer.rdma().addresses()) {
-            address(address, ports);
-        }
+        rails(supported, adapters);
         if (wanted) {
             memory();
         }
@@ -121,18 +123,44 @@ public final class Doctor {
         return new Report(ofMirror, diagnoses, ports, wanted, nvmeof.examine(), nvmeof.isWanted());
     }
 
-    private void configuration(boolean wanted, List<RdmaPort> ports) {
+    private void configuration(boolean wanted, List<RdmaPort> ports, List<NetworkAdapter> adapters) {
         if (wanted) {
             diagnoses.add(
                     Diagnosis.ok("[peer] rdma", String.join(", ", peer.rdma().addresses())));
+            int trafficClass = peer.rdma().trafficClass();
+            diagnoses.add(Diagnosis.ok(
+                    "traffic class",
+                    trafficClass == 0
+                            ? "the host's default; [peer] rdma_traffic_class sets another"
+                            : trafficClass + " (DSCP " + trafficClass / 4 + ")"));
         } else if (ports.isEmpty()) {
-            diagnoses.add(Diagnosis.ok("[peer] rdma", "not set, and this host has no RDMA device: blobs go over TCP"));
+            diagnoses.add(Diagnosis.ok(
+                    "[peer] rdma", "not set, and this host has no supported RDMA device: blobs go over TCP"));
         } else {
             diagnoses.add(Diagnosis.note(
                     "[peer] rdma",
                     "not set: blobs go over TCP, although this host has RDMA devices",
-                    "set [peer] rdma to their addresses and data to \"plain\"; members need certificates"));
+                    joinAdvice(ports, adapters)));
         }
+    }
+
+    private String joinAdvice(List<RdmaPort> ports, List<NetworkAdapter> adapters) {
+        String names = ports.stream()
+                .flatMap(port -> port.interfaces().stream()
+                        .filter(name -> !NetworkAdapter.select(name, adapters).isEmpty())
+                        .limit(1))
+                .distinct()
+                .limit(Session.RDMA_MAX)
+                .collect(Collectors.joining(","));
+        return names.isEmpty()
+                ? "to use them, give their interfaces IP addresses (IPoIB on InfiniBand), and run this command again"
+                : "to use them, without encryption: ringpull join "
+                        + (seeds.isEmpty() ? "SEED" : String.join(" ", seeds)) + " --rdma " + names;
+    }
+
+    private boolean isEfa(RdmaPort port) {
+        return RdmaPort.read(sys.resolve("class/infiniband", port.device(), "device/vendor"))
+                .equals(AMAZON_PCI_VENDOR);
     }
 
     private void library(boolean wanted) {
@@ -142,7 +170,8 @@ public final class Doctor {
             diagnoses.add(Diagnosis.bad(
                     "libdisni",
                     libraryProblem.get(),
-                    "see docs/reference/rdma.md for the packages, the kernel modules and what the unit must allow"));
+                    "install rdma-core (apt install rdma-core librdmacm1 ibverbs-providers, or dnf install rdma-core"
+                            + " librdmacm), and restart the daemon; see docs/reference/rdma.md"));
         } else {
             diagnoses.add(Diagnosis.ok("libdisni", "not needed: " + libraryProblem.get()));
         }
@@ -153,7 +182,10 @@ public final class Doctor {
         String text = port.state() + ", " + port.link() + ", " + port.rate() + ", on "
                 + (port.interfaces().isEmpty() ? "no interface" : String.join(", ", port.interfaces()))
                 + (port.mtu() == 0 ? "" : ", MTU " + port.mtu());
-        if (!port.isActive()) {
+        if (isEfa(port)) {
+            diagnoses.add(Diagnosis.note(
+                    subject, "EFA cannot be used, because it has no reliable connections", "use TCP on this host"));
+        } else if (!port.isActive()) {
             diagnoses.add(Diagnosis.note(subject, text, "bring the link up"));
         } else if (port.link().equals("Ethernet") && port.mtu() > 0 && port.mtu() < JUMBO_MTU) {
             diagnoses.add(Diagnosis.note(
@@ -165,66 +197,76 @@ public final class Doctor {
         }
     }
 
-    private void address(String text, List<RdmaPort> ports) {
-        String subject = "address " + text;
-        InetAddress address;
-        try {
-            address = HostAddress.named("[peer] rdma", text);
-        } catch (HostAddress.Unusable e) {
-            diagnoses.add(Diagnosis.bad(subject, String.valueOf(e.getMessage()), "change [peer] rdma"));
-            return;
+    /** A failed rail prevents RDMA only if no other one works. */
+    private void rails(List<RdmaPort> ports, List<NetworkAdapter> adapters) {
+        List<Diagnosis> rails = new ArrayList<>();
+        for (String text : peer.rdma().addresses()) {
+            List<NetworkAdapter> selected = NetworkAdapter.select(text, adapters);
+            if (selected.isEmpty()) {
+                rails.add(Diagnosis.bad("address " + text, "no address of this host matches it", "change [peer] rdma"));
+            }
+            for (NetworkAdapter adapter : selected) {
+                rails.add(rail(
+                        "address "
+                                + (selected.size() == 1
+                                        ? text
+                                        : adapter.address().getHostAddress()),
+                        adapter,
+                        ports));
+            }
+        }
+        boolean anyWorks = rails.stream().anyMatch(rail -> rail.level() != Diagnosis.Level.BAD);
+        for (Diagnosis rail : rails) {
+            diagnoses.add(
+                    anyWorks && rail.level() == Diagnosis.Level.BAD
+                            ? Diagnosis.note(rail.subject(), rail.text(), rail.advice())
+                            : rail);
+        }
+    }
+
+    private static Diagnosis rail(String subject, NetworkAdapter adapter, List<RdmaPort> ports) {
+        if (!adapter.up()) {
+            return Diagnosis.bad(subject, "on " + adapter.name() + ", which is down", "bring the link up");
         }
         for (RdmaPort port : ports) {
             List<RdmaPort.Gid> own = port.gids().stream()
-                    .filter(gid -> gid.address().filter(address::equals).isPresent())
+                    .filter(gid ->
+                            gid.address().filter(adapter.address()::equals).isPresent())
                     .toList();
             if (!own.isEmpty()) {
-                addressOn(subject, port, own);
-                return;
+                return railOn(subject, port, own);
             }
         }
-        Optional<RdmaPort> under = ports.stream()
-                .filter(port -> port.interfaces().stream().anyMatch(name -> hasAddress(name, address)))
-                .findFirst();
-        if (under.isPresent()) {
-            addressOn(subject, under.get(), List.of());
-        } else if (!ports.isEmpty()) {
-            diagnoses.add(Diagnosis.bad(
-                    subject,
-                    "no RDMA device has " + address.getHostAddress(),
-                    "name an address of an interface that belongs to one of the devices above"));
-        }
-    }
-
-    private static boolean hasAddress(String name, InetAddress address) {
-        try {
-            NetworkInterface there = NetworkInterface.getByName(name);
-            return there != null && there.inetAddresses().anyMatch(address::equals);
-        } catch (SocketException e) {
-            return false;
-        }
+        return ports.stream()
+                .filter(port -> port.interfaces().contains(adapter.name()))
+                .findFirst()
+                .map(port -> railOn(subject, port, List.of()))
+                .orElseGet(() -> Diagnosis.bad(
+                        subject,
+                        "no RDMA device has " + adapter.address().getHostAddress(),
+                        "name an address of an interface that belongs to an RDMA device"));
     }
 
     /** @param gids the GIDs that contain the address; empty for InfiniBand and iWARP */
-    private void addressOn(String subject, RdmaPort port, List<RdmaPort.Gid> gids) {
+    private static Diagnosis railOn(String subject, RdmaPort port, List<RdmaPort.Gid> gids) {
         Optional<RdmaPort.Gid> second =
                 gids.stream().filter(gid -> gid.type().equals(ROCE_V2)).findFirst();
         String on = "on " + port.device() + " port " + port.number();
         if (!port.isActive()) {
-            diagnoses.add(Diagnosis.bad(subject, on + ", which is " + port.state(), "bring the link up"));
+            return Diagnosis.bad(subject, on + ", which is " + port.state(), "bring the link up");
         } else if (gids.isEmpty()) {
-            diagnoses.add(Diagnosis.ok(subject, on));
+            return Diagnosis.ok(subject, on);
         } else if (second.isPresent()) {
-            diagnoses.add(Diagnosis.ok(
+            return Diagnosis.ok(
                     subject,
                     on + ", GID " + second.get().index() + " (" + ROCE_V2
-                            + "); enable PFC or ECN on the switches, or packet loss costs speed"));
+                            + "); enable PFC or ECN on the switches, or packet loss costs speed");
         } else {
-            diagnoses.add(Diagnosis.note(
+            return Diagnosis.note(
                     subject,
                     on + ", GID " + gids.getFirst().index() + " ("
                             + gids.getFirst().type() + ")",
-                    "RoCE v1 is not routed: make v2 the kernel's default (default_roce_mode in configfs, rdma_cm)"));
+                    "RoCE v1 is not routed: make v2 the kernel's default (default_roce_mode in configfs, rdma_cm)");
         }
     }
 

@@ -133,7 +133,7 @@ public record RdmaPort(
     }
 
     /** Reads a sysfs attribute. Returns an empty string if the read fails, as it does for an unused table entry. */
-    private static String read(Path file) {
+    static String read(Path file) {
         try {
             return Files.readString(file).strip();
         } catch (IOException e) {

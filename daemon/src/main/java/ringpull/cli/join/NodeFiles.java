@@ -20,6 +20,7 @@ import ringpull.core.files.PrivateFile;
 import ringpull.core.files.WholeFile;
 import ringpull.core.pki.RingSecret;
 import ringpull.host.os.HostAddress;
+import ringpull.host.os.NetworkAdapter;
 
 /**
  * The files that make a node a member: the daemon's configuration with {@code [ring] seeds} and {@code [peer] secret_file},
@@ -36,8 +37,10 @@ public final class NodeFiles {
     private static final String PEER = "peer";
     private static final String SECRET_FILE = "secret_file";
     private static final String ADDRESS = "address";
+    private static final String RDMA = "rdma";
+    private static final String DATA = "data";
 
-    /** Ends the line of an address that {@code join} added, and that {@code leave} may therefore remove. */
+    /** Ends the line of a key that {@code join} added, and that {@code leave} may therefore remove. */
     private static final String ADDED = " # added by ringpull join";
 
     /** The group that the distribution packages create. */
@@ -102,10 +105,11 @@ public final class NodeFiles {
      * Plans the changes that make this node a member.
      *
      * @param address the value for {@code [peer] address}; if empty, that key stays as it is
+     * @param rdma the values for {@code [peer] rdma}; if empty, that key and {@code data} stay as they are
      * @throws ManualEditRequired if the file must be edited by hand
      * @throws IOException if the daemon would not start with the resulting configuration, or on an I/O error
      */
-    public Plan joining(List<String> seeds, Optional<String> address, List<RingSecret> secrets)
+    public Plan joining(List<String> seeds, Optional<String> address, List<String> rdma, List<RingSecret> secrets)
             throws IOException, ManualEditRequired {
         Path secretFile = secretFile();
         Optional<TomlText> changed = set(toml, RING, SEEDS, TomlText.list(seeds))
@@ -115,6 +119,11 @@ public final class NodeFiles {
                     TomlText.quoted(address.get()) + (toml.value(PEER, ADDRESS).isEmpty() ? ADDED : "");
             changed = changed.flatMap(text -> set(text, PEER, ADDRESS, value));
         }
+        if (!rdma.isEmpty()) {
+            requireAdapter(rdma);
+            changed = changed.flatMap(text -> setUntilLeaving(text, DATA, TomlText.quoted("plain")))
+                    .flatMap(text -> setUntilLeaving(text, RDMA, TomlText.list(rdma)));
+        }
         if (changed.isEmpty()) {
             List<String> lines = new ArrayList<>(List.of(
                     "[ring]",
@@ -123,6 +132,9 @@ public final class NodeFiles {
                     "[peer]",
                     "secret_file = " + TomlText.quoted(secretFile.toString())));
             address.ifPresent(text -> lines.add("address = " + TomlText.quoted(text)));
+            if (!rdma.isEmpty()) {
+                lines.addAll(List.of("data = \"plain\"", "rdma = " + TomlText.list(rdma)));
+            }
             throw new ManualEditRequired(file, lines);
         }
         String wanted = text(secrets);
@@ -142,8 +154,10 @@ public final class NodeFiles {
      */
     public Plan leaving() throws IOException, ManualEditRequired {
         Optional<TomlText> changed = toml.without(RING, SEEDS).flatMap(text -> text.without(PEER, SECRET_FILE));
-        if (toml.text().lines().anyMatch(line -> line.endsWith(ADDED))) {
-            changed = changed.flatMap(text -> text.without(PEER, ADDRESS));
+        for (String key : List.of(ADDRESS, RDMA, DATA)) {
+            if (toml.text().lines().anyMatch(line -> line.strip().startsWith(key) && line.endsWith(ADDED))) {
+                changed = changed.flatMap(text -> text.without(PEER, key));
+            }
         }
         if (changed.isEmpty()) {
             throw new ManualEditRequired(file, List.of("[ring]", "seeds = []", "", "[peer]", "secret_file = \"\""));
@@ -208,6 +222,21 @@ public final class NodeFiles {
         return text.value(table, key).equals(TomlText.valueOf(value))
                 ? Optional.of(text)
                 : text.with(table, key, value);
+    }
+
+    private static Optional<TomlText> setUntilLeaving(TomlText text, String key, String value) {
+        return text.value(PEER, key).equals(TomlText.valueOf(value))
+                ? Optional.of(text)
+                : text.without(PEER, key).flatMap(rest -> rest.with(PEER, key, value + ADDED));
+    }
+
+    /** A misspelt network must not turn encryption off for nothing. */
+    private static void requireAdapter(List<String> rdma) throws IOException {
+        List<NetworkAdapter> all = NetworkAdapter.all();
+        if (rdma.stream().allMatch(text -> NetworkAdapter.select(text, all).isEmpty())) {
+            throw new IOException("nothing was changed, since no address of this host matches --rdma "
+                    + String.join(",", rdma) + ": ringpull doctor lists the adapters");
+        }
     }
 
     private static String text(List<RingSecret> secrets) {

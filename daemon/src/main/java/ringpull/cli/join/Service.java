@@ -46,6 +46,11 @@ public record Service(String name) {
         }
     }
 
+    /** Makes systemd read changed units and drop-ins. */
+    public static void reloadUnits() throws IOException, InterruptedException {
+        systemctl("daemon-reload");
+    }
+
     private static String systemctl(String... arguments) throws IOException, InterruptedException {
         List<String> command = new ArrayList<>(List.of("systemctl"));
         command.addAll(List.of(arguments));

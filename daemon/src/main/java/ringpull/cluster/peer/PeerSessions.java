@@ -90,15 +90,20 @@ public final class PeerSessions implements Admission {
     /** Whether this holder announces a limit on its uploads, with which it serves only over TCP. */
     public boolean isLimited(InetSocketAddress holder) {
         Set<MemberId> limited = ring.with(Restriction.LIMITED);
-        return !limited.isEmpty() && member(holder).filter(member -> limited.contains(member.id())).isPresent();
+        return !limited.isEmpty()
+                && member(holder)
+                        .filter(member -> limited.contains(member.id()))
+                        .isPresent();
     }
 
     /** Returns a problem if this transport keeps failing for live members that offer it. */
     public Optional<Problem> problem(Transport transport) {
         NavigableMap<String, String> causes = new TreeMap<>();
-        transport.faults().forEach((holder, cause) -> member(holder)
-                .filter(member -> PeerTransports.serves(member, transport.name()))
-                .ifPresent(member -> causes.put(member.name(), cause)));
+        transport
+                .faults()
+                .forEach((holder, cause) -> member(holder)
+                        .filter(member -> PeerTransports.serves(member, transport.name()))
+                        .ifPresent(member -> causes.put(member.name(), cause)));
         return Optional.ofNullable(causes.firstEntry())
                 .map(first -> new Problem(
                         "transport-failing",

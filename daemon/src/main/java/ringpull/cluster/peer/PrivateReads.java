@@ -57,8 +57,8 @@ public final class PrivateReads {
 
         @Override
         public Map<InetSocketAddress, String> faults() {
- return transport.faults();
-}
+            return transport.faults();
+        }
 
         @Override
         public List<Transport> parts() {

@@ -95,7 +95,8 @@ public record Config(
      * @param spin how long a thread polls for completions before it sleeps; zero disables polling
      * @param trafficClass the traffic class of RoCE packets; 0 keeps the host's default
      */
-    public record Rdma(List<String> addresses, int port, long memoryBytes, Duration maxWait, Duration spin, int trafficClass) {
+    public record Rdma(
+            List<String> addresses, int port, long memoryBytes, Duration maxWait, Duration spin, int trafficClass) {
         public Rdma {
             addresses = List.copyOf(addresses);
         }

@@ -171,7 +171,7 @@ final class ConfigReader {
                 keys.get("rdma_memory", 256L << 20, Values.bytes(MIN_RDMA_MEMORY, MAX_RDMA_MEMORY)),
                 keys.get("rdma_patience", ofSeconds(1), Values.duration(ofMillis(100), ofMinutes(1))),
                 keys.get("rdma_spin", ZERO, Values.duration(ZERO, ofMillis(1))),
- keys.get("rdma_traffic_class", 0, Values.number(255)));
+                keys.get("rdma_traffic_class", 0, Values.number(255)));
     }
 
     private Optional<String> variable(String name) {

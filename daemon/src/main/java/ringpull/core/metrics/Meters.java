@@ -29,6 +29,7 @@ public final class Meters {
     private final PullTimes pulls;
     private final Set<String> bypassing = Caches.set(1_000, Duration.ofMinutes(1), System::nanoTime);
     private final Traffic traffic = new Traffic(InstantSource.system());
+    private final RecentTransfers recent = new RecentTransfers(System::nanoTime);
     private final Deliveries deliveries = new Deliveries(this::delivered);
     private final ProblemList problems = new ProblemList();
     private final AtomicInteger tasks = new AtomicInteger();
@@ -163,6 +164,12 @@ public final class Meters {
     /** Counts bytes received from members. The rail is this node's RDMA address, or "" for other transports. */
     public void carried(String transport, String rail, long bytes) {
         count(Metric.TRANSPORT_RECEIVED, (double) bytes, transport, rail);
+        recent.add(transport, bytes);
+    }
+
+    /** Returns the bytes received from members in the last hour, by transport. */
+    public Map<String, Long> recentlyCarried() {
+        return recent.bytes();
     }
 
     /** Counts bytes sent to members. */

@@ -30,7 +30,10 @@ record HostInterface(String name, InetAddress address, boolean bridge, boolean s
         return NetworkAdapter.all().stream()
                 .filter(NetworkAdapter::up)
                 .map(each -> new HostInterface(
-                        each.name(), each.address(), Files.exists(Path.of("/sys/class/net", each.name(), "bridge")), each.subnet().single()))
+                        each.name(),
+                        each.address(),
+                        Files.exists(Path.of("/sys/class/net", each.name(), "bridge")),
+                        each.subnet().single()))
                 .toList();
     }
 

@@ -31,7 +31,8 @@ public record NetworkAdapter(String name, AddressRange subnet, boolean up) {
             boolean up = isUp(each);
             for (InterfaceAddress address : each.getInterfaceAddresses()) {
                 InetAddress plain = HostInterface.withoutScope(address.getAddress());
-                all.add(new NetworkAdapter(each.getName(), new AddressRange(plain, address.getNetworkPrefixLength()), up));
+                all.add(new NetworkAdapter(
+                        each.getName(), new AddressRange(plain, address.getNetworkPrefixLength()), up));
             }
         }
         return all;
@@ -52,7 +53,8 @@ public record NetworkAdapter(String name, AddressRange subnet, boolean up) {
         Map<String, NetworkAdapter> selected = new LinkedHashMap<>();
         all.stream()
                 .filter(each -> range.isPresent() ? range.get().contains(each.address()) : each.name.equals(text))
-                .filter(each -> !each.address().isLinkLocalAddress() || range.filter(AddressRange::single).isPresent())
+                .filter(each -> !each.address().isLinkLocalAddress()
+                        || range.filter(AddressRange::single).isPresent())
                 .sorted(Comparator.comparing(each -> !(each.address() instanceof Inet4Address)))
                 .forEachOrdered(each -> selected.putIfAbsent(each.name, each));
         return List.copyOf(selected.values());

@@ -207,7 +207,10 @@ public final class NvmeofTransport implements Transport {
                 return;
             }
             if (avoided.add(holder)) {
-                failures.merge(holder, new Failures(1, String.valueOf(why.getMessage())), (old, last) -> new Failures(old.count + 1, last.cause));
+                failures.merge(
+                        holder,
+                        new Failures(1, String.valueOf(why.getMessage())),
+                        (old, last) -> new Failures(old.count + 1, last.cause));
             }
             if (failed != null && connections.remove(holder, failed)) {
                 retired.add(failed);

@@ -76,7 +76,12 @@ final class RdmaPath<C extends RdmaPath.Connection> {
      * @param grace how long reads wait for a new connection, if nothing has failed before
      * @param nanoTime a monotonic clock for the backoff, like {@link System#nanoTime}
      */
-    RdmaPath(InetSocketAddress holder, Connector<C> connector, Duration grace, Executor background, LongSupplier nanoTime) {
+    RdmaPath(
+            InetSocketAddress holder,
+            Connector<C> connector,
+            Duration grace,
+            Executor background,
+            LongSupplier nanoTime) {
         this.holder = holder;
         this.connector = connector;
         this.grace = grace;
@@ -178,7 +183,8 @@ final class RdmaPath<C extends RdmaPath.Connection> {
     /** Returns the routes that are better than the current one, and not in their backoff. */
     private synchronized List<Route> candidates(List<Route> routes, boolean forced) {
         Route used = current == null ? null : current.route();
-        List<Route> better = routes.stream().takeWhile(route -> !route.equals(used)).toList();
+        List<Route> better =
+                routes.stream().takeWhile(route -> !route.equals(used)).toList();
         failures.keySet().removeIf(route -> !better.contains(route) && !route.equals(used));
         List<Route> due = better.stream().filter(this::isDue).toList();
         return forced && due.isEmpty() ? better : due;
@@ -263,7 +269,8 @@ final class RdmaPath<C extends RdmaPath.Connection> {
     /** Returns the cause if this rail keeps failing, while there is a connection to the holder. */
     synchronized Optional<String> fault(InetAddress rail) {
         return failures.entrySet().stream()
-                .filter(each -> current != null && each.getKey().rail().equals(rail) && each.getValue().count >= LASTING)
+                .filter(each ->
+                        current != null && each.getKey().rail().equals(rail) && each.getValue().count >= LASTING)
                 .map(each -> each.getValue().cause)
                 .findFirst();
     }

@@ -227,7 +227,9 @@ public final class RdmaServer implements AutoCloseable {
 
     /** Returns the listening addresses, with the ports that were actually bound. */
     public List<InetSocketAddress> addresses() {
-synchronized (listeners) { return listeners.values().stream().map(listener -> listener.address).toList(); }
+        synchronized (listeners) {
+            return listeners.values().stream().map(listener -> listener.address).toList();
+        }
     }
 
     /** Returns the number of connected readers. */
@@ -255,7 +257,10 @@ synchronized (listeners) { return listeners.values().stream().map(listener -> li
             closed = true;
         }
         try {
-synchronized (listeners) { listeners.values().forEach(Listener::close); listeners.clear(); }
+            synchronized (listeners) {
+                listeners.values().forEach(Listener::close);
+                listeners.clear();
+            }
             synchronized (this) {
                 pairs.forEach(pair -> pair.end("this node is stopping"));
             }

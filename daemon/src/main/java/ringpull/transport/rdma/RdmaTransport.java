@@ -80,11 +80,7 @@ public final class RdmaTransport implements Transport {
         this(slots, sessions, fetchedBytes, RdmaTimes.of(maxWait, spin));
     }
 
-    RdmaTransport(
-            int slots,
-            HolderSessions sessions,
-            ObjLongConsumer<InetAddress> fetchedBytes,
-            RdmaTimes times)
+    RdmaTransport(int slots, HolderSessions sessions, ObjLongConsumer<InetAddress> fetchedBytes, RdmaTimes times)
             throws IOException {
         RdmaSupport.check();
         this.sessions = sessions;
@@ -129,7 +125,9 @@ public final class RdmaTransport implements Transport {
             synchronized (this) {
                 rails.keySet().retainAll(addresses);
                 rails.values().forEach(working -> unused.remove(working.rail));
-                pairs.stream().filter(pair -> unused.contains(pair.rail())).forEach(pair -> pair.end("the rail is down"));
+                pairs.stream()
+                        .filter(pair -> unused.contains(pair.rail()))
+                        .forEach(pair -> pair.end("the rail is down"));
                 pairs.forEach(pair -> unused.remove(pair.rail()));
             }
             opened.removeAll(unused);
@@ -227,9 +225,14 @@ public final class RdmaTransport implements Transport {
     }
 
     private synchronized RdmaPath<ReaderPair> path(InetSocketAddress holder) {
-        RdmaPath<ReaderPair> path = paths.computeIfAbsent(holder, _ -> new RdmaPath<>(
-                holder, new HolderConnector(holder), times.grace(),
-                search -> Thread.ofVirtual().name("rdma-connect").start(search), System::nanoTime));
+        RdmaPath<ReaderPair> path = paths.computeIfAbsent(
+                holder,
+                _ -> new RdmaPath<>(
+                        holder,
+                        new HolderConnector(holder),
+                        times.grace(),
+                        search -> Thread.ofVirtual().name("rdma-connect").start(search),
+                        System::nanoTime));
         if (closed) {
             path.close();
         }
@@ -255,7 +258,10 @@ public final class RdmaTransport implements Transport {
     public synchronized Optional<String> fault(InetAddress rail) {
         return paths.values().stream().anyMatch(path -> path.uses(rail))
                 ? Optional.empty()
-                : paths.values().stream().flatMap(path -> path.fault(rail).stream()).skip(1).findFirst();
+                : paths.values().stream()
+                        .flatMap(path -> path.fault(rail).stream())
+                        .skip(1)
+                        .findFirst();
     }
 
     private synchronized List<Route.Start> starts() {
@@ -280,7 +286,8 @@ public final class RdmaTransport implements Transport {
         public List<Route> routes() throws TransferException, InterruptedException {
             List<Route> routes = Route.all(starts(), session().session().rdma());
             if (routes.isEmpty()) {
-                throw new TransferException.Unreachable("the two nodes have no working adapters of the same IP version");
+                throw new TransferException.Unreachable(
+                        "the two nodes have no working adapters of the same IP version");
             }
             return routes;
         }

@@ -43,7 +43,8 @@ record Route(InetAddress rail, InetSocketAddress target) {
             }
         }
         return ranks.entrySet().stream()
-                .sorted(Map.Entry.<Route, Integer>comparingByValue().thenComparingInt(entry -> entry.getKey().spread()))
+                .sorted(Map.Entry.<Route, Integer>comparingByValue()
+                        .thenComparingInt(entry -> entry.getKey().spread()))
                 .map(Map.Entry::getKey)
                 .toList();
     }
