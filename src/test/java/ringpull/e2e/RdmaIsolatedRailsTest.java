@@ -18,6 +18,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledIfEnvironmentVariable;
 import org.junit.jupiter.api.io.TempDir;
 import ringpull.EndToEnd;
+import ringpull.cli.Ran;
 import ringpull.core.blob.Digest;
 import ringpull.demo.NodeConfig;
 import ringpull.demo.NodeProcess;
@@ -30,7 +31,7 @@ import ringpull.transport.rdma.Fabric;
 class RdmaIsolatedRailsTest {
     private static final String RECEIVED = "ringpull_transport_received_bytes_total";
     private static final int RAILS = 4;
-    private static final int SIZE = 64 << 20;
+    private static final int SIZE = 48 << 20;
 
     /** Node N has 10.8.R.N on rail R, and 10.7.0.N for TCP. Its port on that rail's switch is nNrailR. */
     private static final String NETWORK = """
@@ -54,7 +55,7 @@ class RdmaIsolatedRailsTest {
     Path directory;
 
     private final List<NodeProcess> nodes = new ArrayList<>();
-    private final ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor();
+    private final ExecutorService threads = Executors.newCachedThreadPool();
     private final Random random = new Random(1);
 
     @AfterEach
@@ -73,7 +74,14 @@ class RdmaIsolatedRailsTest {
         first.await("no problem", Cluster.CEILING, () -> problems(first) == 0);
 
         List<Future<String>> pulls = beginPulls();
-        first.await("bytes over RDMA", Cluster.CEILING, () -> over("rdma") > 0);
+        first.await(
+                "bytes over RDMA",
+                Cluster.CEILING,
+                () -> over("rdma") > 0 || pulls.getFirst().isDone());
+        if (pulls.getFirst().isDone()) {
+            throw new AssertionError(
+                    "a pull has ended before the cut: " + pulls.getFirst().get());
+        }
         int cut = 0;
         while (overRail(cut) == 0) {
             cut++;
@@ -127,13 +135,20 @@ class RdmaIsolatedRailsTest {
         random.nextBytes(blob);
         Digest digest = Digest.of(blob);
         Path file = Files.write(Files.createTempFile(directory, "blob", ""), blob);
-        Cluster.ringpull(nodes.getFirst(), "add", file.toString());
+        ringpull(nodes.getFirst(), "add", file.toString());
         List<Future<String>> pulls = new ArrayList<>();
         for (NodeProcess node : nodes.subList(1, nodes.size())) {
             Cluster.awaitHolder(node, "n1", digest);
-            pulls.add(threads.submit(() -> Cluster.ringpull(node, "pull", digest.toString())));
+            pulls.add(threads.submit(() -> ringpull(node, "pull", digest.toString())));
         }
         return pulls;
+    }
+
+    /** Runs a command in this JVM, because a guest may need a minute to start further ones. */
+    private static String ringpull(NodeProcess node, String... arguments) {
+        Ran ran = Ran.against(node.socket(), arguments);
+        assertThat(ran.exitCode()).as(ran.err()).isZero();
+        return ran.out();
     }
 
     private void finish(List<Future<String>> pulls, String phase) throws Exception {

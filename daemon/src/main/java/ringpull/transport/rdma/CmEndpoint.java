@@ -91,7 +91,8 @@ final class CmEndpoint implements AutoCloseable {
     /** Resolves the remote address and the route to it from a local address. */
     void resolve(InetAddress from, InetSocketAddress to, Deadline deadline) throws IOException {
         byte[] target = to.getAddress().getAddress();
-        Native.resolveAddress(number(), from.getAddress(), target, to.getPort(), deadline.millis());
+        // The kernel may notice a new neighbour only when this timeout ends, so leave time for the other steps.
+        Native.resolveAddress(number(), from.getAddress(), target, to.getPort(), deadline.millis() / 2 + 1);
         expect(CmEvent.ADDRESS_RESOLVED, deadline);
         id.resolveRoute(deadline.millis());
         expect(CmEvent.ROUTE_RESOLVED, deadline);

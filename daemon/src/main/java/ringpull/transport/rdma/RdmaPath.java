@@ -12,6 +12,8 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 import ringpull.transport.TransferException;
 
 /**
@@ -19,6 +21,8 @@ import ringpull.transport.TransferException;
  * also while a worse route is in use. A failed route is skipped for an exponential backoff period. Thread-safe.
  */
 final class RdmaPath<C extends RdmaPath.Connection> {
+    private static final Logger log = LoggerFactory.getLogger(RdmaPath.class);
+
     private static final long FIRST_PAUSE_NANOS = TimeUnit.SECONDS.toNanos(1);
     private static final int DOUBLINGS_MAX = 5;
 
@@ -215,6 +219,7 @@ final class RdmaPath<C extends RdmaPath.Connection> {
         int count = last == null ? 1 : last.count + 1;
         Failure failure = new Failure(count, afterPause(count), route + ": " + why.getMessage());
         failures.put(route, failure);
+        log.debug("RDMA failed {}", failure.cause);
         return failure.cause;
     }
 
