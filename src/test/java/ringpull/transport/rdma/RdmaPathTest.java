@@ -23,6 +23,7 @@ class RdmaPathTest {
 
     private long nowNanos = -5_000_000_000L; // a monotonic clock may be below zero
     private boolean full;
+    private boolean grantsSessions = true;
     private final Set<Route> dead = new HashSet<>();
     private final List<Route> attempts = new ArrayList<>();
     private final RdmaPath<Connection> path = path(Duration.ZERO, Runnable::run);
@@ -66,7 +67,10 @@ class RdmaPathTest {
     private RdmaPath<Connection> path(Duration grace, Executor background) {
         RdmaPath.Connector<Connection> fabric = new RdmaPath.Connector<>() {
             @Override
-            public List<Route> routes() {
+            public List<Route> routes() throws TransferException {
+                if (!grantsSessions) {
+                    throw new TransferException.Unreachable("no session");
+                }
                 return List.of(BEST, OTHER);
             }
 
@@ -182,6 +186,15 @@ class RdmaPathTest {
 
         assertThat(attempts).containsOnly(BEST);
         assertThat(path.fault()).isEmpty();
+    }
+
+    @Test
+    void missedSessionCausesNoBackoff() throws Exception {
+        grantsSessions = false;
+        assertThat(path.isReady()).isFalse();
+
+        grantsSessions = true;
+        assertThat(path.isReady()).isTrue();
     }
 
     @Test

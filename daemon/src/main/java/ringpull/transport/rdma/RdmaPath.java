@@ -154,8 +154,8 @@ final class RdmaPath<C extends RdmaPath.Connection> {
     private void beginSearch(boolean forced) {
         if (!searching && !closed) {
             searching = true;
+            graceEnd = Deadline.in(failures.isEmpty() && !keepsRefusing() ? grace : Duration.ZERO);
             holderIsFull = false;
-            graceEnd = Deadline.in(failures.isEmpty() && refusedSearches == 0 ? grace : Duration.ZERO);
             background.execute(() -> search(forced));
         }
     }
@@ -242,8 +242,14 @@ final class RdmaPath<C extends RdmaPath.Connection> {
 
     private synchronized void endSearch() {
         searching = false;
-        searchAtNanos = afterPause(refusedSearches);
+        boolean atOnce = refusedSearches > 0 && !keepsRefusing();
+        searchAtNanos = atOnce ? nanoTime.getAsLong() : afterPause(refusedSearches);
         notifyAll();
+    }
+
+    /** A busy holder may miss a request for a session. TCP needs that session too, so a pause would not relieve it. */
+    private boolean keepsRefusing() {
+        return holderIsFull || refusedSearches >= LASTING;
     }
 
     private long afterPause(int count) {

@@ -26,6 +26,6 @@ record RdmaTimes(Duration connect, Duration operation, Duration stall, Duration 
      * transport, and a download starts many at once, so without this wait a short one would never use RDMA.
      */
     Duration grace() {
-        return connect.dividedBy(10);
+        return connect.dividedBy(4);
     }
 }
