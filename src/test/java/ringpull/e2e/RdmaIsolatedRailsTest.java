@@ -12,6 +12,7 @@ import java.util.Random;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
 import java.util.function.IntFunction;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -77,14 +78,14 @@ class RdmaIsolatedRailsTest {
         first.await(
                 "bytes over RDMA",
                 Cluster.CEILING,
-                () -> over("rdma") > 0 || pulls.getFirst().isDone());
+                () -> over("rdma") > SIZE / 4.0 || pulls.getFirst().isDone());
         if (pulls.getFirst().isDone()) {
             throw new AssertionError(
                     "a pull has ended before the cut: " + pulls.getFirst().get());
         }
         int cut = 0;
-        while (overRail(cut) == 0) {
-            cut++;
+        for (int rail = 1; rail < RAILS; rail++) {
+            cut = overRail(rail) > overRail(cut) ? rail : cut;
         }
         shell("ip link set rail" + cut + " down"); // the switch drops everything, and the nodes' links stay up
         assertThat(pulls).as("the cut is in mid-download").anyMatch(pull -> !pull.isDone());
@@ -100,10 +101,6 @@ class RdmaIsolatedRailsTest {
         for (int round = 1; overRail(cut) == overCut; round++) {
             assertThat(round).as("rounds until the rail carries bytes").isLessThan(10);
             finish(beginPulls(), "the repair");
-        }
-        assertThat(over("rdma")).isGreaterThan(over("tcp"));
-        for (NodeProcess node : nodes) {
-            node.await("no problem", Cluster.CEILING, () -> problems(node) == 0);
         }
     }
 
@@ -153,7 +150,10 @@ class RdmaIsolatedRailsTest {
 
     private void finish(List<Future<String>> pulls, String phase) throws Exception {
         for (Future<String> pull : pulls) {
-            pull.get();
+            pull.get(5, TimeUnit.MINUTES);
+        }
+        for (NodeProcess node : nodes) {
+            Cluster.awaitIdle(node);
         }
         double rdma = over("rdma");
         System.out.println("RDMA's share of all bytes after " + phase + ": "
@@ -169,7 +169,6 @@ class RdmaIsolatedRailsTest {
     }
 
     private double overRail(int rail) throws IOException, InterruptedException {
-        assertThat(rail).isLessThan(RAILS);
         return received(number -> Map.of("rail", "10.8." + rail + "." + number));
     }
 

@@ -29,7 +29,7 @@ class RailTableTest {
 
     @Test
     void networkSelectsEachOfItsRdmaAdaptersOnce() {
-        NetworkAdapter ethernet = adapter("eth0", "10.8.200.1", true);
+        NetworkAdapter ethernet = adapter("eth0", "10.8.200.1", false);
         RailTable table = new RailTable(List.of("10.8.0.0/16", "ib9"), address -> !address.equals(ethernet.address()));
 
         assertThat(update(

@@ -46,13 +46,13 @@ final class RailTable {
                         new Slot(
                                 entry,
                                 NetworkAdapter.select(entry, host).stream()
-                                        .filter(this::mayBeRail)
+                                        .filter(this::isRail)
                                         .findFirst()));
             }
         }
         for (String entry : entries) {
             for (NetworkAdapter adapter : NetworkAdapter.select(entry, host)) {
-                if (slots.size() < Session.RDMA_MAX && !has(adapter) && mayBeRail(adapter)) {
+                if (slots.size() < Session.RDMA_MAX && !has(adapter) && isRail(adapter)) {
                     slots.add(new Slot(entry, Optional.of(adapter)));
                 }
             }
@@ -64,8 +64,8 @@ final class RailTable {
         return slots.stream().anyMatch(slot -> slot.adapter.equals(Optional.of(adapter)));
     }
 
-    /** A network may also contain ordinary interfaces. The address of one that is down cannot always be tested. */
-    private boolean mayBeRail(NetworkAdapter adapter) {
-        return !adapter.up() || isOnDevice.test(adapter.address());
+    /** A network may also contain ordinary interfaces. */
+    private boolean isRail(NetworkAdapter adapter) {
+        return isOnDevice.test(adapter.address());
     }
 }

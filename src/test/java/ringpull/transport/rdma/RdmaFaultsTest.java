@@ -188,7 +188,7 @@ class RdmaFaultsTest {
         });
         Await.until("the first is served", () -> holder.blobs.opened() == 1);
 
-        assertThatThrownBy(() -> holder.read(second)).isInstanceOf(TransferException.Busy.class);
+        assertThatThrownBy(() -> holder.read(second)).hasMessageContaining("too many RDMA connections");
 
         holder.source.heal();
         reading.join();

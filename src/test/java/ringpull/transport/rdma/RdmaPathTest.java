@@ -181,7 +181,7 @@ class RdmaPathTest {
     void fullHolderIsNoFaultAndIsNotTriedOnOtherRails() {
         full = true;
         for (int i = 0; i < 5; i++) {
-            assertThatThrownBy(this::connection).isInstanceOf(TransferException.Busy.class);
+            assertThatThrownBy(this::connection).isInstanceOf(TransferException.Unreachable.class);
         }
 
         assertThat(attempts).containsOnly(BEST);
@@ -195,6 +195,28 @@ class RdmaPathTest {
 
         grantsSessions = true;
         assertThat(path.isReady()).isTrue();
+    }
+
+    @Test
+    void failedTransfersAreForgottenWithoutFurtherReads() throws Exception {
+        for (int i = 0; i < 3; i++) {
+            connection().failure = Optional.of(new IOException("timed out"));
+        }
+        pass(0);
+        assertThat(path.fault()).isPresent();
+
+        pass(600_000);
+        assertThat(path.fault()).isEmpty();
+    }
+
+    @Test
+    void reconnectsOverTheLastWorkingRouteFirst() throws Exception {
+        dead.add(BEST);
+        connection().retire();
+        pass(600_000);
+
+        assertThat(path.isReady()).isTrue();
+        assertThat(attempts).containsExactly(BEST, OTHER, OTHER);
     }
 
     @Test

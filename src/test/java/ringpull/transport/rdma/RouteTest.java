@@ -55,6 +55,13 @@ class RouteTest {
     }
 
     @Test
+    void holderWithOneAddressIsPairedWithTheFirstRail() {
+        assertThat(IntStream.range(2, 20))
+                .allMatch(holder ->
+                        staysOnItsRail(routes(16, ALL, holder, List.of(0)).getFirst()));
+    }
+
+    @Test
     void subnetsPairRailsInAnyOrder() {
         assertThat(routes(24, ALL, 2, List.of(5, 3, 0)).subList(0, 3)).allMatch(RouteTest::staysOnItsRail);
     }

@@ -97,7 +97,7 @@ public final class NvmeofTransport implements Transport {
         this.times = times;
         this.nanoTime = nanoTime;
         this.avoided = Caches.set(AVOIDED_MAX, times.avoid(), nanoTime);
-        this.failures = Caches.map(AVOIDED_MAX, Duration.ofHours(1), nanoTime);
+        this.failures = Caches.map(AVOIDED_MAX, Duration.ofMinutes(10), nanoTime);
         sweeper.start(times.diskIdle().dividedBy(2), this::sweep);
     }
 

@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.time.Duration;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -11,10 +12,12 @@ import java.util.Optional;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import ringpull.transport.TransferException;
+import ringpull.transport.session.Session;
 
 /**
  * The path to one holder: one connection, on the best route that works. A search for that route runs in the background,
@@ -29,6 +32,12 @@ final class RdmaPath<C extends RdmaPath.Connection> {
     /** This many failures in a row are a lasting fault. Fewer also occur when the holder restarts or pauses. */
     private static final int LASTING = 3;
 
+    /** Only a read can show that transfers work again, so their failures are not reported for longer than this. */
+    private static final long REMEMBERED_NANOS = TimeUnit.MINUTES.toNanos(10);
+
+    /** A search tries the best routes, one for each rail, and this many of the others in rotation. */
+    private static final int UNLIKELY_ROUTES = 4;
+
     private final InetSocketAddress holder;
     private final Connector<C> connector;
     private final Duration grace;
@@ -36,10 +45,11 @@ final class RdmaPath<C extends RdmaPath.Connection> {
     private final LongSupplier nanoTime;
     private final Map<Route, Failure> failures = new HashMap<>();
     private @Nullable C current;
+    private @Nullable Route lastUsed;
     private boolean searching;
     private long searchAtNanos;
     private Deadline graceEnd = Deadline.in(Duration.ZERO);
-    private boolean closed;
+    private volatile boolean closed;
 
     /** The searches since the last connection in which all attempts failed, and those that the holder refused. */
     private int failedSearches;
@@ -49,6 +59,7 @@ final class RdmaPath<C extends RdmaPath.Connection> {
     /** The connections that have failed since the last complete read. */
     private int failedConnections;
 
+    private long forgetAtNanos;
     private String cause = "no connection was established";
     private boolean holderIsFull;
 
@@ -77,7 +88,7 @@ final class RdmaPath<C extends RdmaPath.Connection> {
     }
 
     /**
-     * @param grace how long reads wait for a new connection, if nothing has failed before
+     * @param grace how long reads wait for a new connection, unless it is likely to fail
      * @param nanoTime a monotonic clock for the backoff, like {@link System#nanoTime}
      */
     RdmaPath(
@@ -114,9 +125,7 @@ final class RdmaPath<C extends RdmaPath.Connection> {
         if (current != null) {
             return current;
         }
-        throw holderIsFull
-                ? new TransferException.Busy(cause)
-                : new TransferException.Unreachable(holder + " cannot be reached over RDMA: " + cause);
+        throw new TransferException.Unreachable(holder + " cannot be reached over RDMA: " + cause);
     }
 
     /** Repeats failed attempts without a read, so that a fault is reported for as long as it lasts, and no longer. */
@@ -147,6 +156,7 @@ final class RdmaPath<C extends RdmaPath.Connection> {
         old.retire();
         old.failure().ifPresent(why -> {
             failedConnections++;
+            forgetAtNanos = nanoTime.getAsLong() + REMEMBERED_NANOS;
             cause = failed(old.route(), why);
         });
     }
@@ -154,7 +164,8 @@ final class RdmaPath<C extends RdmaPath.Connection> {
     private void beginSearch(boolean forced) {
         if (!searching && !closed) {
             searching = true;
-            graceEnd = Deadline.in(failures.isEmpty() && !keepsRefusing() ? grace : Duration.ZERO);
+            graceEnd =
+                    Deadline.in((failures.isEmpty() || lastUsedWorked()) && !keepsRefusing() ? grace : Duration.ZERO);
             holderIsFull = false;
             background.execute(() -> search(forced));
         }
@@ -165,6 +176,9 @@ final class RdmaPath<C extends RdmaPath.Connection> {
             List<Route> routes = connector.routes();
             List<Route> candidates = candidates(routes, forced);
             for (Route route : candidates) {
+                if (closed) {
+                    return;
+                }
                 try {
                     connected(connector.connect(route));
                     return;
@@ -190,8 +204,26 @@ final class RdmaPath<C extends RdmaPath.Connection> {
         List<Route> better =
                 routes.stream().takeWhile(route -> !route.equals(used)).toList();
         failures.keySet().removeIf(route -> !better.contains(route) && !route.equals(used));
-        List<Route> due = better.stream().filter(this::isDue).toList();
-        return forced && due.isEmpty() ? better : due;
+        Stream<Route> proven = better.stream().filter(route -> route.equals(lastUsed) && lastUsedWorked());
+        Stream<Route> unlikely = better.stream()
+                .skip(Session.RDMA_MAX)
+                .sorted(Comparator.comparingInt(this::failureCount))
+                .limit(UNLIKELY_ROUTES);
+        List<Route> chosen = Stream.concat(Stream.concat(proven, better.stream().limit(Session.RDMA_MAX)), unlikely)
+                .distinct()
+                .toList();
+        List<Route> due = chosen.stream().filter(this::isDue).toList();
+        return forced && due.isEmpty() ? chosen : due;
+    }
+
+    /** If so, the next connection tries that route first, so that reads do not wait for a better one that is dead. */
+    private boolean lastUsedWorked() {
+        return lastUsed != null && !failures.containsKey(lastUsed);
+    }
+
+    private int failureCount(Route route) {
+        Failure failure = failures.get(route);
+        return failure == null ? 0 : failure.count;
     }
 
     private boolean isDue(Route route) {
@@ -209,14 +241,14 @@ final class RdmaPath<C extends RdmaPath.Connection> {
             current.retire();
         }
         current = made;
+        lastUsed = made.route();
         failedSearches = 0;
         refusedSearches = 0;
     }
 
     /** Begins or doubles a route's backoff, and returns a description of the failure. */
     private synchronized String failed(Route route, IOException why) {
-        Failure last = failures.get(route);
-        int count = last == null ? 1 : last.count + 1;
+        int count = failureCount(route) + 1;
         Failure failure = new Failure(count, afterPause(count), route + ": " + why.getMessage());
         failures.put(route, failure);
         log.debug("RDMA failed {}", failure.cause);
@@ -243,7 +275,7 @@ final class RdmaPath<C extends RdmaPath.Connection> {
     private synchronized void endSearch() {
         searching = false;
         boolean atOnce = refusedSearches > 0 && !keepsRefusing();
-        searchAtNanos = atOnce ? nanoTime.getAsLong() : afterPause(refusedSearches);
+        searchAtNanos = atOnce ? nanoTime.getAsLong() : afterPause(Math.max(refusedSearches, failedSearches));
         notifyAll();
     }
 
@@ -270,6 +302,9 @@ final class RdmaPath<C extends RdmaPath.Connection> {
 
     /** Returns the cause if no route to the holder works. */
     synchronized Optional<String> fault() {
+        if (hasPassed(forgetAtNanos)) {
+            failedConnections = 0;
+        }
         return failedSearches >= LASTING || failedConnections >= LASTING ? Optional.of(cause) : Optional.empty();
     }
 

@@ -111,8 +111,8 @@ public final class RdmaServer implements AutoCloseable {
                     Optional<CmEvent> event = endpoint.next(-1);
                     if (event.isPresent() && event.get().type() == CmEvent.CONNECT_REQUEST) {
                         requested(event.get(), address.getAddress());
-                    } else if (event.isPresent() && event.get().type() == CmEvent.DEVICE_REMOVAL) {
-                        log.info("the RDMA device of {} was removed", address);
+                    } else if (event.isPresent() && event.get().ends()) {
+                        log.info("no longer serving RDMA at {}: {}", address, event.get());
                         return;
                     }
                 } catch (IOException e) {

@@ -286,8 +286,7 @@ public final class RdmaTransport implements Transport {
         public List<Route> routes() throws TransferException, InterruptedException {
             List<Route> routes = Route.all(starts(), session().session().rdma());
             if (routes.isEmpty()) {
-                throw new TransferException.Unreachable(
-                        "the two nodes have no working adapters of the same IP version");
+                throw new TransferException.Unreachable("one of the two nodes has no working adapter");
             }
             return routes;
         }

@@ -34,12 +34,15 @@ record Route(InetAddress rail, InetSocketAddress target) {
                     .filter(target -> start.subnet.contains(target.getAddress()))
                     .collect(Collectors.toSet());
             for (InetSocketAddress target : targets) {
-                boolean isPaired = near.size() == 1
+                long sharing = starts.stream()
+                        .filter(each -> each.subnet.contains(target.getAddress()))
+                        .count();
+                boolean isPaired = near.size() == 1 && sharing == 1
                         ? near.contains(target)
-                        : target.equals(targets.get(start.position % targets.size()));
-                if (target.getAddress().getClass() == rail.getClass()) {
-                    ranks.put(new Route(rail, target), (near.contains(target) ? 0 : 2) + (isPaired ? 0 : 1));
-                }
+                        : start.position < targets.size() && target.equals(targets.get(start.position));
+                int rank = (near.contains(target) ? 0 : 2) + (isPaired ? 0 : 1);
+                // A route between IP versions always fails, which reports the mistake if there is no other.
+                ranks.put(new Route(rail, target), target.getAddress().getClass() == rail.getClass() ? rank : 4);
             }
         }
         return ranks.entrySet().stream()
