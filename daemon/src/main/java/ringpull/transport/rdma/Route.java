@@ -37,7 +37,7 @@ record Route(InetAddress rail, InetSocketAddress target) {
                 long sharing = starts.stream()
                         .filter(each -> each.subnet.contains(target.getAddress()))
                         .count();
-                boolean isPaired = near.size() == 1 && sharing == 1
+                boolean isPaired = (near.size() == 1 && sharing == 1)
                         ? near.contains(target)
                         : start.position < targets.size() && target.equals(targets.get(start.position));
                 int rank = (near.contains(target) ? 0 : 2) + (isPaired ? 0 : 1);
