@@ -152,6 +152,14 @@ if [[ $old == yes || ${1:-} == test || ${1:-} == package ]]; then
 else
   find_java || die "needs $wanted, and found${found:- none}"
 fi
+# Maven keeps the code of a deleted message, and the jar of a replaced library. Either would fail a later step.
+if [[ $old == yes && -w $jar ]]; then
+  {
+    flock 9
+    [[ -z $(cd "$here" && find pom.xml daemon/pom.xml proto -name target -prune -o -type f -newer "$jar" -print -quit 2>/dev/null) ]] ||
+      rm -rf "$here/proto/target" "$app/lib" "$jar"
+  } 9>"$app/.lock"
+fi
 if [[ ${1:-} == test ]]; then
   cd "$here" || exit
   arguments=()
