@@ -65,6 +65,8 @@ csi:
   limits: {}
   # Also mount statically provisioned PersistentVolumes, with the driver ringpull-pv; see docs/reference/volumes.md.
   persistentVolumes: false
+  # Create no CSIDriver objects, because another release of this chart, for other nodes, has them.
+  existingDriver: false
   # kubelet's --root-dir, also for the verifier. If empty, the distribution's default is used.
   kubeletDir: ""
   resources:

@@ -1,4 +1,4 @@
-{{- if (.Values.csi).enabled }}
+{{- if and (.Values.csi).enabled (not (.Values.csi).existingDriver) }}
 {{- /* The API server refuses to change the modes of an existing object, so each mode has a driver name of its own. */}}
 {{- $modes := dict "ringpull" "Ephemeral" }}
 {{- if .Values.csi.persistentVolumes }}{{ $_ := set $modes "ringpull-pv" "Persistent" }}{{ end }}
