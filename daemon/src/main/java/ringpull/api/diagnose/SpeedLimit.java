@@ -25,7 +25,10 @@ final class SpeedLimit {
     static SpeedReply of(String receiver, String node, List<SpeedReply.Stage> stages, boolean isUploadLimited) {
         SpeedReply.Builder reply = SpeedReply.newBuilder().setNode(node).addAllStages(stages);
         Comparator<SpeedReply.Stage> byRate = Comparator.comparingLong(SpeedReply.Stage::getBytesPerSecond);
-        Optional<SpeedReply.Stage> transport = measured(stages, TRANSPORTS).max(byRate);
+        // Pulls prefer RDMA to TCP, even where it is slower.
+        boolean usesRdma = measured(stages, Set.of("rdma")).findAny().isPresent();
+        Optional<SpeedReply.Stage> transport = measured(stages, usesRdma ? Set.of("rdma", "nvmeof") : TRANSPORTS)
+                .max(byRate);
         if (transport.isEmpty()) {
             return reply.setAdvice(
                             "no transport works: see ringpull status on both nodes. After a timeout, the link may be"
@@ -73,7 +76,8 @@ final class SpeedLimit {
                                 ? "[peer] data = \"plain\" on " + node
                                         + " saves the encryption, if the network is trusted"
                                 : "allow both daemons more CPU cores, or use [peer] rdma");
-            case "rdma" -> "allow both daemons more CPU cores, or raise [peer] rdma_spin";
+            case "rdma" ->
+                "allow both daemons more CPU cores, or raise [peer] rdma_spin. If TCP is faster, remove [peer] rdma";
             default -> "set [nvmeof] fabric to \"rdma\" if the network has it, or use [peer] rdma";
         };
     }
