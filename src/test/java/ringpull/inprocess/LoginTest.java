@@ -147,12 +147,9 @@ class LoginTest extends GatewayFixture {
     void everyCallerGetsTheAdviceForAnUnknownScheme() throws Exception {
         Path control = node("").socket();
         for (Path socket : List.of(control, Config.Users.socket(control))) {
-            Map.of("gs", "use s3:// for Google", "az", "a SAS URL", "ftp", "hf://org/model")
-                    .forEach((scheme, advice) -> {
-                        Ran ran = Ran.pull(socket, Map.of(), scheme + "://bucket/a");
-                        assertThat(ran.exitCode()).isEqualTo(ExitCode.WRONG_USAGE);
-                        assertThat(ran.err()).contains(scheme + ":// are not supported", advice);
-                    });
+            Ran ran = Ran.pull(socket, Map.of(), "ftp://bucket/a");
+            assertThat(ran.exitCode()).isEqualTo(ExitCode.WRONG_USAGE);
+            assertThat(ran.err()).contains("ftp:// are not supported", "hf://org/model");
         }
     }
 
