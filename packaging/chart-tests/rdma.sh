@@ -5,7 +5,7 @@ for release in ringpull ringpull-rdma; do
   sed -n "/^# $release.yaml/,/^\`/p" docs/reference/rdma.md | sed '$d' > "$work/$release.yaml"
   "$helm" template $release packaging/chart --namespace ringpull --set csi.enabled=true --values "$work/$release.yaml" > "$work/$release.rendered"
 done
-for line in 'key: example.com/rdma' 'operator: NotIn' 'clusterIP: None' 'secretName: ringpull,'; do
+for line in '"key":"example.com/rdma","operator":"NotIn"' 'clusterIP: None' 'secretName: ringpull,'; do
   grep -qF "$line" "$work/ringpull.rendered" || fail "the release for nodes without RDMA lacks $line"
 done
 if grep -E 'rdma/hca|rdma = ' "$work/ringpull.rendered"; then fail "the release for nodes without RDMA needs an adapter"; fi
