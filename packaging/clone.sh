@@ -157,7 +157,7 @@ if [[ $old == yes && -w $jar ]]; then
   {
     flock 9
     [[ -z $(cd "$here" && find pom.xml daemon/pom.xml proto -name target -prune -o -type f -newer "$jar" -print -quit 2>/dev/null) ]] ||
-      rm -rf "$here/proto/target" "$app/lib" "$jar"
+      rm -rf "$here/proto/target" "${app:?}/lib" "$jar"
   } 9>"$app/.lock"
 fi
 if [[ ${1:-} == test ]]; then
