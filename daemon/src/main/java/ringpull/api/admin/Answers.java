@@ -5,20 +5,15 @@ import io.grpc.StatusRuntimeException;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.util.concurrent.Semaphore;
 import java.util.function.Consumer;
-import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
-import ringpull.core.files.FileProblem;
+import ringpull.cluster.rpc.CallFailures;
 import ringpull.store.StoreFull;
 
-/** Answers a call, and turns failures into statuses. It limits how many calls wait for {@link NodeAdmin}. */
+/** Answers the calls of commands, and limits how many run at once. */
 public final class Answers {
-    private static final Logger log = LoggerFactory.getLogger(Answers.class);
+
     private static final int CALLS_MAX = 32;
-    private static final int DESCRIPTION_CHARS_MAX = 2_000;
 
     private final int callsMax;
     private final Semaphore calls;
@@ -38,31 +33,13 @@ public final class Answers {
 
     public <T> void send(StreamObserver<T> caller, Work<T> work) {
         if (!calls.tryAcquire()) {
-            fail(caller, Status.RESOURCE_EXHAUSTED, callsMax + " commands are already running: try again later");
+            caller.onError(Status.RESOURCE_EXHAUSTED
+                    .withDescription(callsMax + " commands are already running: try again later")
+                    .asRuntimeException());
             return;
         }
         try {
-            caller.onNext(work.run());
-            caller.onCompleted();
-        } catch (StatusRuntimeException e) {
-            caller.onError(
-                    shortened(e.getStatus(), e.getStatus().getDescription()).asRuntimeException(e.getTrailers()));
-        } catch (IllegalArgumentException e) {
-            fail(caller, Status.INVALID_ARGUMENT, e.getMessage());
-        } catch (StoreFull e) {
-            fail(caller, Status.RESOURCE_EXHAUSTED, e.getMessage());
-        } catch (IOException | UncheckedIOException e) {
-            fail(
-                    caller,
-                    Status.FAILED_PRECONDITION,
-                    "the store cannot be read or written (" + FileProblem.describe(e)
-                            + "): check the disk of [node] state");
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-            fail(caller, Status.ABORTED, "the daemon is stopping");
-        } catch (RuntimeException e) {
-            log.error("a command failed unexpectedly", e);
-            fail(caller, Status.INTERNAL, "an internal error in the daemon, see its log: " + e);
+            CallFailures.ADMIN.answer(caller, work::run);
         } finally {
             calls.release();
         }
@@ -97,12 +74,8 @@ public final class Answers {
                         })));
     }
 
-    private static void fail(StreamObserver<?> caller, Status status, @Nullable String why) {
-        caller.onError(shortened(status, why).asRuntimeException());
-    }
-
-    private static Status shortened(Status status, @Nullable String why) {
-        String text = String.valueOf(why);
-        return status.withDescription(text.substring(0, Math.min(text.length(), DESCRIPTION_CHARS_MAX)));
+    /** The failure of a command that cannot run in the current state. */
+    public static StatusRuntimeException refusal(String why) {
+        return Status.FAILED_PRECONDITION.withDescription(why).asRuntimeException();
     }
 }

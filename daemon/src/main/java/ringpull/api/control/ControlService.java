@@ -19,6 +19,7 @@ import ringpull.catalog.image.PullFailed;
 import ringpull.catalog.resolve.Caller;
 import ringpull.catalog.resolve.Catalog;
 import ringpull.catalog.url.ObjectListing;
+import ringpull.cluster.rpc.CallFailures;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.Reason;
 import ringpull.core.blob.Reference;
@@ -511,10 +512,7 @@ final class ControlService extends ControlGrpc.ControlImplBase {
             return;
         }
         try {
-            observer.onNext(answer.make());
-            observer.onCompleted();
-        } catch (PullFailed | StoreFull | InterruptedException | RuntimeException e) {
-            fail(observer, e);
+            CallFailures.CONTROL.answer(observer, answer::make);
         } finally {
             permits.release();
         }
@@ -525,6 +523,6 @@ final class ControlService extends ControlGrpc.ControlImplBase {
     }
 
     static void fail(StreamObserver<?> observer, Exception failure) {
-        observer.onError(CallFailures.of(failure));
+        observer.onError(CallFailures.CONTROL.of(failure));
     }
 }

@@ -1,9 +1,7 @@
 package ringpull.api.control;
 
-import io.grpc.Status;
 import io.grpc.stub.StreamObserver;
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -18,12 +16,12 @@ import ringpull.catalog.hub.WholeModels;
 import ringpull.catalog.name.Holdings;
 import ringpull.catalog.name.NamePattern;
 import ringpull.catalog.name.NameRecorder;
+import ringpull.cluster.rpc.CallFailures;
 import ringpull.core.blob.Digest;
 import ringpull.store.FileBlobStore;
 import ringpull.store.NamedContent;
 import ringpull.store.PinOwner;
 import ringpull.store.Pins;
-import ringpull.store.StoreFull;
 import ringpull.v1.MountListReply;
 import ringpull.v1.MountListRequest;
 import ringpull.v1.MountPinReply;
@@ -52,13 +50,9 @@ public final class MountPinsService extends MountPinsGrpc.MountPinsImplBase {
         return volumes;
     }
 
-    private interface Answer<T> {
-        T make() throws IOException, StoreFull;
-    }
-
     @Override
     public void pin(MountPinRequest request, StreamObserver<MountPinReply> observer) {
-        answer(observer, () -> {
+        CallFailures.MOUNT_PINS.answer(observer, () -> {
             Map<Digest, Long> pulled = ConnectionPins.current().pinned();
             if (pulled.isEmpty()) {
                 throw new IOException("the daemon was restarted during the download: run the command again");
@@ -128,7 +122,7 @@ public final class MountPinsService extends MountPinsGrpc.MountPinsImplBase {
 
     @Override
     public void list(MountListRequest request, StreamObserver<MountListReply> observer) {
-        answer(observer, () -> {
+        CallFailures.MOUNT_PINS.answer(observer, () -> {
             MountListReply.Builder reply = MountListReply.newBuilder();
             store.pins()
                     .of(PinOwner.Kind.MOUNT)
@@ -141,12 +135,12 @@ public final class MountPinsService extends MountPinsGrpc.MountPinsImplBase {
     @Override
     public void report(VolumeReport request, StreamObserver<VolumeReportReply> observer) {
         volumes.accept(request);
-        answer(observer, VolumeReportReply::getDefaultInstance);
+        CallFailures.MOUNT_PINS.answer(observer, VolumeReportReply::getDefaultInstance);
     }
 
     @Override
     public void release(MountReleaseRequest request, StreamObserver<MountReleaseReply> observer) {
-        answer(observer, () -> {
+        CallFailures.MOUNT_PINS.answer(observer, () -> {
             for (Pins.Pin pin : store.pins().of(PinOwner.Kind.MOUNT)) {
                 if (pin.key().equals(request.getMountPoint())) {
                     store.pins().release(pin);
@@ -155,16 +149,5 @@ public final class MountPinsService extends MountPinsGrpc.MountPinsImplBase {
             }
             return MountReleaseReply.getDefaultInstance();
         });
-    }
-
-    private static <T> void answer(StreamObserver<T> observer, Answer<T> answer) {
-        try {
-            observer.onNext(answer.make());
-            observer.onCompleted();
-        } catch (IOException | UncheckedIOException | StoreFull e) {
-            observer.onError(Status.FAILED_PRECONDITION
-                    .withDescription("cannot change the pin of the mount: " + e.getMessage())
-                    .asRuntimeException());
-        }
     }
 }

@@ -2,11 +2,11 @@ package ringpull.api.diagnose;
 
 import io.grpc.BindableService;
 import io.grpc.Status;
-import io.grpc.StatusRuntimeException;
 import io.grpc.stub.StreamObserver;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.Callable;
 import java.util.concurrent.Semaphore;
 import java.util.stream.Collectors;
 import ringpull.api.admin.OtherMembers;
@@ -15,6 +15,7 @@ import ringpull.api.control.TraceSources;
 import ringpull.cluster.ring.Member;
 import ringpull.cluster.ring.Membership;
 import ringpull.cluster.ring.wire.ControlPort;
+import ringpull.cluster.rpc.CallFailures;
 import ringpull.core.limits.Wait;
 import ringpull.core.trace.Journal;
 import ringpull.core.trace.Transfer;
@@ -110,31 +111,19 @@ public final class DiagnoseService extends DiagnoseGrpc.DiagnoseImplBase {
         return reply.build();
     }
 
-    private interface Answer<T> {
-        T make() throws InterruptedException;
-    }
-
-    private static <T> void answer(StreamObserver<T> caller, Semaphore permits, String what, Answer<T> answer) {
+    private static <T> void answer(StreamObserver<T> caller, Semaphore permits, String what, Callable<T> answer) {
         if (!permits.tryAcquire()) {
             caller.onError(Status.RESOURCE_EXHAUSTED
                     .withDescription("another " + what + " is running: try again when it has ended")
                     .asRuntimeException());
             return;
         }
-        T reply;
-        try {
-            reply = answer.make();
-        } catch (StatusRuntimeException e) {
-            caller.onError(e);
-            return;
-        } catch (InterruptedException e) {
-            caller.onError(
-                    Status.ABORTED.withDescription("the daemon is stopping").asRuntimeException());
-            return;
-        } finally {
-            permits.release();
-        }
-        caller.onNext(reply);
-        caller.onCompleted();
+        CallFailures.ADMIN.answer(caller, () -> {
+            try {
+                return answer.call();
+            } finally {
+                permits.release(); // before the caller can send its next request
+            }
+        });
     }
 }

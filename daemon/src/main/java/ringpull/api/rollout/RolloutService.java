@@ -12,9 +12,9 @@ import ringpull.api.admin.Answers;
 import ringpull.api.admin.NodeAdmin;
 import ringpull.api.admin.OtherMembers;
 import ringpull.api.admin.Selection;
-import ringpull.api.control.CallFailures;
 import ringpull.catalog.image.PullFailed;
 import ringpull.catalog.resolve.Caller;
+import ringpull.cluster.rpc.CallFailures;
 import ringpull.core.blob.Reason;
 import ringpull.v1.RolloutEvent;
 import ringpull.v1.RolloutRequest;
@@ -78,7 +78,7 @@ public final class RolloutService extends RolloutsGrpc.RolloutsImplBase {
                     .setUnpacked(request.getOptions().getUnpack())
                     .build();
         } catch (PullFailed e) {
-            throw CallFailures.of(e);
+            throw CallFailures.CONTROL.of(e);
         } finally {
             removal.relays.remove(relay);
         }

@@ -1,5 +1,6 @@
 package ringpull.catalog.image;
 
+import ringpull.core.blob.ContentFailure;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.Grant;
 import ringpull.core.blob.Reason;
@@ -8,7 +9,7 @@ import ringpull.core.blob.Source;
 import ringpull.core.text.Remedy;
 
 /** A name or one of its blobs cannot be resolved or pulled. The message includes advice. */
-public final class PullFailed extends Exception {
+public final class PullFailed extends Exception implements ContentFailure {
     private final Reason reason;
     private final String subject;
     private final String detail;
@@ -87,11 +88,12 @@ public final class PullFailed extends Exception {
         };
     }
 
+    @Override
     public Reason reason() {
         return reason;
     }
 
-    /** Whether the sources answered that the content does not exist. */
+    @Override
     public boolean notFound() {
         return isHidden || reason == Reason.NOT_FOUND || reason == Reason.NOT_HELD || reason == Reason.NO_PLATFORM;
     }

@@ -10,6 +10,7 @@ import java.util.function.Predicate;
 import java.util.function.Supplier;
 import ringpull.cluster.ring.MemberId;
 import ringpull.cluster.ring.wire.ControlPort;
+import ringpull.cluster.rpc.CallFailures;
 import ringpull.cluster.swarm.wire.SwarmDecoder;
 import ringpull.core.blob.ImageName;
 import ringpull.v1.MemberNamesGrpc;
@@ -67,28 +68,16 @@ public final class MemberNamesService extends MemberNamesGrpc.MemberNamesImplBas
 
     private void answer(
             String ofCluster, ByteString sender, long knownStamp, StreamObserver<NameState> caller, Work work) {
-        try {
+        CallFailures.PEER.answer(caller, () -> {
             MemberId from = SwarmDecoder.member(sender);
             if (!ofCluster.equals(cluster) || !ControlPort.speaksAs(from) || !isTrusted.test(from)) {
-                caller.onError(Status.FAILED_PRECONDITION
+                throw Status.FAILED_PRECONDITION
                         .withDescription("this member does not know the sender")
-                        .asRuntimeException());
-                return;
+                        .asRuntimeException();
             }
             PublishedVersion version = work.on(names.get().records());
             NameState.Builder state = NameState.newBuilder().setStamp(version.getStamp());
-            caller.onNext((version.getStamp() > knownStamp ? state.setNewer(version) : state).build());
-            caller.onCompleted();
-        } catch (IOException e) {
-            caller.onError(
-                    Status.FAILED_PRECONDITION.withDescription(e.getMessage()).asRuntimeException());
-        } catch (IllegalArgumentException e) {
-            caller.onError(
-                    Status.INVALID_ARGUMENT.withDescription(e.getMessage()).asRuntimeException());
-        } catch (InterruptedException e) {
-            caller.onError(Status.UNAVAILABLE
-                    .withDescription("this daemon is stopping")
-                    .asRuntimeException());
-        }
+            return (version.getStamp() > knownStamp ? state.setNewer(version) : state).build();
+        });
     }
 }

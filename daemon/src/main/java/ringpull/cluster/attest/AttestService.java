@@ -9,6 +9,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 import ringpull.cluster.ring.MemberId;
 import ringpull.cluster.ring.wire.ControlPort;
+import ringpull.cluster.rpc.CallFailures;
 import ringpull.core.limits.Timeouts;
 import ringpull.core.limits.Wait;
 import ringpull.origin.OriginException;
@@ -104,8 +105,7 @@ public final class AttestService extends AttestGrpc.AttestImplBase {
         try {
             work.run();
         } catch (IllegalArgumentException e) {
-            responses.onError(
-                    Status.INVALID_ARGUMENT.withDescription(e.getMessage()).asException());
+            responses.onError(CallFailures.PEER.of(e));
         }
     }
 }

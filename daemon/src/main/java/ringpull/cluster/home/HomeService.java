@@ -2,6 +2,7 @@ package ringpull.cluster.home;
 
 import com.google.protobuf.ByteString;
 import io.grpc.Status;
+import io.grpc.StatusRuntimeException;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import java.time.Duration;
@@ -11,6 +12,7 @@ import java.util.concurrent.Semaphore;
 import java.util.function.LongSupplier;
 import ringpull.cluster.ring.MemberId;
 import ringpull.cluster.ring.wire.ControlPort;
+import ringpull.cluster.rpc.CallFailures;
 import ringpull.cluster.swarm.StatementFilter;
 import ringpull.cluster.swarm.wire.SwarmDecoder;
 import ringpull.cluster.swarm.wire.SwarmEncoder;
@@ -218,7 +220,7 @@ public final class HomeService extends SwarmGrpc.SwarmImplBase {
             // Many may have asked in between.
             int length = found.map(blob -> blob.bytes().length).orElse(0);
             if (!smallBlobs.take(from, length, nanoClock.getAsLong())) {
-                throw new Exhausted("too many requests for small blobs");
+                throw exhausted("too many requests for small blobs");
             }
             return found.map(HomeService::bytes);
         });
@@ -283,11 +285,8 @@ public final class HomeService extends SwarmGrpc.SwarmImplBase {
         return Source.ofWire(text).orElseThrow(() -> new IllegalArgumentException("not a source: " + text));
     }
 
-    /** A limit was reached. */
-    private static final class Exhausted extends RuntimeException {
-        Exhausted(String message) {
-            super(message);
-        }
+    private static StatusRuntimeException exhausted(String why) {
+        return Status.RESOURCE_EXHAUSTED.withDescription(why).asRuntimeException();
     }
 
     private interface Answer<T> {
@@ -305,7 +304,7 @@ public final class HomeService extends SwarmGrpc.SwarmImplBase {
                 return;
             }
         } catch (IllegalArgumentException e) {
-            refuse(responses, Status.INVALID_ARGUMENT, String.valueOf(e.getMessage()));
+            responses.onError(CallFailures.PEER.of(e));
             return;
         }
         if (!openQuestions.tryAcquire()) {
@@ -314,22 +313,10 @@ public final class HomeService extends SwarmGrpc.SwarmImplBase {
         }
         var _ = Thread.ofVirtual().name("answer").start(() -> {
             try {
-                Optional<T> found = answer.get();
-                if (found.isPresent()) {
-                    responses.onNext(found.get());
-                    responses.onCompleted();
-                } else {
-                    refuse(responses, Status.NOT_FOUND, "ask the origin");
-                }
-            } catch (IllegalArgumentException e) {
-                refuse(responses, Status.INVALID_ARGUMENT, String.valueOf(e.getMessage()));
-            } catch (Exhausted e) {
-                refuse(responses, Status.RESOURCE_EXHAUSTED, String.valueOf(e.getMessage()));
-            } catch (InterruptedException e) {
-                refuse(responses, Status.UNAVAILABLE, "this daemon is stopping");
-            } catch (RuntimeException e) {
-                refuse(responses, Status.INTERNAL, "internal error; see the log of this node");
-                throw e; // rethrown so that it is logged
+                CallFailures.PEER.answer(
+                        responses,
+                        () -> answer.get()
+                                .orElseThrow(Status.NOT_FOUND.withDescription("ask the origin")::asRuntimeException));
             } finally {
                 openQuestions.release();
             }

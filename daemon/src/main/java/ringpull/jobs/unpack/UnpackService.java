@@ -1,15 +1,15 @@
 package ringpull.jobs.unpack;
 
 import io.grpc.Context;
-import io.grpc.Status;
 import io.grpc.stub.StreamObserver;
 import java.time.Instant;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.Callable;
 import java.util.function.Function;
 import java.util.stream.Collectors;
-import ringpull.catalog.image.PullFailed;
 import ringpull.catalog.resolve.Permit;
+import ringpull.cluster.rpc.CallFailures;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.ImageName;
 import ringpull.v1.KeepRequest;
@@ -22,10 +22,6 @@ public final class UnpackService extends UnpackGrpc.UnpackImplBase {
     private final Unpacking unpacking;
     private final KeptImages kept;
     private final Function<Set<Digest>, Permit> permits;
-
-    private interface Call {
-        UnpackReply run() throws PullFailed, InterruptedException;
-    }
 
     /** @param permits gives those of some blobs that the current call's connection may read */
     public UnpackService(Unpacking unpacking, KeptImages kept, Function<Set<Digest>, Permit> permits) {
@@ -64,18 +60,12 @@ public final class UnpackService extends UnpackGrpc.UnpackImplBase {
         return permits.apply(digests.stream().map(Digest::parse).collect(Collectors.toSet()));
     }
 
-    private static void answer(StreamObserver<UnpackReply> reply, Call call) {
+    private static void answer(StreamObserver<UnpackReply> reply, Callable<UnpackReply> call) {
         Thread thread = Thread.currentThread();
         Context.CancellationListener interrupt = _ -> thread.interrupt();
         Context.current().addListener(interrupt, Runnable::run);
         try {
-            reply.onNext(call.run());
-            reply.onCompleted();
-        } catch (PullFailed | IllegalArgumentException e) {
-            reply.onError(
-                    Status.FAILED_PRECONDITION.withDescription(e.getMessage()).asRuntimeException());
-        } catch (InterruptedException e) {
-            reply.onError(Status.CANCELLED.asRuntimeException());
+            CallFailures.UNPACK.answer(reply, call);
         } finally {
             Context.current().removeListener(interrupt);
         }
