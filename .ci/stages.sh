@@ -42,7 +42,6 @@ chart_and_lint() {
 
 # Runs tests. The benchmarks have none, and the stage "build" has compiled them.
 maven() {
-  [[ $1 != --long ]] || rust_loader || return
   ./ringpull test -ntp -pl daemon -am "$@"
 }
 

@@ -34,6 +34,9 @@ class RdmaIsolatedRailsTest {
     private static final int RAILS = 4;
     private static final int SIZE = 48 << 20;
 
+    /** Until it is lifted, a pull would take more than three minutes. */
+    private static final String LIMIT = "download = '256 KiB'";
+
     /** Node N has 10.8.R.N on rail R, and 10.7.0.N for TCP. Its port on that rail's switch is nNrailR. */
     private static final String NETWORK = """
         for name in hosts rail0 rail1 rail2 rail3; do ip link add $name up type bridge; done
@@ -78,7 +81,7 @@ class RdmaIsolatedRailsTest {
         first.await(
                 "bytes over RDMA",
                 Cluster.CEILING,
-                () -> over("rdma") > SIZE / 4.0 || pulls.getFirst().isDone());
+                () -> over("rdma") > 0 || pulls.getFirst().isDone());
         if (pulls.getFirst().isDone()) {
             throw new AssertionError(
                     "a pull has ended before the cut: " + pulls.getFirst().get());
@@ -89,6 +92,7 @@ class RdmaIsolatedRailsTest {
         }
         shell("ip link set rail" + cut + " down"); // the switch drops everything, and the nodes' links stay up
         assertThat(pulls).as("the cut is in mid-download").anyMatch(pull -> !pull.isDone());
+        liftLimit();
         finish(pulls, "the cut");
 
         double overCut = overRail(cut);
@@ -104,7 +108,14 @@ class RdmaIsolatedRailsTest {
         }
     }
 
-    /** The download limit makes a pull last long enough to cut a rail during it. */
+    private void liftLimit() throws IOException {
+        for (int number = 1; number <= nodes.size(); number++) {
+            Path file = directory.resolve("n" + number).resolve("ringpull.toml");
+            Files.writeString(file, Files.readString(file).replace(LIMIT, ""));
+            ringpull(nodes.get(number - 1), "reload");
+        }
+    }
+
     private void start() throws IOException, InterruptedException {
         try (BlobRing ring = new BlobRing(directory)) {
             for (int number = 1; number <= 4; number++) {
@@ -115,7 +126,7 @@ class RdmaIsolatedRailsTest {
                                 "data = 'plain'",
                                 "rdma = ['10.8.0.0/16']",
                                 "rdma_memory = '64 MiB'")
-                        .more("[limits]\nback_off = false\ndownload = '2 MiB'");
+                        .more("[limits]\nback_off = false\n" + LIMIT);
                 nodes.add(NodeProcess.start(
                         nodes.isEmpty()
                                 ? config

@@ -227,6 +227,7 @@ final class Download {
 
     /** Verifies the blob and stores it. Returns empty on success, or the digest mismatch. */
     private Optional<DigestMismatch> verifyAndStore() throws FetchFailed, IOException, InterruptedException {
+        VerificationHook.await(digest);
         return switch (blob.verdict(trace.meters()::waitedForVerification)) {
             case VerificationResult.Refuted(DigestMismatch failure) -> Optional.of(failure);
             case VerificationResult.Unreadable(IOException failure) -> throw failure;

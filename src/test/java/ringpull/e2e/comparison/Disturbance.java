@@ -145,21 +145,22 @@ enum Disturbance {
     }
 
     private static void delayVerification(Trial trial, boolean isBefore) throws Exception {
-        trial.startRing("", "1 GiB", HeldVerification.JVM_FLAGS);
+
         List<Digest> files =
                 trial.loads.stream().map(load -> load.model.largeFile).toList();
-        try (HeldVerification verification = new HeldVerification(trial.own(), files)) {
+        try (DelayedVerification verification = new DelayedVerification(files)) {
+            trial.startRing("", "1 GiB", List.of(verification.jvmFlag()));
             if (isBefore) {
                 trial.requestFiles(trial.own());
                 Await.until(
                         "all files are being verified",
-                        () -> verification.held().containsAll(files));
+                        () -> verification.waiting().containsAll(files));
             }
             trial.startLoads();
             Await.until(
                     "all files are being verified",
                     Cluster.CEILING,
-                    () -> verification.held().containsAll(files));
+                    () -> verification.waiting().containsAll(files));
             Thread.sleep(Duration.ofSeconds(45)); // the status line of a waiting response lasts for 40 s
             for (Load load : trial.loads) {
                 if (load.hasEnded() && load.client != Client.CONTAINERD) {
