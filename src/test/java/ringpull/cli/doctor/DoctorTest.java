@@ -18,6 +18,8 @@ import ringpull.host.os.PrivilegedPorts;
 class DoctorTest {
     private static final String MAPPED_LOOPBACK = "0000:0000:0000:0000:0000:ffff:7f00:0001";
 
+    private String furtherTables = "";
+
     @TempDir
     Path sys;
 
@@ -59,7 +61,8 @@ class DoctorTest {
                 "ca = '/ca'",
                 "data = 'plain'",
                 "rdma_memory = '64 MiB'",
-                "rdma = " + TestConfig.list(addresses));
+                "rdma = " + TestConfig.list(addresses),
+                furtherTables);
         NvmeofHost unwanted = new NvmeofHost(config.nvmeof(), sys, sys, sys, NvmeofHost::askHelper);
         MirrorPort mirror = new MirrorPort(config.mirror(), new PrivilegedPorts(1024, false), _ -> Optional.empty());
         return new Doctor(mirror, List.of(), config, sys, limits, libraryProblem, unwanted).examine();
@@ -127,6 +130,16 @@ class DoctorTest {
                 .matches(diagnosis -> diagnosis.level() == Diagnosis.Level.NOTE)
                 .matches(diagnosis -> diagnosis.advice().contains("LimitMEMLOCK"));
         assertThat(report.ports().getFirst().gids()).hasSize(2);
+    }
+
+    @Test
+    void aScheduledUploadLimitIsNamedBecauseItEndsServingOverRdma() throws IOException {
+        port("4: ACTIVE", "RoCE v2");
+        furtherTables = "[[limits.schedule]]\nhours = '08:00-18:00'\nupload = '1 GiB'";
+
+        assertThat(about(examine(Optional.empty(), "127.0.0.1"), "[limits] upload")
+                        .text())
+                .contains("only over TCP");
     }
 
     /** IP over InfiniBand: the GIDs say nothing about addresses, the interface's device does. */

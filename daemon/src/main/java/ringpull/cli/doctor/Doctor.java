@@ -28,6 +28,7 @@ public final class Doctor {
     private final MirrorPort mirror;
     private final List<SetupFinding> containerdWarnings;
     private final Config.Peer peer;
+    private final boolean isUploadLimited;
     private final List<String> seeds;
     private final Path sys;
     private final Path limits;
@@ -91,6 +92,7 @@ public final class Doctor {
         this.containerdWarnings = containerdWarnings;
         this.nvmeof = nvmeof;
         this.peer = config.peer();
+        this.isUploadLimited = config.limits().limitsUpload();
         this.seeds = config.ring().seeds();
         this.sys = sys;
         this.limits = limits;
@@ -114,7 +116,16 @@ public final class Doctor {
         }
         rails(supported, adapters);
         if (wanted) {
-            memory();
+            memory(peer.rdma().addresses().stream()
+                    .flatMap(text -> NetworkAdapter.select(text, adapters).stream())
+                    .distinct()
+                    .count());
+            if (isUploadLimited) {
+                diagnoses.add(Diagnosis.note(
+                        "[limits] upload",
+                        "while this limit applies, other nodes read from this one only over TCP",
+                        "to serve over RDMA, remove the limit, and protect jobs with [peer] rdma_traffic_class"));
+            }
         }
         List<Diagnosis> ofMirror = new ArrayList<>(mirror.examine());
         containerdWarnings.forEach(
@@ -270,8 +281,9 @@ public final class Doctor {
         }
     }
 
-    private void memory() {
-        long wanted = peer.rdma().memoryBytes();
+    /** Each adapter registers the receive buffers, which are a quarter of the memory. */
+    private void memory(long rails) {
+        long wanted = peer.rdma().memoryBytes() / 4 * (3 + Math.max(1, rails));
         String line = "";
         try {
             line = Files.readAllLines(limits).stream()

@@ -49,6 +49,11 @@ public record Limits(Rates usual, int originStreams, boolean backOff, List<Sched
         return !usual.equals(UNLIMITED) || schedule.stream().anyMatch(entry -> !entry.rates.equals(UNLIMITED));
     }
 
+    /** Whether uploads have a limit at some time of the day. */
+    public boolean limitsUpload() {
+        return usual.upload > 0 || schedule.stream().anyMatch(entry -> entry.rates.upload > 0);
+    }
+
     static Limits read(Keys keys) {
         Rates usual = rates(keys, UNLIMITED);
         int originStreams = keys.get("origin_streams", ORIGIN_STREAMS, Values.number(1, ORIGIN_STREAMS_MAX));
