@@ -23,6 +23,7 @@ import ringpull.cluster.ring.Membership.MemberState;
 import ringpull.cluster.ring.Membership.Status;
 import ringpull.core.blob.Digest;
 import ringpull.core.text.Problem;
+import ringpull.core.text.ProblemType;
 import ringpull.v1.StatusReply;
 
 /** The commands that ask, against a real control socket. */
@@ -141,7 +142,7 @@ class QuestionsTest extends DaemonFixture {
         daemon.ring.add(new MemberState(
                 nodeB,
                 Status.SUSPECT,
-                "",
+                ProblemType.OTHER,
                 "",
                 7,
                 Duration.ofSeconds(3),

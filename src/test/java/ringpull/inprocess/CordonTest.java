@@ -21,6 +21,7 @@ import ringpull.LongRun;
 import ringpull.api.control.TestImages;
 import ringpull.cli.Ran;
 import ringpull.cluster.ring.Restriction;
+import ringpull.core.text.ProblemType;
 import ringpull.demo.NodeConfig;
 import ringpull.host.kubernetes.TestApiServer;
 import ringpull.node.EmbeddedDaemon;
@@ -101,7 +102,7 @@ class CordonTest extends LocalRingFixture {
         Await.until(
                 "the seed is missed",
                 () -> survivor.ring().members().stream()
-                        .anyMatch(member -> member.problemId().equals("seed-unreachable")));
+                        .anyMatch(member -> member.problemType() == ProblemType.SEED_UNREACHABLE));
         assertThat(readiness(survivor)).isEqualTo(200);
     }
 

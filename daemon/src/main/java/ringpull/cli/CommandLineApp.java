@@ -155,7 +155,7 @@ public final class CommandLineApp {
         commands.put("helper", HelperCommand::new);
         commands.put("unpacker", UnpackerCommand::new);
         commands.put("importer", () -> new ImporterCommand(netty));
-        commands.put("csi", CsiCommand::new);
+        commands.put("csi", () -> new CsiCommand(version()));
         commands.put("untaint", UntaintCommand::new);
         commands.put("await-daemonset", AwaitDaemonSetCommand::new);
         commands.put("train", () -> new TrainCommand(starter));

@@ -129,6 +129,12 @@ final class CsiCommand implements Callable<Integer> {
         return new NamespaceLimits(limitBytes);
     }
 
+    private final String version;
+
+    CsiCommand(String version) {
+        this.version = version;
+    }
+
     @Override
     public Integer call() throws IOException, InterruptedException {
         if (probe) {
@@ -149,7 +155,7 @@ final class CsiCommand implements Callable<Integer> {
         }
         Mounter.checkRoot("csi");
         CsiServer.Settings settings =
-                new CsiServer.Settings(kubelet.toAbsolutePath().normalize(), node, CommandLineApp.version());
+                new CsiServer.Settings(kubelet.toAbsolutePath().normalize(), node, version);
         try (CsiServer server =
                 CsiServer.start(settings, new CsiVolumes(socket, state, allowList, limits, servers, System.getenv()))) {
             Runtime.getRuntime()

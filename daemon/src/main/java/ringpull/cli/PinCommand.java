@@ -248,7 +248,8 @@ final class PinCommand extends ControlCommand {
 
     /** A file in Azure that was pulled by its URL is pinned like that of any other URL, whose signature the name lacks. */
     private static boolean isPulledUrl(ControlClient daemon, Reference name) throws CommandFailed {
-        return name.text().startsWith("https:")
+        return name instanceof Reference.Bucket objects
+                && objects.isUrl()
                 && !name.text().endsWith("/")
                 && daemon.list(ListRequest.newBuilder().setName(name.text()).build()).getEntriesList().stream()
                         .anyMatch(entry -> entry.getName().equals(name.text()));

@@ -272,11 +272,6 @@ public final class NodeProcess implements AutoCloseable {
         return address("control");
     }
 
-    /** Returns the peer data address as {@code host:port}. */
-    public String data() {
-        return address("data");
-    }
-
     /** Returns the Unix socket that the CLI connects to. */
     public Path socket() {
         return Path.of(address("socket"));

@@ -53,6 +53,7 @@ import ringpull.core.metrics.ProblemList;
 import ringpull.core.metrics.ProblemList.Kind;
 import ringpull.core.pki.SecretCertificates;
 import ringpull.core.text.Problem;
+import ringpull.core.text.ProblemType;
 import ringpull.core.text.Quantities;
 import ringpull.core.tls.CertificateWatch;
 import ringpull.core.tls.NativeCrypto;
@@ -293,7 +294,7 @@ final class Daemon implements AutoCloseable {
         return spaceBytes >= wantedBytes
                 ? List.of()
                 : List.of(new Problem(
-                        "store-small",
+                        ProblemType.STORE_SMALL,
                         "the disk of " + config.node().state()
                                 + " is small or nearly full, so the store may hold only " + Quantities.bytes(spaceBytes)
                                 + " and few layers are cached: free some disk space, or set"

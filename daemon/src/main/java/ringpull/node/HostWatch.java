@@ -9,6 +9,7 @@ import java.util.concurrent.BlockingQueue;
 import ringpull.core.config.Config;
 import ringpull.core.limits.Periodic;
 import ringpull.core.text.Problem;
+import ringpull.core.text.ProblemType;
 import ringpull.host.os.HostAddress;
 
 /**
@@ -120,12 +121,12 @@ final class HostWatch implements AutoCloseable {
                 return Optional.of(gone + "; " + next.getHostAddress() + " takes its place");
             }
             problems = List.of(new Problem(
-                    "address-lost",
+                    ProblemType.ADDRESS_LOST,
                     gone + "; " + next.getHostAddress() + " takes its place if it does not come back soon"));
         } catch (HostAddress.Unusable e) {
 
             problems = List.of(new Problem(
-                    "address-lost",
+                    ProblemType.ADDRESS_LOST,
                     gone + ", and other nodes cannot download from this node until it has an address again: "
                             + e.getMessage()));
         }

@@ -18,6 +18,7 @@ import ringpull.core.config.ConfigFile;
 import ringpull.core.config.Settings;
 import ringpull.core.files.FileCheck;
 import ringpull.core.text.Problem;
+import ringpull.core.text.ProblemType;
 import ringpull.v1.ReloadReply;
 
 /**
@@ -254,7 +255,7 @@ final class LiveConfig {
             List<String> waiting = changed(written, changeable(written.config()));
             if (!waiting.isEmpty()) {
                 problems.add(new Problem(
-                        "config-not-reloaded",
+                        ProblemType.CONFIG_NOT_RELOADED,
                         file + " was edited and not reloaded (" + String.join(", ", waiting)
                                 + "): run ringpull reload"));
             }
@@ -266,14 +267,14 @@ final class LiveConfig {
                         .map(problem -> problem.text() + ". Then ")
                         .orElse("");
                 problems.add(new Problem(
-                        "config-needs-restart",
+                        ProblemType.CONFIG_NEEDS_RESTART,
                         file + " was edited in keys that need a restart (" + String.join(", ", fixed) + "): " + first
                                 + "run systemctl restart ringpull"));
             }
             return problems;
         } catch (ConfigException e) {
             return List.of(new Problem(
-                    "config-invalid",
+                    ProblemType.CONFIG_INVALID,
                     file + " can no longer be loaded (" + e.problems().getFirst()
                             + "): correct it, or the daemon will not start again"));
         }

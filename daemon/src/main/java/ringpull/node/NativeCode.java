@@ -9,6 +9,7 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.Future;
 import ringpull.core.hash.Sha256;
 import ringpull.core.text.Problem;
+import ringpull.core.text.ProblemType;
 import ringpull.host.os.Disk;
 import ringpull.host.os.NativeLibraries;
 
@@ -45,7 +46,7 @@ final class NativeCode {
 
     private static Problem slowHasher(String why) {
         return new Problem(
-                "slow-hasher",
+                ProblemType.SLOW_HASHER,
                 "blobs are verified with the Java hasher, which is several times slower than the native one (" + why
                         + "): install the package again, or build with a C compiler, and restart the daemon");
     }

@@ -12,6 +12,7 @@ import ringpull.core.config.Config;
 import ringpull.core.limits.Timeouts;
 import ringpull.core.metrics.Meters;
 import ringpull.core.text.Problem;
+import ringpull.core.text.ProblemType;
 import ringpull.core.text.Remedy;
 import ringpull.core.tls.PeerTls;
 import ringpull.host.helper.HelperClient;
@@ -63,12 +64,13 @@ final class NvmeofSide {
             abilities = client.probe(PROBE_WAIT);
         } catch (IOException e) {
             String problem = "no NVMe over Fabrics: " + e.getMessage() + ": " + Remedy.START_NVMEOF;
-            return new NvmeofSide(helper, none, Optional.empty(), List.of(new Problem("nvmeof-helper", problem)));
+            return new NvmeofSide(
+                    helper, none, Optional.empty(), List.of(new Problem(ProblemType.NVMEOF_HELPER, problem)));
         }
         List<Problem> problems = new ArrayList<>();
         if (!abilities.host()) {
             problems.add(new Problem(
-                    "nvmeof-host", "blobs are not read over NVMe over Fabrics: " + abilities.hostProblem()));
+                    ProblemType.NVMEOF_HOST, "blobs are not read over NVMe over Fabrics: " + abilities.hostProblem()));
         }
         Optional<Exports> exports = Optional.empty();
         try {
@@ -93,8 +95,8 @@ final class NvmeofSide {
             meters.gauge("ringpull.nvmeof.shown", started, Exports::count);
             exports = Optional.of(started);
         } catch (IOException | IllegalArgumentException e) {
-            problems.add(
-                    new Problem("nvmeof-target", "blobs are not exported over NVMe over Fabrics: " + e.getMessage()));
+            problems.add(new Problem(
+                    ProblemType.NVMEOF_TARGET, "blobs are not exported over NVMe over Fabrics: " + e.getMessage()));
         }
         return new NvmeofSide(helper, abilities, exports, problems);
     }

@@ -7,6 +7,7 @@ import java.util.Map;
 import ringpull.core.config.Config;
 import ringpull.core.files.PrivateFile;
 import ringpull.core.text.Problem;
+import ringpull.core.text.ProblemType;
 import ringpull.node.LiveConfig.Part;
 
 /** Checks the permissions of the secrets, keys and passwords that the configuration names. */
@@ -27,8 +28,8 @@ final class PrivateFiles {
         }
         return contents.entrySet().stream()
                 .flatMap(entry -> PrivateFile.problem(entry.getKey(), entry.getValue()).stream()
-                        .map(text ->
-                                new Problem("file-not-private", entry.getKey().toString(), text)))
+                        .map(text -> new Problem(
+                                ProblemType.FILE_NOT_PRIVATE, entry.getKey().toString(), text)))
                 .toList();
     }
 }

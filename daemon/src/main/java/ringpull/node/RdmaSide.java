@@ -19,6 +19,7 @@ import ringpull.core.config.Config;
 import ringpull.core.limits.Periodic;
 import ringpull.core.metrics.Meters;
 import ringpull.core.text.Problem;
+import ringpull.core.text.ProblemType;
 import ringpull.host.os.NetworkAdapter;
 import ringpull.transport.ChunkSource;
 import ringpull.transport.FallbackTransport;
@@ -78,7 +79,8 @@ final class RdmaSide implements AutoCloseable {
 
     private void unavailable(@Nullable String cause) {
         problems = List.of(new Problem(
-                "rdma-unavailable", "RDMA cannot be used, so transfers use TCP (" + cause + "): run ringpull doctor"));
+                ProblemType.RDMA_UNAVAILABLE,
+                "RDMA cannot be used, so transfers use TCP (" + cause + "): run ringpull doctor"));
     }
 
     boolean isOffered() {
@@ -154,7 +156,7 @@ final class RdmaSide implements AutoCloseable {
 
     private static Problem problem(RailTable.Slot slot, @Nullable String cause) {
         return new Problem(
-                "rdma-rail",
+                ProblemType.RDMA_RAIL,
                 slot.adapter().map(NetworkAdapter::name).orElse(slot.entry()),
                 "RDMA does not work at "
                         + slot.adapter().map(NetworkAdapter::toString).orElse(slot.entry()) + " (" + cause

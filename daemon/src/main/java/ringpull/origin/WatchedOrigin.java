@@ -16,6 +16,7 @@ import ringpull.core.limits.Caches;
 import ringpull.core.limits.RateLimiter;
 import ringpull.core.limits.StreamLimit;
 import ringpull.core.text.Problem;
+import ringpull.core.text.ProblemType;
 import ringpull.core.text.Remedy;
 
 /** Remembers the registries and model hubs that are failing, so that {@code ringpull status} can list them. */
@@ -121,7 +122,7 @@ public final class WatchedOrigin extends RateLimitedOrigin {
                 .forEach((registry, why) -> problems.put(
                         registry,
                         new Problem(
-                                "origin-login",
+                                ProblemType.ORIGIN_LOGIN,
                                 registry,
                                 "private images of the registry " + registry + " are not mirrored: " + why
                                         + settings.unused(registry)
@@ -129,7 +130,7 @@ public final class WatchedOrigin extends RateLimitedOrigin {
                                                 .orElse(""))));
         failures.forEach((registry, why) -> {
             if (!(why instanceof OriginException.Denied && logins.hasLoggedIn(registry))) {
-                problems.put(registry, new Problem("origin-failing", registry, problem(registry, why)));
+                problems.put(registry, new Problem(ProblemType.ORIGIN_FAILING, registry, problem(registry, why)));
             }
         });
         return List.copyOf(problems.values());

@@ -2,6 +2,7 @@ package ringpull.store;
 
 import java.util.List;
 import ringpull.core.text.Problem;
+import ringpull.core.text.ProblemType;
 
 /**
  * How many blobs the store may have now.
@@ -21,6 +22,7 @@ public record BlobLimit(long max, long available, String remedy) {
     public List<Problem> problems() {
         return available > max / 100
                 ? List.of()
-                : List.of(new Problem("blob-limit", "only " + available + " more blobs fit, because " + advice()));
+                : List.of(new Problem(
+                        ProblemType.BLOB_LIMIT, "only " + available + " more blobs fit, because " + advice()));
     }
 }

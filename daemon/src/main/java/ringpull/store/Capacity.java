@@ -33,7 +33,7 @@ public record Capacity(
      */
     public record DefaultQuota(long bytes, long ceilingBytes) {}
 
-    /** Whether content takes at most 1 % of the disk, like an adapter beside a large model. It need not leave a quarter free. */
+    /** Whether content takes at most 5 % of the default quota, like an adapter beside a large model. It need not leave a quarter free. */
     boolean isSmall(long contentBytes) {
         return defaultQuota.filter(quota -> contentBytes <= quota.bytes / 20).isPresent();
     }

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 import ringpull.core.text.Problem;
+import ringpull.core.text.ProblemType;
 import ringpull.v1.VolumeReport;
 
 class VolumeReportsTest {
@@ -22,7 +23,7 @@ class VolumeReportsTest {
                 .addProblems("wrong")
                 .build();
         reports.accept(report);
-        assertThat(reports.problems()).containsExactly(new Problem("an-id", "wrong"));
+        assertThat(reports.problems()).containsExactly(new Problem(ProblemType.OTHER, "an-id", "wrong"));
         assertThat(reports.current()).isEqualTo(report);
 
         nanos.addAndGet(2 * VolumeReports.SILENCE_MAX.toNanos());

@@ -103,8 +103,8 @@ class NodeTasksTest {
             assertThat(tasks.cancel(Set.of("app"))).hasSize(1);
 
             assertThat(held).hasValue(0);
-            assertThat(tasks.poll(poll(1, false)).getReason()).isEqualTo(TaskFailed.REMOVED);
-            assertThat(tasks.start("b", step, "n1").getReason()).isEqualTo(TaskFailed.REMOVED);
+            assertThat(tasks.poll(poll(1, false)).getReason()).isEqualTo("removed");
+            assertThat(tasks.start("b", step, "n1").getReason()).isEqualTo("removed");
             finish(tasks, 2);
             assertThat(tasks.start("b", step, "n1").getPhase()).isEqualTo(TaskState.Phase.RUNNING);
         }

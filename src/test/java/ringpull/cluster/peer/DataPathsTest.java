@@ -29,6 +29,7 @@ import ringpull.core.blob.Digest;
 import ringpull.core.limits.RunningTime;
 import ringpull.core.limits.Timeouts;
 import ringpull.core.limits.Wait;
+import ringpull.core.text.ProblemType;
 import ringpull.transport.Await;
 import ringpull.transport.ReadSink;
 import ringpull.transport.TransferException;
@@ -42,7 +43,7 @@ class DataPathsTest {
     private final List<InetSocketAddress> tried = new CopyOnWriteArrayList<>();
     private final Map<ServerSocket, Thread> acceptors = new HashMap<>();
     private volatile int largestBytes = Integer.MAX_VALUE;
-    private volatile String reported = "";
+    private volatile ProblemType reported = ProblemType.OTHER;
     private ServerSocket control;
     private ServerSocket data;
 
@@ -170,7 +171,7 @@ class DataPathsTest {
     @Test
     void aPortThatTheRingFoundClosedIsNotTriedOrReportedAgain() throws Exception {
         close(data);
-        reported = Membership.DATA_PORT_PROBLEM;
+        reported = ProblemType.DATA_PORT_UNREACHABLE;
         read("far is skipped");
         assertThat(tried).isEmpty();
         assertThat(paths.problems()).isEmpty();

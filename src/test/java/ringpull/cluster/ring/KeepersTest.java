@@ -13,6 +13,7 @@ import org.junit.jupiter.api.Test;
 import ringpull.cluster.ring.Membership.MemberState;
 import ringpull.cluster.ring.Membership.Status;
 import ringpull.core.blob.Digest;
+import ringpull.core.text.ProblemType;
 
 class KeepersTest {
     private static final List<Digest> BLOBS = IntStream.range(0, 100)
@@ -52,7 +53,7 @@ class KeepersTest {
         List<String> transports = version.isEmpty() ? List.of("tcp") : MemberVersion.add(List.of("tcp"), version);
         MemberId id = new MemberId("%032x".formatted(number));
         Member member = new Member(id, 1, "node", List.of("10.0.0.1"), 1, 2, "", "", transports);
-        return new MemberState(member, status, "", "", 0, Duration.ZERO, isEligible, 0, List.of());
+        return new MemberState(member, status, ProblemType.OTHER, "", 0, Duration.ZERO, isEligible, 0, List.of());
     }
 
     private static List<MemberState> healthy(int count) {

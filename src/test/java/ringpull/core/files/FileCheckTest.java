@@ -11,6 +11,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import ringpull.core.text.Problem;
+import ringpull.core.text.ProblemType;
 import ringpull.transport.Await;
 
 class FileCheckTest {
@@ -25,17 +26,19 @@ class FileCheckTest {
         FileCheck check = new FileCheck(input -> {
             input.accept(file);
             mayRun.acquireUninterruptibly();
-            return List.of(new Problem("run", "run " + runs.incrementAndGet()));
+            return List.of(new Problem(ProblemType.OTHER, "run", "run " + runs.incrementAndGet()));
         });
         Await.until("the first run", () -> !check.problems().isEmpty());
         mayRun.release();
-        assertThat(check.problems()).containsExactly(new Problem("run", "run 1"));
+        assertThat(check.problems()).containsExactly(new Problem(ProblemType.OTHER, "run", "run 1"));
 
         mayRun.drainPermits();
         Files.setLastModifiedTime(file, FileTime.fromMillis(2000));
-        assertThat(check.problems()).containsExactly(new Problem("run", "run 1"));
+        assertThat(check.problems()).containsExactly(new Problem(ProblemType.OTHER, "run", "run 1"));
 
         mayRun.release();
-        Await.until("the second run", () -> check.problems().equals(List.of(new Problem("run", "run 2"))));
+        Await.until(
+                "the second run",
+                () -> check.problems().equals(List.of(new Problem(ProblemType.OTHER, "run", "run 2"))));
     }
 }

@@ -17,6 +17,7 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import ringpull.core.metrics.ProblemList.Kind;
 import ringpull.core.text.Problem;
+import ringpull.core.text.ProblemType;
 
 /** The list of problems, and the pages and the log that show it. */
 class ProblemListTest {
@@ -33,13 +34,17 @@ class ProblemListTest {
                     .problems()
                     .watch(
                             Kind.ORIGIN,
-                            () -> List.of(new Problem("one", "one: fix it"), new Problem("two", "two: fix it")));
+                            () -> List.of(
+                                    new Problem(ProblemType.OTHER, "one", "one: fix it"),
+                                    new Problem(ProblemType.OTHER, "two", "two: fix it")));
             page.meters().problems().watch(Kind.RING, () -> {
                 throw new IllegalStateException("hf://org/gated");
             });
             page.meters()
                     .problems()
-                    .watch(Kind.CLIENT, () -> List.of(new Problem("config-path", "three: set containerd.force=true")));
+                    .watch(
+                            Kind.CLIENT,
+                            () -> List.of(new Problem(ProblemType.CONFIG_PATH, "three: set containerd.force=true")));
 
             HttpResponse<String> ready = get(page, "/readyz");
 
@@ -71,7 +76,9 @@ class ProblemListTest {
     @Test
     void aProblemIsOneLineWithoutCredentials() {
         problems.watch(
-                Kind.ORIGIN, () -> List.of(new Problem("url", "https://user:hunter2@host/a?sig=hunter2 said\nready")));
+                Kind.ORIGIN,
+                () -> List.of(
+                        new Problem(ProblemType.OTHER, "url", "https://user:hunter2@host/a?sig=hunter2 said\nready")));
 
         assertThat(problems.all()).singleElement().asString().contains("host/a").doesNotContain("hunter2", "\n");
     }
@@ -81,7 +88,7 @@ class ProblemListTest {
         problems.watch(Kind.STORE, () -> {
             throw new IllegalStateException("closed");
         });
-        problems.watch(Kind.STORE, () -> List.of(new Problem("full", "full")));
+        problems.watch(Kind.STORE, () -> List.of(new Problem(ProblemType.OTHER, "full", "full")));
 
         assertThat(problems.all()).hasSize(2).contains("full").anyMatch(problem -> problem.contains("closed"));
     }
@@ -91,9 +98,9 @@ class ProblemListTest {
         problems.watch(
                 Kind.RING,
                 () -> IntStream.range(0, 150)
-                        .mapToObj(node -> new Problem("node", String.valueOf(node), "node-" + node))
+                        .mapToObj(node -> new Problem(ProblemType.OTHER, String.valueOf(node), "node-" + node))
                         .toList());
-        problems.watch(Kind.STORE, () -> List.of(new Problem("full", "full")));
+        problems.watch(Kind.STORE, () -> List.of(new Problem(ProblemType.OTHER, "full", "full")));
 
         assertThat(problems.all()).hasSize(102).endsWith("full").anyMatch(problem -> problem.endsWith(": 50"));
     }
@@ -101,13 +108,29 @@ class ProblemListTest {
     @Test
     void theLogWarnsOnceADayAlthoughDetailsChangeOrTheProblemPauses() {
         try (ProblemLog log = log()) {
-            poll(log, 0, new Problem("registry", "the registry a.example is not mirrored (timeout): fix it"));
-            poll(log, 3, new Problem("registry", "the registry a.example is not mirrored (refused): fix it"));
+            poll(
+                    log,
+                    0,
+                    new Problem(
+                            ProblemType.OTHER, "registry", "the registry a.example is not mirrored (timeout): fix it"));
+            poll(
+                    log,
+                    3,
+                    new Problem(
+                            ProblemType.OTHER, "registry", "the registry a.example is not mirrored (refused): fix it"));
             poll(log, 6);
-            poll(log, 30, new Problem("registry", "the registry a.example is not mirrored (timeout): fix it"));
+            poll(
+                    log,
+                    30,
+                    new Problem(
+                            ProblemType.OTHER, "registry", "the registry a.example is not mirrored (timeout): fix it"));
             assertThat(warnings).hasSize(1);
 
-            poll(log, 86_400, new Problem("registry", "the registry a.example is not mirrored (timeout): fix it"));
+            poll(
+                    log,
+                    86_400,
+                    new Problem(
+                            ProblemType.OTHER, "registry", "the registry a.example is not mirrored (timeout): fix it"));
             assertThat(warnings).hasSize(2);
             assertThat(ends).isEmpty();
         }
@@ -116,13 +139,25 @@ class ProblemListTest {
     @Test
     void theLogTellsProblemsApartAndSaysWhenOneHasEnded() {
         try (ProblemLog log = log()) {
-            poll(log, 0, new Problem("alone", "this node: alone in the ring, because seed a does not answer"));
-            poll(log, 3, new Problem("port", "this node: its data port is closed: open it"));
-            poll(log, 61, new Problem("port", "this node: its data port is closed: open it"));
+            poll(
+                    log,
+                    0,
+                    new Problem(
+                            ProblemType.OTHER,
+                            "alone",
+                            "this node: alone in the ring, because seed a does not answer"));
+            poll(log, 3, new Problem(ProblemType.OTHER, "port", "this node: its data port is closed: open it"));
+            poll(log, 61, new Problem(ProblemType.OTHER, "port", "this node: its data port is closed: open it"));
             assertThat(warnings).hasSize(2);
             assertThat(ends).containsExactly(warnings.getFirst());
 
-            poll(log, 64, new Problem("alone", "this node: alone in the ring, because seed a does not answer"));
+            poll(
+                    log,
+                    64,
+                    new Problem(
+                            ProblemType.OTHER,
+                            "alone",
+                            "this node: alone in the ring, because seed a does not answer"));
             assertThat(warnings).hasSize(3);
         }
     }
@@ -130,7 +165,8 @@ class ProblemListTest {
     @Test
     void aShortOutageOfAnOriginIsNotLogged() {
         problems.watch(Kind.ORIGIN, () -> current);
-        Problem problem = new Problem("registry", "the registry a.example is not mirrored (timeout): fix it");
+        Problem problem =
+                new Problem(ProblemType.OTHER, "registry", "the registry a.example is not mirrored (timeout): fix it");
         try (ProblemLog log = new ProblemLog(problems, warnings::add, ends::add)) {
             poll(log, 0, problem);
             poll(log, 3);
@@ -146,12 +182,12 @@ class ProblemListTest {
     @Test
     void onlyTheIdIdentifiesAProblem() {
         try (ProblemLog log = log()) {
-            poll(log, 0, new Problem("expiry", "the certificate expires in 5 hours: renew it"));
-            poll(log, 3, new Problem("expiry", "the certificate expires in 4 hours: renew it"));
+            poll(log, 0, new Problem(ProblemType.OTHER, "expiry", "the certificate expires in 5 hours: renew it"));
+            poll(log, 3, new Problem(ProblemType.OTHER, "expiry", "the certificate expires in 4 hours: renew it"));
             assertThat(warnings).hasSize(1);
 
-            poll(log, 6, new Problem("config-path", "containerd does not use the mirror: no config_path"));
-            poll(log, 9, new Problem("cri-disabled", "containerd does not use the mirror: CRI is disabled"));
+            poll(log, 6, new Problem(ProblemType.CONFIG_PATH, "containerd does not use the mirror: no config_path"));
+            poll(log, 9, new Problem(ProblemType.CRI_DISABLED, "containerd does not use the mirror: CRI is disabled"));
             assertThat(warnings).hasSize(3);
         }
     }
@@ -160,7 +196,8 @@ class ProblemListTest {
     void aPublicProblemKeepsItsTextWhileThatChanges() {
         AtomicInteger calls = new AtomicInteger();
         problems.watch(
-                Kind.STORE, () -> List.of(new Problem("store-small", calls.incrementAndGet() + " bytes are free")));
+                Kind.STORE,
+                () -> List.of(new Problem(ProblemType.STORE_SMALL, calls.incrementAndGet() + " bytes are free")));
 
         assertThat(problems.forAnybody().getFirst().text()).isPresent();
     }

@@ -16,10 +16,13 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import ringpull.core.metrics.ProblemList;
 import ringpull.core.text.Problem;
+import ringpull.core.text.ProblemType;
 
 class ProblemEventsTest {
-    private static final Problem PREFETCH = new Problem("prefetch-missing", "hf://org/gated", "hf://org/gated failed");
-    private static final Problem BYPASS = new Problem("containerd-not-set-up", "containerd is not set up: set it up");
+    private static final Problem PREFETCH =
+            new Problem(ProblemType.PREFETCH_MISSING, "hf://org/gated", "hf://org/gated failed");
+    private static final Problem BYPASS =
+            new Problem(ProblemType.CONTAINERD_NOT_SET_UP, "containerd is not set up: set it up");
 
     @TempDir
     Path temp;

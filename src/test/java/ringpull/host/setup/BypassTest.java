@@ -83,7 +83,7 @@ class BypassTest {
         assertThat(new Setup(hosts, config, Optional.of(containerd), Optional.empty(), MIRROR, false, true)
                         .apply()
                         .advice())
-                .extracting(SetupFinding::id)
+                .extracting(finding -> finding.asProblem().id())
                 .contains("concurrent-unpacks");
 
         Files.writeString(config, plain + "max_concurrent_unpacks = 1\n");
@@ -109,7 +109,7 @@ class BypassTest {
         assertThat(new Setup(hosts, config, Optional.of(containerd), Optional.empty(), MIRROR, false, true)
                         .apply(directory)
                         .advice())
-                .extracting(SetupFinding::id)
+                .extracting(finding -> finding.asProblem().id())
                 .isEqualTo(ids);
     }
 

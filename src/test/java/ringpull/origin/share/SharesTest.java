@@ -27,6 +27,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import ringpull.core.blob.ByteRange;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.Source;
+import ringpull.core.files.MountInfo;
 import ringpull.core.limits.TestClock;
 import ringpull.core.limits.Timeouts;
 import ringpull.host.os.Consistency;
@@ -111,10 +112,12 @@ class SharesTest {
             24 20 0:43 / /my rw - fuse.ceph x rw,user_id=0,group_id=0
             """;
 
-        assertThat(ShareMount.in(table, Path.of("/my data"))).contains(NFS);
-        assertThat(ShareMount.in(table, Path.of("/my data/bobby"))).contains(NFS);
-        assertThat(ShareMount.in(table, Path.of("/my data/bob/x"))).isEmpty();
-        assertThat(ShareMount.in(table, Path.of("/my")))
+        assertThat(ShareMount.in(MountInfo.parse(table), Path.of("/my data"))).contains(NFS);
+        assertThat(ShareMount.in(MountInfo.parse(table), Path.of("/my data/bobby")))
+                .contains(NFS);
+        assertThat(ShareMount.in(MountInfo.parse(table), Path.of("/my data/bob/x")))
+                .isEmpty();
+        assertThat(ShareMount.in(MountInfo.parse(table), Path.of("/my")))
                 .contains(new ShareMount("0:43", "fuse.ceph", Consistency.STALE_PAGES));
     }
 
@@ -150,7 +153,7 @@ class SharesTest {
         "fuse, blobfuse2, NO_CTIME"
     })
     void aFileSystemIsKnownByItsTypeOrItsProgram(String type, String source, Consistency expected) {
-        assertThat(ShareMount.in("20 1 0:9 / / rw - " + type + " " + source + " rw", root)
+        assertThat(ShareMount.in(MountInfo.parse("20 1 0:9 / / rw - " + type + " " + source + " rw"), root)
                         .map(ShareMount::consistency))
                 .contains(expected);
     }

@@ -154,11 +154,12 @@ public final class Cordon implements AutoCloseable {
             return DrainEvent.newBuilder().setFinal(true).build();
         }
         if (!isWatched) {
-            throw refusal("this node does not watch for a cordon: set the chart's drain.onCordon, or run ringpull drain"
-                    + " without --wait");
+            throw Answers.refusal(
+                    "this node does not watch for a cordon: set the chart's drain.onCordon, or run ringpull drain"
+                            + " without --wait");
         }
         if (isKnown) {
-            throw refusal("this node is not cordoned: run kubectl cordon or kubectl drain first");
+            throw Answers.refusal("this node is not cordoned: run kubectl cordon or kubectl drain first");
         }
         // The holder repeats its command after UNAVAILABLE. The hook of the daemon's own Pod runs only once.
         Metadata trailers = new Metadata();
@@ -181,11 +182,7 @@ public final class Cordon implements AutoCloseable {
     private synchronized StatusRuntimeException cancellation() {
         return isClosed
                 ? Status.UNAVAILABLE.withDescription("the daemon is stopping").asRuntimeException()
-                : refusal("the handover was cancelled, because the node was uncordoned");
-    }
-
-    static StatusRuntimeException refusal(String why) {
-        return Status.FAILED_PRECONDITION.withDescription(why).asRuntimeException();
+                : Answers.refusal("the handover was cancelled, because the node was uncordoned");
     }
 
     public List<Problem> problems() {

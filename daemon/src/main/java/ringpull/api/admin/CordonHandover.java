@@ -19,6 +19,7 @@ import ringpull.cluster.ring.Restriction;
 import ringpull.cluster.ring.wire.RingNode;
 import ringpull.core.files.FileProblem;
 import ringpull.core.text.Problem;
+import ringpull.core.text.ProblemType;
 import ringpull.v1.DrainEvent;
 
 /** The handover of one cordon. It runs in the background, and is repeated after a failure, and when content is added. Thread-safe. */
@@ -191,7 +192,7 @@ final class CordonHandover implements AutoCloseable {
                 return outcome.get().event();
             }
             if (end.isExpired()) {
-                throw Cordon.refusal("the handover is still running: wait again, or raise --timeout");
+                throw Answers.refusal("the handover is still running: wait again, or raise --timeout");
             }
             if (outcome.isPresent() && retry.isExpired()) {
                 retryIfIdle();
@@ -233,7 +234,7 @@ final class CordonHandover implements AutoCloseable {
         return result.event().getUnsavedList().stream()
                 .limit(1)
                 .map(item -> new Problem(
-                        "handover-incomplete",
+                        ProblemType.HANDOVER_INCOMPLETE,
                         "this node is cordoned, and has not handed over all its content (" + item.getName() + ": "
                                 + item.getReason()
                                 + "): it retries, so keep the node until ringpull drain --wait succeeds"))

@@ -20,6 +20,7 @@ import ringpull.cluster.ring.wire.RingNode;
 import ringpull.core.blob.Digest;
 import ringpull.core.files.WholeFile;
 import ringpull.core.text.Problem;
+import ringpull.core.text.ProblemType;
 import ringpull.store.FileBlobStore;
 import ringpull.v1.DrainEvent;
 import ringpull.v1.DrainRequest;
@@ -171,7 +172,7 @@ public final class Drain {
     public List<Problem> problems() {
         return ring.isDrained()
                 ? List.of(new Problem(
-                        "drained",
+                        ProblemType.DRAINED,
                         "this node is drained, and takes no work for other nodes: remove it, or run ringpull resume"))
                 : List.of();
     }

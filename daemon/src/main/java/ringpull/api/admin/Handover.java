@@ -459,7 +459,7 @@ final class Handover {
 
     private Optional<MissedNode> take(Member member, TakeRequest request, Deadline until, BooleanSupplier isWanted) {
         return until.isExpired()
-                ? Optional.of(OtherMembers.missed(member.name(), "timeout", TIMED_OUT))
+                ? Optional.of(OtherMembers.missed(member.name(), MissReason.TIMEOUT, TIMED_OUT))
                 : others.take(member, until, request, tally::copied, isWanted);
     }
 

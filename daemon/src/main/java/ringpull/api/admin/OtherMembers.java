@@ -276,13 +276,13 @@ public final class OtherMembers {
                     return outcome.get();
                 }
                 if (!isWanted.getAsBoolean()) {
-                    return Optional.of(missed(member, "failed", "the call was cancelled"));
+                    return Optional.of(missed(member, MissReason.FAILED, "the call was cancelled"));
                 }
             } while (isLive(member));
-            return Optional.of(missed(member, "unreachable", GONE));
+            return Optional.of(missed(member, MissReason.UNREACHABLE, GONE));
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
-            return Optional.of(missed(member, "failed", "the command was interrupted"));
+            return Optional.of(missed(member, MissReason.FAILED, "the command was interrupted"));
         } finally {
             running.cancel(true);
         }
@@ -314,27 +314,31 @@ public final class OtherMembers {
             return Optional.of(
                     switch (e.getStatus().getCode()) {
                         case UNIMPLEMENTED ->
-                            missed(member, "unable", "it runs an earlier release, which does not have this command");
-                        case PERMISSION_DENIED -> missed(member, "refused", why);
+                            missed(
+                                    member,
+                                    MissReason.UNABLE,
+                                    "it runs an earlier release, which does not have this command");
+                        case PERMISSION_DENIED -> missed(member, MissReason.REFUSED, why);
                         case DEADLINE_EXCEEDED ->
                             missed(
                                     member,
-                                    "unreachable",
+                                    MissReason.UNREACHABLE,
                                     "it did not answer in time, and may still carry out the command");
-                        case UNAVAILABLE -> missed(member, "unreachable", "no connection to its control port: " + why);
-                        default -> missed(member, "failed", why);
+                        case UNAVAILABLE ->
+                            missed(member, MissReason.UNREACHABLE, "no connection to its control port: " + why);
+                        default -> missed(member, MissReason.FAILED, why);
                     });
         }
     }
 
-    private static MissedNode missed(Member member, String reason, String detail) {
+    private static MissedNode missed(Member member, MissReason reason, String detail) {
         return missed(member.name(), reason, detail);
     }
 
-    public static MissedNode missed(String node, String reason, String detail) {
+    public static MissedNode missed(String node, MissReason reason, String detail) {
         return MissedNode.newBuilder()
                 .setNode(node)
-                .setReason(reason)
+                .setReason(reason.toString())
                 .setDetail(detail.substring(0, Math.min(detail.length(), DETAIL_CHARS_MAX)))
                 .build();
     }

@@ -40,7 +40,7 @@ final class RingRelease {
             }
         } catch (StatusRuntimeException e) {
             missed.add(OtherMembers.missed(
-                    node.name(), "failed", String.valueOf(e.getStatus().getDescription())));
+                    node.name(), MissReason.FAILED, String.valueOf(e.getStatus().getDescription())));
         }
         missed.addAll(others.ask(
                 selection,

@@ -105,7 +105,7 @@ public final class RosterExchange implements AutoCloseable {
     ForgetReply forget(String hostList) throws IOException, InterruptedException {
         Set<String> names = new TreeSet<>(HostList.expand(hostList));
         if (!roster.hasJoined()) {
-            throw Cordon.refusal(
+            throw Answers.refusal(
                     "this node does not know the members of its ring yet: try again later, or on another node");
         }
         catchUp();
@@ -115,7 +115,7 @@ public final class RosterExchange implements AutoCloseable {
                 .filter(refused::contains)
                 .toList();
         if (!live.isEmpty()) {
-            throw Cordon.refusal("nothing was forgotten, because the ring still has " + HostList.compress(live)
+            throw Answers.refusal("nothing was forgotten, because the ring still has " + HostList.compress(live)
                     + ": stop the daemon there, and wait until ringpull members shows it as dead or left");
         }
         if (!refused.isEmpty()) {

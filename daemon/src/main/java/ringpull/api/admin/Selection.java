@@ -59,7 +59,7 @@ public record Selection(
             }
             if (member.id().equals(ring.self().id())) {
                 if (selector.needsLabels() && ownLabels.isEmpty()) {
-                    missed.add(OtherMembers.missed(member.name(), "failed", OtherMembers.LABELS_UNKNOWN));
+                    missed.add(OtherMembers.missed(member.name(), MissReason.FAILED, OtherMembers.LABELS_UNKNOWN));
                 } else {
                     includesSelf = selector.matches(ownLabels.orElse(Map.of()));
                 }
@@ -73,7 +73,7 @@ public record Selection(
                             : "";
                     missed.add(OtherMembers.missed(
                             member.name(),
-                            "unreachable",
+                            MissReason.UNREACHABLE,
                             (isDead ? "it is dead" : "it has left the ring")
                                     + unknown
                                     + (isDead || reportsLeft ? FORGET : "")));
@@ -84,7 +84,8 @@ public record Selection(
         }
         for (String host :
                 selector.hostsNotAmong(all.stream().map(state -> state.member().name()))) {
-            missed.add(OtherMembers.missed(host, "unknown", "it is not a member of the ring: see ringpull members"));
+            missed.add(OtherMembers.missed(
+                    host, MissReason.UNKNOWN, "it is not a member of the ring: see ringpull members"));
         }
         return new Selection(selector, includesSelf, others, missed, left, members);
     }

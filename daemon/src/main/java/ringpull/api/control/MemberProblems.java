@@ -13,7 +13,7 @@ public final class MemberProblems {
         return membership.members().stream()
                 .filter(state -> !state.problem().isEmpty() && state.status().counts())
                 .map(state -> new Problem(
-                        state.problemId(), state.member().name(), name(state, membership) + ": " + state.problem()))
+                        state.problemType(), state.member().name(), name(state, membership) + ": " + state.problem()))
                 .toList();
     }
 

@@ -34,6 +34,7 @@ import ringpull.core.limits.ClientShare;
 import ringpull.core.limits.Periodic;
 import ringpull.core.metrics.PublicProblem;
 import ringpull.core.text.Problem;
+import ringpull.core.text.ProblemType;
 import ringpull.host.os.UnixGroups;
 
 /**
@@ -95,7 +96,7 @@ public final class UserSocket implements AutoCloseable {
             socket.listen(Config.Users.socket(controlSocket));
         } catch (IOException e) {
             socket.problems = List.of(new Problem(
-                    "user-socket",
+                    ProblemType.USER_SOCKET,
                     "ordinary users cannot use this node (" + e.getMessage() + "): correct that, and restart"));
         }
         return socket;
@@ -129,7 +130,7 @@ public final class UserSocket implements AutoCloseable {
                     .ifPresentOrElse(
                             found::add,
                             () -> unknown.add(new Problem(
-                                    "unknown-group",
+                                    ProblemType.UNKNOWN_GROUP,
                                     group,
                                     "[users] groups names the unknown group " + group
                                             + ": create it, correct the name, or write its number")));

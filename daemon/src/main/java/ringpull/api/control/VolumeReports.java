@@ -6,6 +6,7 @@ import java.util.Optional;
 import java.util.function.LongSupplier;
 import java.util.stream.IntStream;
 import ringpull.core.text.Problem;
+import ringpull.core.text.ProblemType;
 import ringpull.v1.VolumeReport;
 
 /** The last report of the CSI driver, for the problem list, the metrics and the status page. Never blocks. Thread-safe. */
@@ -35,14 +36,10 @@ public final class VolumeReports {
         return last.filter(_ -> !isSilent()).map(Received::report).orElse(VolumeReport.getDefaultInstance());
     }
 
-    public List<VolumeReport.Failure> failures() {
-        return current().getFailuresList();
-    }
-
     public List<Problem> problems() {
         return isSilent()
                 ? List.of(new Problem(
-                        "csi-silent",
+                        ProblemType.CSI_SILENT,
                         "the CSI driver has stopped reporting, so Pods with volumes can neither start nor end:"
                                 + " see the log of the container csi. If the driver was removed on purpose,"
                                 + " restart this daemon"))
@@ -52,7 +49,7 @@ public final class VolumeReports {
     /** A driver of 0.3.0 or earlier sends no ids. */
     private static List<Problem> problemsOf(VolumeReport report) {
         return IntStream.range(0, report.getProblemsCount())
-                .mapToObj(i -> new Problem(
+                .mapToObj(i -> Problem.reported(
                         i < report.getProblemIdsCount() ? report.getProblemIds(i) : "csi-driver:" + i,
                         report.getProblems(i)))
                 .toList();

@@ -8,6 +8,7 @@ import java.util.concurrent.Semaphore;
 import java.util.stream.Stream;
 import ringpull.api.admin.Answers;
 import ringpull.api.admin.Intake;
+import ringpull.api.admin.MissReason;
 import ringpull.api.admin.RemoteCommands;
 import ringpull.api.admin.TakePieces;
 import ringpull.cluster.ring.wire.ControlPort;
@@ -75,7 +76,7 @@ public final class MemberRolloutService extends MemberRolloutsGrpc.MemberRollout
 
     /** A task fails when the daemon stops. The sender must wait for the next daemon instead. */
     private TaskState reply(TaskState state) {
-        if (tasks.isClosed() && !state.getReason().equals(TaskFailed.REMOVED)) {
+        if (tasks.isClosed() && MissReason.of(state.getReason()) != MissReason.REMOVED) {
             throw Status.UNAVAILABLE.withDescription("its daemon is stopping").asRuntimeException();
         }
         return state.toBuilder().setPlatform(Platform.host().toString()).build();

@@ -3,6 +3,7 @@ package ringpull.api.rollout;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.function.Supplier;
+import ringpull.api.admin.MissReason;
 import ringpull.v1.TakeRecordsRequest;
 import ringpull.v1.TaskPoll;
 import ringpull.v1.TaskState;
@@ -70,13 +71,13 @@ final class NodeRollout {
                 endReservation();
                 return plan;
             } catch (TaskFailed e) {
-                if (e.reason.equals("unreachable")) {
+                if (e.reason == MissReason.UNREACHABLE) {
                     throw e;
                 }
                 endReservation();
-                if (e.reason.equals(TaskFailed.ORIGIN) && !copiesAll) {
+                if (e.reason == MissReason.ORIGIN && !copiesAll) {
                     copiesAll = true;
-                } else if (e.reason.equals(TaskFailed.REMOVED)
+                } else if (e.reason == MissReason.REMOVED
                         || content.plan(platform, copiesAll)
                                 .last()
                                 .id()
@@ -114,7 +115,7 @@ final class NodeRollout {
             carryOut(step.task(), false);
             return true;
         } catch (TaskFailed e) {
-            if (!e.reason.equals("failed")) {
+            if (e.reason != MissReason.FAILED) {
                 throw e;
             }
             return false;
@@ -144,7 +145,7 @@ final class NodeRollout {
             if (now.getPhase() == TaskState.Phase.DONE) {
                 if (task.task().getOptions().getUnpack() && !now.getUnpacks()) {
                     throw new TaskFailed(
-                            "unpack", "its release downloads, but does not know --unpack: update it", true);
+                            MissReason.UNPACK, "its release downloads, but does not know --unpack: update it", true);
                 }
                 return;
             }
@@ -152,7 +153,7 @@ final class NodeRollout {
                 throw TaskFailed.of(now);
             }
         }
-        throw new TaskFailed("failed", "it keeps losing the task: check whether its daemon restarts");
+        throw new TaskFailed(MissReason.FAILED, "it keeps losing the task: check whether its daemon restarts");
     }
 
     private void renewReservation() throws TaskFailed, InterruptedException {
@@ -193,7 +194,7 @@ final class NodeRollout {
         } while (again.getPhase() == TaskState.Phase.UNKNOWN && ++starts < STARTS_MAX);
         if (again.getPhase() != TaskState.Phase.DONE) {
             throw new TaskFailed(
-                    "failed",
+                    MissReason.FAILED,
                     again.getMissingBytes() > 0 || again.getDetail().isEmpty()
                             ? "it has lost the content since its download: run the command again, or use pin"
                             : again.getDetail());
@@ -207,7 +208,7 @@ final class NodeRollout {
                 .setCommand(command)
                 .setRelease(releases)
                 .build());
-        if (now.getReason().equals(TaskFailed.REMOVED)) {
+        if (MissReason.of(now.getReason()) == MissReason.REMOVED) {
             throw TaskFailed.of(now);
         }
         return now;

@@ -13,6 +13,7 @@ import java.util.concurrent.FutureTask;
 import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import ringpull.api.admin.MissReason;
 import ringpull.core.limits.Tasks;
 import ringpull.core.limits.Timeouts;
 import ringpull.core.limits.Wait;
@@ -33,7 +34,7 @@ public final class NodeTasks implements AutoCloseable {
     private static final Duration POLL_WAIT = Duration.ofSeconds(1);
 
     private static final TaskState REMOVED =
-            failed(TaskState.newBuilder(), TaskFailed.REMOVED, "rm has removed content of this rollout there");
+            failed(TaskState.newBuilder(), MissReason.REMOVED, "rm has removed content of this rollout there");
 
     private final Work work;
     private final Timeouts timeouts;
@@ -118,7 +119,10 @@ public final class NodeTasks implements AutoCloseable {
                 return failed(progress.state().setIsPartial(e.isPartial), e.reason, String.valueOf(e.getMessage()));
             } catch (RuntimeException e) {
                 log.error("a rollout failed unexpectedly", e);
-                return failed(progress.state(), "failed", "an internal error in its daemon, see the log there: " + e);
+                return failed(
+                        progress.state(),
+                        MissReason.FAILED,
+                        "an internal error in its daemon, see the log there: " + e);
             }
         }
     }
@@ -143,12 +147,12 @@ public final class NodeTasks implements AutoCloseable {
         Task task = tasks.get(id);
         if (task == null || task.end.isDone()) {
             if (isClosed) {
-                return failed(TaskState.newBuilder(), "failed", "its daemon is stopping");
+                return failed(TaskState.newBuilder(), MissReason.FAILED, "its daemon is stopping");
             }
             if (tasks.values().stream().filter(other -> !other.end.isDone()).count() >= RUNNING_MAX) {
                 return failed(
                         TaskState.newBuilder(),
-                        "failed",
+                        MissReason.FAILED,
                         RUNNING_MAX + " other rollouts are running there: try again later");
             }
             if (task != null) {
@@ -156,7 +160,7 @@ public final class NodeTasks implements AutoCloseable {
             } else if (tasks.size() >= KEPT_MAX) {
                 return failed(
                         TaskState.newBuilder(),
-                        "failed",
+                        MissReason.FAILED,
                         KEPT_MAX + " other rollouts hold content there: try again later");
             }
             task = new Task(id, request, sender, task == null ? new TaskHold(timeouts) : task.hold);
@@ -219,9 +223,9 @@ public final class NodeTasks implements AutoCloseable {
         return isClosed;
     }
 
-    private static TaskState failed(TaskState.Builder state, String reason, String detail) {
+    private static TaskState failed(TaskState.Builder state, MissReason reason, String detail) {
         return state.setPhase(TaskState.Phase.FAILED)
-                .setReason(reason)
+                .setReason(reason.toString())
                 .setDetail(detail)
                 .build();
     }

@@ -12,6 +12,7 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.FutureTask;
 import org.jspecify.annotations.Nullable;
+import ringpull.api.admin.MissReason;
 import ringpull.catalog.image.PullFailed;
 import ringpull.core.blob.Digest;
 import ringpull.core.limits.Tasks;
@@ -93,9 +94,10 @@ final class Relay implements AutoCloseable {
 
     private TaskFailed failure(Throwable cause) {
         return new TaskFailed(
-                "failed",
+                MissReason.FAILED,
                 runner.ring().self().name() + " must download the content for it, and cannot: "
-                        + (cause instanceof TaskFailed failed && failed.reason.matches("paused|drained")
+                        + (cause instanceof TaskFailed failed
+                                        && (failed.reason == MissReason.PAUSED || failed.reason == MissReason.DRAINED)
                                 ? "it is " + failed.reason
                                 : cause.getMessage()));
     }
@@ -257,7 +259,7 @@ final class Relay implements AutoCloseable {
                 failures.put(
                         id,
                         new TaskFailed(
-                                "failed",
+                                MissReason.FAILED,
                                 "rm has removed " + content.name() + " from "
                                         + runner.ring().self().name() + ", which must download it for the others"));
                 content.parts().forEach(part -> kept.unpin(part.digest()));

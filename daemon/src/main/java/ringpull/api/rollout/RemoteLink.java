@@ -11,6 +11,7 @@ import java.util.Set;
 import java.util.concurrent.Semaphore;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import ringpull.api.admin.MissReason;
 import ringpull.api.admin.OtherMembers;
 import ringpull.api.admin.Selection;
 import ringpull.api.admin.TakePieces;
@@ -145,8 +146,9 @@ final class RemoteLink implements TaskLink {
                 silentNanos = 0;
                 return reply.getLast();
             }
-            if (!missed.get().getReason().equals("unreachable")) {
-                throw new TaskFailed(missed.get().getReason(), missed.get().getDetail());
+            if (MissReason.of(missed.get().getReason()) != MissReason.UNREACHABLE) {
+                throw new TaskFailed(
+                        MissReason.of(missed.get().getReason()), missed.get().getDetail());
             }
             silentNanos += System.nanoTime() - startNanos;
             awaitReturn(missed.get().getDetail());
@@ -175,7 +177,7 @@ final class RemoteLink implements TaskLink {
             silentNanos += RETRY_PAUSE.toNanos();
             if (silentNanos >= timeouts.nanos(hasLeft ? Wait.ROLLOUT_RESTART : Wait.ADMIN_CALL)
                     || !(isLive || hasLeft || hasAnswered)) {
-                throw new TaskFailed("unreachable", isLive ? detail : OtherMembers.GONE);
+                throw new TaskFailed(MissReason.UNREACHABLE, isLive ? detail : OtherMembers.GONE);
             }
             Thread.sleep(RETRY_PAUSE);
         } while (!isLive);

@@ -18,6 +18,7 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import ringpull.api.admin.MissReason;
 import ringpull.api.admin.OtherMembers;
 import ringpull.api.admin.Selection;
 import ringpull.cluster.ring.Member;
@@ -194,7 +195,7 @@ final class Rollout {
             if (!node.hasEnded) {
                 missed.add(OtherMembers.missed(
                         node.name,
-                        "timeout",
+                        MissReason.TIMEOUT,
                         node.link.hasAnswered() && !node.isHolding
                                 ? "it had " + progress(node.name, state).getPercent() + " % when the time ran out"
                                 : "it had not answered when the time ran out"));
@@ -220,7 +221,7 @@ final class Rollout {
     long withoutPlatform() {
         return nodes.stream()
                 .flatMap(node -> node.failure.stream())
-                .filter(why -> why.reason.equals(TaskFailed.PLATFORM))
+                .filter(why -> why.reason == MissReason.PLATFORM)
                 .count();
     }
 
@@ -276,7 +277,7 @@ final class Rollout {
                     tasks.renew(task);
                 } catch (TaskFailed e) {
                     // After any other failure, the node may be back before the end.
-                    if (e.reason.equals(TaskFailed.REMOVED)) {
+                    if (e.reason == MissReason.REMOVED) {
                         throw e;
                     }
                 }

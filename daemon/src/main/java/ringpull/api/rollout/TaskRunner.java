@@ -13,6 +13,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
 import ringpull.api.admin.Intake;
+import ringpull.api.admin.MissReason;
 import ringpull.catalog.image.ContentPulls;
 import ringpull.catalog.image.PartProgress;
 import ringpull.catalog.image.PullFailed;
@@ -131,14 +132,14 @@ public record TaskRunner(
             hold.accept(new Pinned(
                     store, held, task.getIsStep() ? Set.of() : held.pinned().keySet()));
         } catch (StoreFull e) {
-            throw new TaskFailed("full", String.valueOf(e.getMessage()));
+            throw new TaskFailed(MissReason.FULL, String.valueOf(e.getMessage()));
         } catch (StatusRuntimeException e) {
-            throw new TaskFailed("failed", String.valueOf(e.getStatus().getDescription()));
+            throw new TaskFailed(MissReason.FAILED, String.valueOf(e.getStatus().getDescription()));
         } catch (IllegalArgumentException e) {
-            throw new TaskFailed("failed", String.valueOf(e.getMessage()));
+            throw new TaskFailed(MissReason.FAILED, String.valueOf(e.getMessage()));
         } catch (IOException e) {
             throw new TaskFailed(
-                    "failed",
+                    MissReason.FAILED,
                     "its store cannot be read or written (" + FileProblem.describe(e) + "): check the disk there");
         } finally {
             names.forEach(Resolved::close);
@@ -160,7 +161,7 @@ public record TaskRunner(
             failures.add(e);
         }
         // A copy will follow. Trying each name could take one timeout for each.
-        if (!failures.isEmpty() && failures.getLast().reason.equals(TaskFailed.ORIGIN)) {
+        if (!failures.isEmpty() && failures.getLast().reason == MissReason.ORIGIN) {
             throw failures.getLast();
         }
     }
@@ -197,7 +198,7 @@ public record TaskRunner(
         if (!copy.getIsVerified()
                 && signatures.filter(policies -> policies.enforces(content)).isPresent()) {
             throw new TaskFailed(
-                    "policy",
+                    MissReason.POLICY,
                     "its signature policy covers " + content.name()
                             + ", which it cannot verify itself: run the command on a node with that policy");
         }
@@ -210,7 +211,7 @@ public record TaskRunner(
                 && offered.stream()
                         .allMatch(text -> own.rank(Platform.parse(text)).isEmpty())) {
             throw new TaskFailed(
-                    "failed",
+                    MissReason.FAILED,
                     "it runs " + own + ", and the copy of " + name + " is for " + offered.getFirst()
                             + ": add --platform");
         }
@@ -236,10 +237,10 @@ public record TaskRunner(
                 .forEach(part -> missing.put(part.digest(), part.sizeBytes()));
         progress.expect(sum(sizes(contents)), missing);
         if (!missing.isEmpty() && ring.has(Restriction.PAUSED)) {
-            throw new TaskFailed("paused", "run ringpull resume there");
+            throw new TaskFailed(MissReason.PAUSED, "run ringpull resume there");
         }
         if (!missing.isEmpty() && ring.isDrained()) {
-            throw new TaskFailed("drained", "run ringpull resume there");
+            throw new TaskFailed(MissReason.DRAINED, "run ringpull resume there");
         }
         return missing;
     }
@@ -252,7 +253,7 @@ public record TaskRunner(
         }
         Optional<String> lack = resolved.lack();
         if (lack.isPresent()) {
-            throw new TaskFailed(TaskFailed.ORIGIN, lack.get());
+            throw new TaskFailed(MissReason.ORIGIN, lack.get());
         }
     }
 
@@ -281,7 +282,7 @@ public record TaskRunner(
         }
         if (!failures.isEmpty()) {
             String more = failures.size() == 1 ? "" : " (the first of " + failures.size() + " failures)";
-            throw new TaskFailed("unpack", failures.iterator().next() + more);
+            throw new TaskFailed(MissReason.UNPACK, failures.iterator().next() + more);
         }
     }
 

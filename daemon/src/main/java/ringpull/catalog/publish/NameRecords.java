@@ -31,6 +31,7 @@ import ringpull.core.limits.FoldedLog;
 import ringpull.core.manifest.ContentPart;
 import ringpull.core.manifest.ManifestJson;
 import ringpull.core.text.Problem;
+import ringpull.core.text.ProblemType;
 import ringpull.v1.PublishedVersion;
 import ringpull.v1.WrittenFiles;
 
@@ -84,7 +85,7 @@ final class NameRecords {
     List<Problem> problems() {
         return ignored.values().stream()
                 .limit(1)
-                .map(why -> new Problem("version-ignored", "a published version is ignored: " + why))
+                .map(why -> new Problem(ProblemType.VERSION_IGNORED, "a published version is ignored: " + why))
                 .toList();
     }
 

@@ -10,6 +10,7 @@ import ringpull.core.blob.Repository;
 import ringpull.core.config.Policy;
 import ringpull.core.signature.Signers;
 import ringpull.core.text.Problem;
+import ringpull.core.text.ProblemType;
 import ringpull.origin.hub.HubRepository;
 
 /** The policies of this node. Their files are read again when they change. Thread-safe. */
@@ -69,7 +70,7 @@ final class Rules {
                                         .signers()
                                         .map(Signers::problems)
                                         .orElseGet(() -> List.of(new Problem(
-                                                "policy-unusable",
+                                                ProblemType.POLICY_UNUSABLE,
                                                 String.valueOf(policies.indexOf(rule.policy())),
                                                 "a [[policy]] table accepts no signature ("
                                                         + rule.problem()

@@ -17,6 +17,7 @@ import ringpull.core.blob.ImageName;
 import ringpull.core.blob.Source;
 import ringpull.core.files.FileProblem;
 import ringpull.core.text.Problem;
+import ringpull.core.text.ProblemType;
 
 /** Notices when containerd pulls an image that a policy enforces, and does not ask the verifier. Thread-safe. */
 public final class VerifierWatch implements AutoCloseable {
@@ -90,7 +91,7 @@ public final class VerifierWatch implements AutoCloseable {
     public synchronized List<Problem> versionProblems() {
         return oldVersion.stream()
                 .map(version -> new Problem(
-                        "verifier-unsupported",
+                        ProblemType.VERIFIER_UNSUPPORTED,
                         "image signatures are not enforced (containerd " + version
                                 + " has requested an image, and runs no verifier for the kubelet's pulls):"
                                 + " update containerd to 2.1 or newer"))
@@ -109,7 +110,7 @@ public final class VerifierWatch implements AutoCloseable {
                 recorder.add(pull.at, pull.name, entry.getKey().digest);
             } catch (IOException e) {
                 failure = Optional.of(new Problem(
-                        "unchecked-pull-unrecorded",
+                        ProblemType.UNCHECKED_PULL_UNRECORDED,
                         "an image was pulled without a signature check, and that could not be recorded (" + pull.name
                                 + ", " + FileProblem.describe(e) + "): check the image, and restart the daemon"));
             }

@@ -17,6 +17,7 @@ import ringpull.core.blob.Repository;
 import ringpull.core.blob.Source;
 import ringpull.core.limits.Caches;
 import ringpull.core.text.Problem;
+import ringpull.core.text.ProblemType;
 import ringpull.store.BlobStore;
 import ringpull.store.TagRecords;
 
@@ -105,7 +106,7 @@ public final class PinnedNames {
         used.put(
                 name,
                 new Problem(
-                        "pinned-version-used",
+                        ProblemType.PINNED_VERSION_USED,
                         shown,
                         shown + " resolves to its pinned version " + version
                                 + ", because its origin is unavailable, and this node can get no later one whole:"

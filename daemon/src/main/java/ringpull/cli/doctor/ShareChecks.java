@@ -1,14 +1,13 @@
 package ringpull.cli.doctor;
 
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.FutureTask;
 import ringpull.core.files.FileProblem;
+import ringpull.core.files.MountInfo;
 import ringpull.core.limits.Timeouts;
 import ringpull.core.limits.Wait;
 import ringpull.host.os.Consistency;
@@ -24,7 +23,7 @@ public final class ShareChecks {
     public static List<Diagnosis> examine(List<Path> roots) throws InterruptedException {
         List<Diagnosis> all = new ArrayList<>();
         for (Path root : roots) {
-            FutureTask<Diagnosis> check = new FutureTask<>(() -> examine(root, Path.of("/proc/self/mountinfo")));
+            FutureTask<Diagnosis> check = new FutureTask<>(() -> examine(root, MountInfo.OWN));
             boolean hasEnded = Thread.ofPlatform()
                     .daemon()
                     .name("share-check")
@@ -53,7 +52,7 @@ public final class ShareChecks {
                 var _ = FileStatus.of(folder);
                 device = FileStatus.device(folder);
             }
-            return ShareMount.in(new String(Files.readAllBytes(mountTable), StandardCharsets.UTF_8), root)
+            return ShareMount.in(MountInfo.read(mountTable), root)
                     .filter(mount -> mount.device().equals(device))
                     .map(mount -> ofType(subject, mount))
                     .orElseGet(() -> Diagnosis.bad(

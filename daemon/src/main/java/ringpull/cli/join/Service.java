@@ -1,9 +1,10 @@
 package ringpull.cli.join;
 
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import ringpull.core.limits.Subprocess;
 
 /**
  * A systemd service on this host.
@@ -14,8 +15,13 @@ public record Service(String name) {
     public static final Service RINGPULL = new Service("ringpull");
     public static final Service CONTAINERD = new Service("containerd");
 
+    private static final int OUTPUT_BYTES_MAX = 64 << 10;
+
+    /** Longer than the units' own limits for a stop and a start. */
+    private static final Duration TIMEOUT = Duration.ofMinutes(20);
+
     /** Returns whether systemd is running and has loaded this unit. */
-    public boolean isKnown() throws InterruptedException {
+    public boolean isKnown() {
         try {
             return systemctl("show", "--property=LoadState", "--value", name).equals("loaded");
         } catch (IOException e) {
@@ -28,7 +34,7 @@ public record Service(String name) {
      *
      * @throws IOException with a message for the user, if the service fails to start
      */
-    public void restart() throws IOException, InterruptedException {
+    public void restart() throws IOException {
         try {
             systemctl("restart", name);
         } catch (IOException e) {
@@ -38,7 +44,7 @@ public record Service(String name) {
     }
 
     /** Enables and starts the service, or disables and stops it. */
-    public void enable(boolean on) throws IOException, InterruptedException {
+    public void enable(boolean on) throws IOException {
         try {
             systemctl("--quiet", on ? "enable" : "disable", "--now", name);
         } catch (IOException e) {
@@ -47,20 +53,21 @@ public record Service(String name) {
     }
 
     /** Makes systemd read changed units and drop-ins. */
-    public static void reloadUnits() throws IOException, InterruptedException {
+    public static void reloadUnits() throws IOException {
         systemctl("daemon-reload");
     }
 
-    private static String systemctl(String... arguments) throws IOException, InterruptedException {
+    private static String systemctl(String... arguments) throws IOException {
         List<String> command = new ArrayList<>(List.of("systemctl"));
         command.addAll(List.of(arguments));
-        Process process = new ProcessBuilder(command).redirectErrorStream(true).start();
-        process.getOutputStream().close();
-        String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8).strip();
-        if (process.waitFor() != 0) {
-            throw new IOException(
-                    output.lines().findFirst().orElse("systemctl exited with code " + process.exitValue()));
+        Subprocess.Result result = Subprocess.run(command, System.getenv(), "", OUTPUT_BYTES_MAX, TIMEOUT);
+        if (result.exitCode() != 0) {
+            throw new IOException((result.errors() + result.output())
+                    .strip()
+                    .lines()
+                    .findFirst()
+                    .orElse("systemctl exited with code " + result.exitCode()));
         }
-        return output;
+        return result.output().strip();
     }
 }

@@ -89,7 +89,7 @@ public final class RingHealth {
         Member member = state.member();
         List<Finding> all = new ArrayList<>(announced.getOrDefault(member.id(), List.of()));
         if (!state.problem().isEmpty()) {
-            Finding seen = Finding.of(ProblemType.of(state.problemId()), state.problem());
+            Finding seen = Finding.of(state.problemType(), state.problem());
             all.removeIf(finding -> finding.id().equals(seen.id()));
             all.add(seen);
         }

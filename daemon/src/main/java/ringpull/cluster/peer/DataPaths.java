@@ -26,6 +26,7 @@ import ringpull.core.blob.Digest;
 import ringpull.core.limits.Caches;
 import ringpull.core.limits.Timeouts;
 import ringpull.core.text.Problem;
+import ringpull.core.text.ProblemType;
 import ringpull.host.os.Ports;
 import ringpull.transport.ReadSink;
 import ringpull.transport.TransferException;
@@ -129,7 +130,7 @@ public final class DataPaths implements Transport {
     }
 
     private static boolean isReportedClosed(MemberState state) {
-        return state.problemId().equals(Membership.DATA_PORT_PROBLEM);
+        return state.problemType() == ProblemType.DATA_PORT_UNREACHABLE;
     }
 
     private Optional<MemberState> find(InetSocketAddress port) {
@@ -197,7 +198,7 @@ public final class DataPaths implements Transport {
                         .filter(state -> !isReportedClosed(state))
                         .isPresent())
                 .map(known -> new Problem(
-                        known.finding == Finding.CLOSED ? "data-port-closed" : "mtu-black-hole",
+                        known.finding == Finding.CLOSED ? ProblemType.DATA_PORT_CLOSED : ProblemType.MTU_BLACK_HOLE,
                         known.member.name(),
                         problem(known)))
                 .sorted(Comparator.comparing(Problem::text))

@@ -19,6 +19,7 @@ import ringpull.cluster.ring.Membership.MemberState;
 import ringpull.cluster.ring.Restriction;
 import ringpull.cluster.ring.wire.RingNode;
 import ringpull.core.text.Problem;
+import ringpull.core.text.ProblemType;
 import ringpull.transport.Transport;
 import ringpull.transport.session.Admission;
 import ringpull.transport.session.Session;
@@ -106,7 +107,7 @@ public final class PeerSessions implements Admission {
                         .ifPresent(member -> causes.put(member.name(), cause)));
         return Optional.ofNullable(causes.firstEntry())
                 .map(first -> new Problem(
-                        "transport-failing",
+                        ProblemType.TRANSPORT_FAILING,
                         transport.name(),
                         "the transport " + transport.name() + " does not work with " + first.getKey()
                                 + (causes.size() > 1 ? " and " + (causes.size() - 1) + " more" : "")

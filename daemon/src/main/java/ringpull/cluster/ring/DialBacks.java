@@ -7,13 +7,13 @@ import java.util.Optional;
 import java.util.stream.Stream;
 import ringpull.core.limits.Wait;
 import ringpull.core.text.Problem;
+import ringpull.core.text.ProblemType;
 
 /**
  * Checks that members are reachable. A joining node asks its seed to dial both of its ports, and retries periodically
  * until the check succeeds. The first node of a ring asks a member that has joined it.
  */
 final class DialBacks {
-    static final String PORT_PROBLEM = "port-unreachable";
 
     /** Retry interval after a failed check. */
     static final long RETRY_NANOS = 30 * Time.SECONDS;
@@ -177,7 +177,11 @@ final class DialBacks {
             peers.known()
                     .problem(
                             asker,
-                            new Problem(found.isDataPortClosed() ? Membership.DATA_PORT_PROBLEM : PORT_PROBLEM, text));
+                            new Problem(
+                                    found.isDataPortClosed()
+                                            ? ProblemType.DATA_PORT_UNREACHABLE
+                                            : ProblemType.PORT_UNREACHABLE,
+                                    text));
         }
         exchanges.answer(dial.exchange, dial.asker, new MessageBody.Checked(text));
     }

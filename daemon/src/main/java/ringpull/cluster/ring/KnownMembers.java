@@ -6,13 +6,14 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.random.RandomGenerator;
 import ringpull.cluster.ring.Membership.Status;
 import ringpull.core.text.Problem;
+import ringpull.core.text.ProblemType;
 
 /**
  * The members known to this node, and the state derived from them: neighbours, suspicions and the holder index. Only
  * the ring thread writes; any thread may read member states.
  */
 final class KnownMembers {
-    static final Problem NO_PROBLEM = new Problem("", "");
+    static final Problem NO_PROBLEM = new Problem(ProblemType.OTHER, "");
 
     static final long TOMBSTONE_NANOS = Membership.ABSENT_REMEMBERED.toNanos();
 

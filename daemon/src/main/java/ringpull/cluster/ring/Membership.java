@@ -3,11 +3,10 @@ package ringpull.cluster.ring;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import ringpull.core.text.ProblemType;
 
 /** This node's view of the ring's members, served from local memory. */
 public interface Membership {
-    /** The {@link MemberState#problemId} of a member whose data port did not answer when this node dialled it. */
-    String DATA_PORT_PROBLEM = "data-port-unreachable";
 
     /** How long a member that has died or left is remembered. */
     Duration ABSENT_REMEMBERED = Duration.ofDays(1);
@@ -34,7 +33,7 @@ public interface Membership {
     /**
      * A member as this node sees it.
      *
-     * @param problemId identifies the type of the problem
+     * @param problemType applies only if there is a problem
      * @param problem one sentence that describes what is failing, with address and port; empty if nothing is
      * @param blobs the number of blobs that the member has announced
      * @param lastHeard the time since the last message from or update about the member
@@ -45,7 +44,7 @@ public interface Membership {
     record MemberState(
             Member member,
             Status status,
-            String problemId,
+            ProblemType problemType,
             String problem,
             int blobs,
             Duration lastHeard,
@@ -58,7 +57,7 @@ public interface Membership {
 
         /** Creates the state of a healthy member that has no accusers, and is eligible if it is live. */
         public MemberState(Member member, Status status, String problem, int blobs, Duration lastHeard) {
-            this(member, status, "", problem, blobs, lastHeard, status.counts(), 0, List.of());
+            this(member, status, ProblemType.OTHER, problem, blobs, lastHeard, status.counts(), 0, List.of());
         }
     }
 

@@ -44,7 +44,7 @@ final class MembershipView {
         return new Membership.MemberState(
                 known,
                 isOwn ? peers.self().status() : table.status(member),
-                problem.id(),
+                problem.type(),
                 problem.text(),
                 inventory == null ? 0 : inventory.blobCount(),
                 isOwn ? Duration.ZERO : Duration.ofNanos(Math.max(0, time.nowNanos() - table.heardAtNanos(member))),

@@ -11,6 +11,7 @@ import ringpull.core.blob.Digest;
 import ringpull.core.limits.Timeouts;
 import ringpull.core.limits.Wait;
 import ringpull.core.text.Problem;
+import ringpull.core.text.ProblemType;
 
 /**
  * Tracks the ring's members and the blobs they hold. Membership follows SWIM (Das, Gupta, Motivala 2002) with the
@@ -263,9 +264,9 @@ public final class Ring implements Membership, Holders, Rendezvous {
             peers.known().forgetOldTombstones();
         }
         Problem problem = Stream.of(
-                        new Problem("identity-conflict", peers.own().conflict()),
-                        new Problem(DialBacks.PORT_PROBLEM, dialBacks.problem()),
-                        new Problem("seed-unreachable", seeds.problem()))
+                        new Problem(ProblemType.IDENTITY_CONFLICT, peers.own().conflict()),
+                        new Problem(ProblemType.PORT_UNREACHABLE, dialBacks.problem()),
+                        new Problem(ProblemType.SEED_UNREACHABLE, seeds.problem()))
                 .filter(found -> !found.text().isEmpty())
                 .findFirst()
                 .orElse(KnownMembers.NO_PROBLEM);

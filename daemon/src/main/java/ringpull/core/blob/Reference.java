@@ -279,6 +279,11 @@ public sealed interface Reference {
             return text.substring(0, text.indexOf(':'));
         }
 
+        /** Whether the name is also an ordinary URL, as one in Azure can be. */
+        public boolean isUrl() {
+            return scheme().equals("https");
+        }
+
         public Provider provider() {
             return switch (scheme()) {
                 case "s3" -> Provider.S3;

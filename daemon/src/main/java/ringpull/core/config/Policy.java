@@ -8,6 +8,7 @@ import java.util.function.Function;
 import java.util.stream.Stream;
 import ringpull.core.blob.Repository;
 import ringpull.core.text.Problem;
+import ringpull.core.text.ProblemType;
 
 /**
  * A {@code [[policy]]} table: who must have signed the images and models that it covers. One of its signers is enough.
@@ -85,7 +86,7 @@ public record Policy(
         return Stream.of(images, models, except, signedAs)
                 .flatMap(List::stream)
                 .flatMap(pattern -> PolicyPattern.problem(pattern).stream()
-                        .map(text -> new Problem("policy-pattern", pattern, text)))
+                        .map(text -> new Problem(ProblemType.POLICY_PATTERN, pattern, text)))
                 .toList();
     }
 

@@ -1,6 +1,7 @@
 package ringpull.core.limits;
 
 import ringpull.core.text.Problem;
+import ringpull.core.text.ProblemType;
 
 /** Guards the runs of a repeated task. An unchecked exception is logged, and is a problem until a run succeeds. Thread-safe. */
 public final class Job {
@@ -43,7 +44,7 @@ public final class Job {
         }
         String text = "the background job " + name + " has failed (" + cause
                 + "): it is retried. If this lasts, restart Ringpull, and report the error with the log";
-        if (failing.failures.put(this, new Problem("job-failed", name, text)) == null) {
+        if (failing.failures.put(this, new Problem(ProblemType.JOB_FAILED, name, text)) == null) {
             log.error("internal error in the background job {}", name, cause);
         }
     }

@@ -95,7 +95,7 @@ public final class ProblemList {
             if (problems.size() > PER_KIND_MAX) {
                 String text = "further problems of the kind " + kind.label() + " are not listed: "
                         + (problems.size() - PER_KIND_MAX);
-                all.add(new Entry(kind, new Problem("further-problems", kind.label(), text)));
+                all.add(new Entry(kind, new Problem(ProblemType.FURTHER_PROBLEMS, kind.label(), text)));
             }
         }
         return all;
@@ -120,7 +120,7 @@ public final class ProblemList {
         } catch (RuntimeException e) {
             log.debug("a check for problems failed", e);
             String text = "internal error in a check of the kind " + kind.label() + ": " + e;
-            return List.of(new Entry(kind, new Problem("check-failed", kind.label(), text)));
+            return List.of(new Entry(kind, new Problem(ProblemType.CHECK_FAILED, kind.label(), text)));
         }
     }
 }

@@ -29,6 +29,7 @@ import org.jspecify.annotations.Nullable;
 import ringpull.core.config.Policy;
 import ringpull.core.config.PolicyPattern;
 import ringpull.core.text.Problem;
+import ringpull.core.text.ProblemType;
 import ringpull.core.tls.Pem;
 
 /** The keys, authorities and identities of one policy, as its files were when they were loaded. Immutable. */
@@ -65,7 +66,7 @@ public final class Signers {
         return keys.entrySet().stream()
                 .filter(key -> !isSupported(key.getKey()))
                 .map(key -> new Problem(
-                        "unsupported-key",
+                        ProblemType.UNSUPPORTED_KEY,
                         String.valueOf(key.getValue()),
                         key.getValue()
                                 + " has a key that verifies no signature: replace it with P-256, P-384, P-521,"

@@ -35,6 +35,8 @@ public enum ProblemType {
     VERIFIER_OTHER_RUNTIME(Text.PUBLIC, "the container runtime does not use the image verifier"),
     VERIFIER_UNSUPPORTED(Text.PUBLIC, "containerd is too old for the image verifier"),
     VERIFIER_SKIPPED(Text.PUBLIC, "containerd skips the image verifier"),
+    PLUGIN_DISABLED(Text.PUBLIC, "a plugin of containerd that the image verifier needs is disabled"),
+    MAX_VERIFIERS(Text.PUBLIC, "containerd's max_verifiers excludes the image verifier"),
     VERIFIER_NEEDS_BASH(Text.PUBLIC, "the image verifier needs bash"),
     VERIFIER_KUBELET_DIRECTORY(Text.PUBLIC, "the image verifier has the wrong kubelet directory"),
     VERIFIER_NOT_INSTALLED(Text.PUBLIC, "the image verifier cannot be installed"),

@@ -18,6 +18,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import ringpull.core.config.Config;
 import ringpull.core.text.Problem;
+import ringpull.core.text.ProblemType;
 
 /**
  * Mutual TLS 1.3 between members, with certificates signed by the ring's own CAs. A member is identified by its
@@ -230,7 +231,7 @@ public final class PeerTls {
         Expiry.problem(set, source.certificate(), now).ifPresent(problems::add);
         if (set.chain().stream().anyMatch(revocations.value()::contains)) {
             problems.add(new Problem(
-                    "certificate-revoked",
+                    ProblemType.CERTIFICATE_REVOKED,
                     "the certificate of this node is itself revoked, by "
                             + revoked.map(Path::toString).orElse("")
                             + ": other nodes refuse it; issue another one, with a new key"));
@@ -244,14 +245,14 @@ public final class PeerTls {
                 .forEach((files, why) -> {
                     if (!why.isEmpty()) {
                         problems.add(new Problem(
-                                "reload-failed",
+                                ProblemType.RELOAD_FAILED,
                                 files,
                                 "cannot reload a changed file, so its previous version stays in use: " + why));
                     }
                 });
         if (!revocations.value().problem().isEmpty()) {
             problems.add(new Problem(
-                    "revocations-ignored",
+                    ProblemType.REVOCATIONS_IGNORED,
                     "part of the revocation list is ignored: "
                             + revocations.value().problem()));
         }

@@ -19,6 +19,7 @@ import org.slf4j.LoggerFactory;
 import ringpull.core.blob.Digest;
 import ringpull.core.limits.Caches;
 import ringpull.core.text.Problem;
+import ringpull.core.text.ProblemType;
 import ringpull.core.text.Remedy;
 import ringpull.core.trace.Journal;
 import ringpull.host.os.Descriptor;
@@ -95,7 +96,7 @@ public final class WrongHandoffs implements AutoCloseable {
 
         return List.copyOf(open.keySet()).stream()
                 .map(digest -> new Problem(
-                        "wrong-handoff",
+                        ProblemType.WRONG_HANDOFF,
                         digest.toString(),
                         "a client was given wrong bytes of " + digest
                                 + ": if pulls of it fail, " + Remedy.REPAIR_CONTAINERD

@@ -7,6 +7,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.function.Consumer;
 import ringpull.core.text.Problem;
+import ringpull.core.text.ProblemType;
 
 /** Watches one Node object, and reports whether the node is cordoned or marked for removal. It only reads. */
 public final class CordonWatch implements AutoCloseable {
@@ -57,7 +58,7 @@ public final class CordonWatch implements AutoCloseable {
     public List<Problem> problems() {
         return watch.failure().stream()
                 .map(why -> new Problem(
-                        "cordon-watch",
+                        ProblemType.CORDON_WATCH,
                         "this node cannot see whether " + name + " is cordoned (" + why
                                 + "): check that it reaches the Kubernetes API, and may list and watch nodes"))
                 .toList();

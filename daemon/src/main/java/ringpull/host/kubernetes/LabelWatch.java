@@ -7,6 +7,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import ringpull.core.text.Problem;
+import ringpull.core.text.ProblemType;
 
 /** Follows some labels of this node's Node object. It only reads. */
 public final class LabelWatch implements AutoCloseable {
@@ -61,7 +62,7 @@ public final class LabelWatch implements AutoCloseable {
     public List<Problem> problems() {
         return watch.failure().stream()
                 .map(why -> new Problem(
-                        "label-watch",
+                        ProblemType.LABEL_WATCH,
                         "this node cannot read the labels of " + name + " (" + why
                                 + "): check that it reaches the Kubernetes API, and may list and watch nodes"))
                 .toList();

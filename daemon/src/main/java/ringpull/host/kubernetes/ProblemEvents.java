@@ -120,7 +120,7 @@ public final class ProblemEvents implements AutoCloseable {
     public List<Problem> problems() {
         return failure.stream()
                 .map(why -> new Problem(
-                        "kubernetes-events",
+                        ProblemType.KUBERNETES_EVENTS,
                         "this node cannot report its problems as Events (" + why + "): check that it reaches the"
                                 + " Kubernetes API, and may create events in the namespace default"))
                 .toList();

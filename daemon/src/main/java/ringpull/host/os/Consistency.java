@@ -1,13 +1,10 @@
 package ringpull.host.os;
 
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.Map;
-import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import ringpull.core.files.MountInfo;
 
 /** How reliably a file system shows that a file has changed. See docs/design/reading-shared-files.md. */
 public enum Consistency {
@@ -45,17 +42,14 @@ public enum Consistency {
 
     /** Finds the consistency of open files in this process's mount table. Used by one thread. */
     public static final class Finder {
-        private static final Pattern MOUNT = Pattern.compile("(?md)^\\d+ \\d+ (\\d+:\\d+) .*? - (\\S+) (\\S*) ");
 
         private final Map<String, Consistency> byDevice = new HashMap<>();
 
         public Consistency of(Descriptor file) throws IOException {
             String device = FileStatus.device(file);
             if (!byDevice.containsKey(device)) { // opening the file may have triggered an automount
-                Matcher mount =
-                        MOUNT.matcher(Files.readString(Path.of("/proc/self/mountinfo"), StandardCharsets.ISO_8859_1));
-                while (mount.find()) {
-                    byDevice.put(mount.group(1), Consistency.of(mount.group(2), mount.group(3)));
+                for (MountInfo mount : MountInfo.read(MountInfo.OWN)) {
+                    byDevice.put(mount.device(), Consistency.of(mount.type(), mount.source()));
                 }
             }
             // The table lacks the devices of Btrfs subvolumes and of an overlay's layers.

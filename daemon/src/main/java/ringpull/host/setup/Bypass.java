@@ -16,6 +16,7 @@ import ringpull.core.files.FileCheck;
 import ringpull.core.files.FileStamp;
 import ringpull.core.files.TextFile;
 import ringpull.core.text.Problem;
+import ringpull.core.text.ProblemType;
 
 /** Finds the lasting reasons why this node's container runtime pulls past the mirror, or damages images. It changes nothing. Thread-safe. */
 public final class Bypass {
@@ -123,7 +124,7 @@ public final class Bypass {
                 if (!hosts.asks()) {
                     var _ = ofConfig(paths);
                     problems.add(new Problem(
-                            "containerd-not-set-up",
+                            ProblemType.CONTAINERD_NOT_SET_UP,
                             "containerd is running, but is not configured to use the mirror: run " + SETUP));
                     return problems;
                 }
@@ -145,19 +146,17 @@ public final class Bypass {
         if (Files.exists(file) && paths.hostsToml(mirror).asks(TextFile.read(file, 1 << 20))) {
             wasForAll = true;
             return hosts.shadowsOfDefault(excluded, "run ").stream()
-                    .map(finding -> new Problem(
-                            finding.id(),
-                            finding.problem() + "; "
-                                    + (paths.distribution().generated()
-                                            ? "add the mirror to this registry in the settings of "
-                                                    + paths.distribution().name()
-                                            : finding.remedy())))
+                    .map(finding -> finding.asProblem(finding.problem() + "; "
+                            + (paths.distribution().generated()
+                                    ? "add the mirror to this registry in the settings of "
+                                            + paths.distribution().name()
+                                    : finding.remedy())))
                     .toList();
         }
         boolean expected = wasForAll || (Files.isDirectory(file.resolveSibling("")) && Files.notExists(file));
         return expected
                 ? List.of(new Problem(
-                        "default-hosts-file",
+                        ProblemType.DEFAULT_HOSTS_FILE,
                         file + (Files.exists(file) ? " no longer names the mirror" : " was deleted")
                                 + ", so only registries with a directory of their own use the mirror: run " + SETUP))
                 : List.of();
@@ -170,7 +169,7 @@ public final class Bypass {
         if (findings.isEmpty()) {
             return startedWithout.equals(Optional.of(socket))
                     ? List.of(new Problem(
-                            "containerd-not-restarted",
+                            ProblemType.CONTAINERD_NOT_RESTARTED,
                             "containerd has not loaded its new configuration, and does not use the mirror yet: run"
                                     + " systemctl restart containerd (containers keep running)"))
                     : List.of();
@@ -184,8 +183,8 @@ public final class Bypass {
                 ? "run " + SETUP + " --config-path"
                 : "for instructions, run " + SETUP;
         return findings.stream()
-                .map(finding -> new Problem(
-                        finding.id(), "containerd does not use the mirror: " + finding.problem() + "; " + remedy))
+                .map(finding ->
+                        finding.asProblem("containerd does not use the mirror: " + finding.problem() + "; " + remedy))
                 .toList();
     }
 

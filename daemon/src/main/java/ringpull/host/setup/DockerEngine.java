@@ -18,6 +18,7 @@ import java.util.Set;
 import java.util.concurrent.Future;
 import java.util.function.Predicate;
 import ringpull.core.files.TextFile;
+import ringpull.core.limits.Subprocess;
 import ringpull.core.limits.Tasks;
 
 /** A running dockerd. */
@@ -126,7 +127,9 @@ record DockerEngine(long pid, Path socket) {
         if (expected.test(info().mirrors)) {
             return true;
         }
-        if (new ProcessBuilder("sh", "-c", "kill -HUP " + pid).start().waitFor() != 0) {
+        if (Subprocess.run(List.of("sh", "-c", "kill -HUP " + pid), Map.of(), "", 0, TIMEOUT)
+                        .exitCode()
+                != 0) {
             return false;
         }
         long deadline = System.nanoTime() + TIMEOUT.toNanos();

@@ -10,6 +10,7 @@ import java.util.Optional;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 import ringpull.core.text.Problem;
+import ringpull.core.text.ProblemType;
 
 /**
  * Points Docker Engine at the mirror: for Docker Hub with {@code registry-mirrors}, and for all registries with
@@ -184,7 +185,7 @@ public record DockerSetup(DockerPaths paths, URI mirror, boolean dryRun) {
             DockerConfig config = DockerConfig.read(paths.config());
             if (!config.mirrors().contains(url())) {
                 return List.of(new Problem(
-                        "docker-not-set-up",
+                        ProblemType.DOCKER_NOT_SET_UP,
                         "Docker is running, but is not set up to use the mirror: " + RUN
                                 + ", with --skip if it should not be"));
             }
@@ -200,7 +201,7 @@ public record DockerSetup(DockerPaths paths, URI mirror, boolean dryRun) {
                                             && HostsDirectory.directoryOf(paths.certs(), name)
                                                     .isEmpty())
                                     .map(name -> new Problem(
-                                            "insecure-registry-ignored",
+                                            ProblemType.INSECURE_REGISTRY_IGNORED,
                                             name,
                                             "Docker ignores " + name
                                                     + " in insecure-registries, because the mirror's hosts.toml"
@@ -208,8 +209,8 @@ public record DockerSetup(DockerPaths paths, URI mirror, boolean dryRun) {
                                                     + RUN)),
                             new DockerHosts(paths.certs(), mirror, new HostsChanges(true))
                                     .directory().shadowsOfDefault(excluded).stream()
-                                            .map(finding -> new Problem(
-                                                    finding.id(), finding.problem() + ": " + finding.remedy())))
+                                            .map(finding ->
+                                                    finding.asProblem(finding.problem() + ": " + finding.remedy())))
                     .toList();
         } catch (IOException e) {
             return List.of(); // only root may read Docker's files

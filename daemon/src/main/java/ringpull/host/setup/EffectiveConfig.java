@@ -12,6 +12,7 @@ import java.util.Optional;
 import java.util.stream.Stream;
 import org.tomlj.Toml;
 import org.tomlj.TomlTable;
+import ringpull.core.text.ProblemType;
 
 /**
  * containerd's effective configuration, as printed by the installed binary, or derived from the files if there is no
@@ -79,11 +80,13 @@ record EffectiveConfig(
                         .filter(_ -> !refusal.isEmpty()));
         if (damage.isPresent()) {
             return List.of(new SetupFinding(
-                    "containerd-config-invalid", damage.get(), "correct it: containerd does not start with it"));
+                    ProblemType.CONTAINERD_CONFIG_INVALID,
+                    damage.get(),
+                    "correct it: containerd does not start with it"));
         }
         if (files.disablesCri()) {
             return List.of(new SetupFinding(
-                    "cri-disabled",
+                    ProblemType.CRI_DISABLED,
                     files.file() + " disables CRI (disabled_plugins), so config_path is not read",
                     "for Kubernetes: take \"cri\" out of disabled_plugins; nerdctl reads " + Setup.HOSTS_DIRECTORY
                             + " by default; ctr needs --hosts-dir " + hostsDirectory));
@@ -91,7 +94,7 @@ record EffectiveConfig(
         List<SetupFinding> findings = new ArrayList<>();
         pathProblem(hostsDirectory)
                 .ifPresent(problem -> findings.add(new SetupFinding(
-                        "config-path", problem, setting.orElseGet(() -> files.stanza(hostsDirectory)))));
+                        ProblemType.CONFIG_PATH, problem, setting.orElseGet(() -> files.stanza(hostsDirectory)))));
         findings.addAll(legacy());
         return findings;
     }
@@ -132,7 +135,7 @@ record EffectiveConfig(
                 .findFirst()
                 .orElse(files.file());
         return List.of(new SetupFinding(
-                "concurrent-unpacks",
+                ProblemType.CONCURRENT_UNPACKS,
                 "containerd can unpack images wrongly, because max_concurrent_unpacks is above 1 (folders such as /tmp"
                         + " can lose their owner and mode, and 2.2.0 to 2.2.2 keep deleted files)",
                 "remove the setting from " + where
@@ -222,7 +225,8 @@ record EffectiveConfig(
             if (mirrors || tls) {
                 String old = mirrors ? "mirrors" : "configs.*.tls";
                 findings.add(new SetupFinding(
-                        "legacy-registry-settings:" + document.path(),
+                        ProblemType.LEGACY_REGISTRY_SETTINGS,
+                        document.path().toString(),
                         document.path() + " has the old " + ContainerdConfig.header(plugin) + " " + old
                                 + ", which excludes config_path: CRI does not start with both",
                         "write each of them as a hosts.toml of its registry, remove them here, then:\n"
@@ -290,7 +294,7 @@ record EffectiveConfig(
                         && localPullSetting().isEmpty()
                         && findings(hostsDirectory).isEmpty()
                 ? Optional.of(new SetupFinding(
-                        "config-path-list",
+                        ProblemType.CONFIG_PATH_LIST,
                         "containerd's use of the mirror is not confirmed: config_path = \"" + path()
                                 + "\" is a list, with which containerd 2.1 and later finds no hosts.toml",
                         "set it to \"" + hostsDirectory

@@ -13,6 +13,7 @@ import java.util.function.Predicate;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import ringpull.core.files.TextFile;
+import ringpull.core.text.ProblemType;
 import ringpull.host.setup.HostsToml.Certificates;
 
 /**
@@ -109,7 +110,8 @@ final class HostsDirectory {
         Optional<String> extended = hosts.extend(present, in(file.resolveSibling("")));
         if (extended.isEmpty() || !(force || known)) {
             findings.add(new SetupFinding(
-                    "foreign-hosts-file:" + file,
+                    ProblemType.FOREIGN_HOSTS_FILE,
+                    file.toString(),
                     file + " was not written by Ringpull and does not name the mirror; it was not changed",
                     "put this before its other [host] tables"
                             + (extended.isEmpty() ? "" : ", or let --force do it (a copy is kept)") + ":\n\n"
@@ -163,7 +165,8 @@ final class HostsDirectory {
             Optional<String> text = read(directory.resolve(FILE));
             if (text.isEmpty() || !hosts.asks(text.get())) {
                 findings.add(new SetupFinding(
-                        "default-hidden:" + directory,
+                        ProblemType.DEFAULT_HIDDEN,
+                        directory.toString(),
                         directory + (text.isEmpty() ? " has no hosts.toml" : "/hosts.toml does not name the mirror")
                                 + ": it hides _default, so pulls from this registry bypass the mirror",
                         SiteFiles.obstacle(directory, false)
@@ -172,7 +175,8 @@ final class HostsDirectory {
                                 + command(registryName(name), text.isPresent())));
             } else if (isStale(directory, text.get())) {
                 findings.add(new SetupFinding(
-                        "stale-hosts-file:" + directory,
+                        ProblemType.STALE_HOSTS_FILE,
+                        directory.toString(),
                         directory + "/hosts.toml does not list the *.crt files that are there now, so pulls from this"
                                 + " registry may fail",
                         beforeCommand + command(registryName(name), false)));

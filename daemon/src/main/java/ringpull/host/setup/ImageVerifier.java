@@ -16,6 +16,7 @@ import ringpull.core.config.Policy;
 import ringpull.core.files.FileCheck;
 import ringpull.core.files.TextFile;
 import ringpull.core.text.Problem;
+import ringpull.core.text.ProblemType;
 
 /** The program that containerd runs before each pull. It is a shell script, because starting Java would delay every pull. */
 public final class ImageVerifier {
@@ -108,7 +109,7 @@ public final class ImageVerifier {
             // A node without a container runtime may use the policy for artifacts alone.
             return OTHER_RUNTIMES.stream().map(root::resolve).anyMatch(Files::exists)
                     ? List.of(new Problem(
-                            "verifier-other-runtime",
+                            ProblemType.VERIFIER_OTHER_RUNTIME,
                             NOT_ENFORCED
                                     + " for containers (Docker and CRI-O run no verifier): use their own checks, and"
                                     + " set [mirror] check_runtime = false"))
@@ -117,16 +118,16 @@ public final class ImageVerifier {
         List<SetupFinding> findings = findings();
         if (findings.isEmpty() && !asksMirror()) {
             return List.of(new Problem(
-                    "verifier-missing",
+                    ProblemType.VERIFIER_MISSING,
                     NOT_ENFORCED + " (" + file + " is missing, or asks another port): run " + SETUP));
         }
         if (findings.isEmpty() && installedChoice() == WhenDown.ALLOW && !script().contains("-unchecked")) {
             return List.of(new Problem(
-                    "verifier-outdated",
+                    ProblemType.VERIFIER_OUTDATED,
                     "the verifier of an earlier release does not count unchecked pulls: run " + SETUP));
         }
         return findings.stream()
-                .map(finding -> new Problem(finding.id(), finding.problem() + "; for instructions, run " + SETUP))
+                .map(finding -> finding.asProblem(finding.problem() + "; for instructions, run " + SETUP))
                 .toList();
     }
 
@@ -194,13 +195,15 @@ public final class ImageVerifier {
         Optional<ContainerdProgram> old = config.program().filter(program -> !program.isFrom(2, 1));
         if (old.isPresent()) {
             return List.of(finding(
-                    "verifier-unsupported",
+                    ProblemType.VERIFIER_UNSUPPORTED,
+                    "",
                     "containerd " + old.get().version() + " runs no verifier for the kubelet's pulls",
                     "update containerd to 2.1 or newer"));
         }
         config.localPullSetting()
                 .ifPresent(key -> findings.add(finding(
-                        "verifier-skipped",
+                        ProblemType.VERIFIER_SKIPPED,
+                        "",
                         "containerd skips its verifiers for the kubelet's pulls, because its configuration sets " + key,
                         "remove " + key + " from the CRI settings in "
                                 + config.files().file() + " and the files that it imports"
@@ -211,7 +214,8 @@ public final class ImageVerifier {
         for (String plugin : List.of(PLUGIN, TRANSFER)) {
             if (config.files().disables(plugin)) {
                 findings.add(finding(
-                        "plugin-disabled:" + plugin,
+                        ProblemType.PLUGIN_DISABLED,
+                        plugin,
                         "containerd's configuration disables " + plugin,
                         "take it out of disabled_plugins" + restart));
             }
@@ -222,7 +226,8 @@ public final class ImageVerifier {
                 .orElse(VERIFIERS_DEFAULT);
         if (most >= 0 && verifiersBefore() >= most) {
             findings.add(finding(
-                    "max-verifiers",
+                    ProblemType.MAX_VERIFIERS,
+                    "",
                     "containerd runs only the first " + most + " verifiers",
                     "raise max_verifiers in [plugins.\"" + PLUGIN + "\"]" + restart));
         }
@@ -239,8 +244,8 @@ public final class ImageVerifier {
         }
     }
 
-    private static SetupFinding finding(String id, String why, String remedy) {
-        return new SetupFinding(id, NOT_ENFORCED + ": " + why, remedy);
+    private static SetupFinding finding(ProblemType type, String subject, String why, String remedy) {
+        return new SetupFinding(type, subject, NOT_ENFORCED + ": " + why, remedy);
     }
 
     /** What the operator should know about an installed verifier. */

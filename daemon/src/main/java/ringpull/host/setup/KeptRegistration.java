@@ -17,6 +17,7 @@ import ringpull.core.files.FileCheck;
 import ringpull.core.files.FileProblem;
 import ringpull.core.limits.Periodic;
 import ringpull.core.text.Problem;
+import ringpull.core.text.ProblemType;
 
 /** Keeps a {@link HostsRegistration} in place until it is closed: files that are deleted or replaced are written again. Thread-safe. */
 public final class KeptRegistration {
@@ -71,7 +72,7 @@ public final class KeptRegistration {
                             + " --force)";
             registration
                     .begin(mirror, excluded)
-                    .forEach(finding -> problems.add(new Problem(finding.id(), finding.problem() + "; " + remedy)));
+                    .forEach(finding -> problems.add(finding.asProblem(finding.problem() + "; " + remedy)));
             if (hosts.equals(Setup.HOSTS_DIRECTORY)) {
                 problems.addAll(ofConfig(Setup.CONTAINERD_CONFIG, hosts, input, evidence));
             }
@@ -79,7 +80,7 @@ public final class KeptRegistration {
             return problems;
         } catch (IOException e) {
             return List.of(new Problem(
-                    "hosts-directory-unwritable",
+                    ProblemType.HOSTS_DIRECTORY_UNWRITABLE,
                     "the mirror cannot be added to containerd's configuration (" + FileProblem.describe(e) + "): make "
                             + hosts + " writable for the daemon"));
         }
@@ -92,14 +93,12 @@ public final class KeptRegistration {
             EffectiveConfig config = EffectiveConfig.of(file, Optional.empty());
             Bypass.inputs(config.files()).forEach(input);
             Stream<Problem> bypass = config.findings(hosts).stream()
-                    .filter(finding -> !(finding.id().equals("config-path")
+                    .filter(finding -> !(finding.type() == ProblemType.CONFIG_PATH
                             && config.files().hasPathForVersion3(hosts)))
-                    .map(finding -> new Problem(
-                            finding.id(),
-                            "containerd does not use the mirror: " + finding.problem()
-                                    + "; containerd's configuration needs config_path = \"" + hosts + "\" in "
-                                    + ContainerdConfig.header(config.files().plugin())
-                                    + ", and then a restart of containerd"));
+                    .map(finding -> finding.asProblem("containerd does not use the mirror: " + finding.problem()
+                            + "; containerd's configuration needs config_path = \"" + hosts + "\" in "
+                            + ContainerdConfig.header(config.files().plugin())
+                            + ", and then a restart of containerd"));
             List<Problem> problems = Stream.concat(
                             bypass,
                             Stream.concat(config.doubtfulList(hosts).stream(), config.warnings().stream())

@@ -25,6 +25,7 @@ import ringpull.core.files.FileProblem;
 import ringpull.core.files.WholeFile;
 import ringpull.core.limits.Periodic;
 import ringpull.core.text.Problem;
+import ringpull.core.text.ProblemType;
 
 /**
  * Keeps the {@link ImageVerifier} installed on the node of a Pod. A Pod cannot tell its restart from its removal, so it leaves the script
@@ -43,7 +44,7 @@ public final class PodVerifier implements AutoCloseable {
             Set.of("verifier-skipped", "plugin-disabled", "max-verifiers");
     private static final String RESTART = " on the node, and restart containerd";
     private static final Problem NO_BASH = new Problem(
-            "verifier-needs-bash",
+            ProblemType.VERIFIER_NEEDS_BASH,
             ImageVerifier.NOT_ENFORCED + " (the verifier needs /bin/bash): install bash on the node");
 
     private static final Pattern ADDRESS = Pattern.compile("[\\da-fA-F.:]+/\\d+");
@@ -134,7 +135,7 @@ public final class PodVerifier implements AutoCloseable {
 
     private static Problem notInstalled(String why) {
         return new Problem(
-                "verifier-not-installed",
+                ProblemType.VERIFIER_NOT_INSTALLED,
                 "the image verifier cannot be installed (" + why
                         + "): set the chart's value verifier.directory to containerd's bin_dir, on a writable file"
                         + " system without noexec");
@@ -148,7 +149,7 @@ public final class PodVerifier implements AutoCloseable {
         return policies.isEmpty()
                 ? List.of()
                 : List.of(new Problem(
-                        "verifier-missing",
+                        ProblemType.VERIFIER_MISSING,
                         ImageVerifier.NOT_ENFORCED + " (the chart has installed no verifier): set verifier.enabled=true"
                                 + " in the chart's values. The nodes need containerd 2.1 or newer, and bash"));
     }
@@ -209,14 +210,14 @@ public final class PodVerifier implements AutoCloseable {
             List<Problem> problems = new ArrayList<>();
             if (Files.exists(orphan)) {
                 problems.add(new Problem(
-                        "verifier-kubelet-directory",
+                        ProblemType.VERIFIER_KUBELET_DIRECTORY,
                         "the verifier cannot tell a restart of this Pod from its removal (it finds no Pod in "
                                 + options.kubelet
                                 + "): set the chart's value csi.kubeletDir to the kubelet's --root-dir"));
             }
             if (environment.containsKey(SERVICE) && service().isEmpty()) {
                 problems.add(new Problem(
-                        "verifier-service",
+                        ProblemType.VERIFIER_SERVICE,
                         "the verifier cannot tell a missing Pod from an uninstallation (this Pod started before the"
                                 + " chart's Service for it existed): delete the Pod"));
             }

@@ -21,6 +21,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import ringpull.core.text.Problem;
+import ringpull.core.text.ProblemType;
 
 /**
  * Installs the importer for pyxis. It is a shell script outside the package, and is never deleted, so the path in {@code plugstack.conf}
@@ -75,7 +76,7 @@ public final class PyxisSetup {
         return Duration.between(at, now).abs().compareTo(BYPASS_SHOWN) > 0
                 ? List.of()
                 : List.of(new Problem(
-                        "importer-bypassed",
+                        ProblemType.IMPORTER_BYPASSED,
                         "a Slurm job imported its image with enroot instead of Ringpull (last at "
                                 + at.truncatedTo(ChronoUnit.SECONDS)
                                 + "): see why with journalctl -t ringpull-importer"));

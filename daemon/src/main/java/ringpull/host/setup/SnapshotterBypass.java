@@ -2,7 +2,6 @@ package ringpull.host.setup;
 
 import java.io.IOException;
 import java.net.URI;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -17,7 +16,9 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.tomlj.Toml;
 import org.tomlj.TomlTable;
+import ringpull.core.files.MountInfo;
 import ringpull.core.text.Problem;
+import ringpull.core.text.ProblemType;
 
 /**
  * Finds snapshotters that download layers past the mirror. containerd still asks the mirror for manifests, so no request disproves this.
@@ -27,8 +28,8 @@ import ringpull.core.text.Problem;
  */
 record SnapshotterBypass(Path root, URI mirror, Consumer<Path> input) {
     /** A container's writable layer is in its snapshotter's directory. */
-    private static final Pattern OWN_ROOT = Pattern.compile("^(?:\\S+ ){4}/"
-            + " .*upperdir=[^,]*(?:/(soci)-snapshotter|/containerd-(stargz)-grpc|[./-](gcfs|overlaybd)[/-])");
+    private static final Pattern OWN_ROOT = Pattern.compile(
+            "upperdir=[^,]*(?:/(soci)-snapshotter|/containerd-(stargz)-grpc|[./-](gcfs|overlaybd)[/-])");
 
     private static final List<String> SOCI_PARALLEL = List.of("enable", "experimental_parallel_pull_as_fallback");
 
@@ -75,8 +76,10 @@ record SnapshotterBypass(Path root, URI mirror, Consumer<Path> input) {
     /** On GKE and Bottlerocket, a Pod has none of containerd's files. */
     private List<String> ofThisContainer() {
         List<String> names = new ArrayList<>();
-        try (Stream<String> mounts = Files.lines(root.resolve("proc/self/mountinfo"), StandardCharsets.ISO_8859_1)) {
-            mounts.flatMap(line -> OWN_ROOT.matcher(line).results())
+        try {
+            MountInfo.read(root.resolve("proc/self/mountinfo")).stream()
+                    .filter(mount -> mount.point().equals("/"))
+                    .flatMap(mount -> OWN_ROOT.matcher(mount.options()).results())
                     .flatMap(match -> Stream.of(1, 2, 3).flatMap(group -> Stream.ofNullable(match.group(group))))
                     .forEach(names::add);
         } catch (IOException e) {
@@ -153,7 +156,8 @@ record SnapshotterBypass(Path root, URI mirror, Consumer<Path> input) {
 
     private static Optional<SetupFinding> finding(String name, String problem, String remedy) {
         return Optional.of(new SetupFinding(
-                "snapshotter-bypass:" + name,
+                ProblemType.SNAPSHOTTER_BYPASS,
+                name,
                 "containerd's snapshotter " + name + " " + problem,
                 remedy + " (see docs/reference/clients.md#snapshotters-that-bypass-the-mirror)"));
     }

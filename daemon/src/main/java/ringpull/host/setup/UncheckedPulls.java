@@ -22,6 +22,7 @@ import ringpull.core.config.Policy;
 import ringpull.core.files.FileProblem;
 import ringpull.core.files.WholeFile;
 import ringpull.core.text.Problem;
+import ringpull.core.text.ProblemType;
 
 /**
  * A file with one line for each pull whose signature was not checked: the time in seconds, the name and the digest. In a long file,
@@ -129,7 +130,7 @@ public record UncheckedPulls(Path file) {
                     ? ""
                     : ", such as " + found.pulls.getLast().name + " at " + found.pulls.getLast().at;
             return List.of(new Problem(
-                    "unchecked-pulls",
+                    ProblemType.UNCHECKED_PULLS,
                     file.toString(),
                     "images were pulled without a signature check " + why + " (" + (found.full ? "at least " : "")
                             + count + (count == 1 ? " pull" : " pulls") + example
@@ -137,7 +138,7 @@ public record UncheckedPulls(Path file) {
                             + " with ringpull verify --signature, and remove the unsigned ones from the node"));
         } catch (IOException e) {
             return List.of(new Problem(
-                    "unchecked-pulls-unreadable",
+                    ProblemType.UNCHECKED_PULLS_UNREADABLE,
                     file.toString(),
                     "the list of unchecked pulls cannot be read (" + FileProblem.describe(e) + "): make " + file
                             + " readable for the daemon"));

@@ -29,6 +29,7 @@ import ringpull.core.limits.Background;
 import ringpull.core.limits.Periodic;
 import ringpull.core.manifest.ManifestType;
 import ringpull.core.text.Problem;
+import ringpull.core.text.ProblemType;
 import ringpull.core.text.Remedy;
 import ringpull.core.trace.Journal;
 import ringpull.host.containerd.ContainerdBlob;
@@ -135,7 +136,9 @@ public final class ContentSharing implements AutoCloseable {
      */
     public List<Problem> problems() {
         String now = problem;
-        return now.isEmpty() || !settings.written() ? List.of() : List.of(new Problem("containerd-sharing", now));
+        return now.isEmpty() || !settings.written()
+                ? List.of()
+                : List.of(new Problem(ProblemType.CONTAINERD_SHARING, now));
     }
 
     /** Scans when containerd has added or removed a blob, and at least once per {@link #PERIOD}. */

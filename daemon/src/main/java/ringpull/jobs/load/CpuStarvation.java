@@ -13,6 +13,7 @@ import java.util.Optional;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 import ringpull.core.text.Problem;
+import ringpull.core.text.ProblemType;
 import ringpull.core.text.Remedy;
 
 /**
@@ -103,7 +104,7 @@ public final class CpuStarvation {
                     "the daemon is starved of CPU (it got %.1f %% of a core during recent transfers): %s",
                     100 * cores,
                     Remedy.RAISE_CPU);
-            problems = List.of(new Problem("cpu-starved", text));
+            problems = List.of(new Problem(ProblemType.CPU_STARVED, text));
         }
     }
 

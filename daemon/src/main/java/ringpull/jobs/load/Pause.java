@@ -19,6 +19,7 @@ import ringpull.cluster.ring.Restriction;
 import ringpull.cluster.ring.Restrictions;
 import ringpull.core.files.WholeFile;
 import ringpull.core.text.Problem;
+import ringpull.core.text.ProblemType;
 
 /** The state that {@code ringpull pause} begins. It lasts across restarts. Thread-safe. */
 public final class Pause implements AutoCloseable {
@@ -112,7 +113,7 @@ public final class Pause implements AutoCloseable {
     public List<Problem> problems() {
         return restrictions.has(Restriction.PAUSED)
                 ? List.of(new Problem(
-                        "paused",
+                        ProblemType.PAUSED,
                         "this node is paused " + until()
                                 + ", so other nodes avoid it and its background work waits: to end that, run"
                                 + " ringpull resume"))

@@ -21,6 +21,7 @@ import ringpull.core.limits.Background;
 import ringpull.core.limits.Periodic;
 import ringpull.core.manifest.ManifestType;
 import ringpull.core.text.Problem;
+import ringpull.core.text.ProblemType;
 import ringpull.core.trace.Journal;
 import ringpull.host.os.IdlePriority;
 import ringpull.store.FileBlobStore;
@@ -78,7 +79,7 @@ public final class Library implements AutoCloseable {
     /** Why some files are not shared. */
     public List<Problem> problems() {
         String now = problem;
-        return now.isEmpty() ? List.of() : List.of(new Problem("library", now));
+        return now.isEmpty() ? List.of() : List.of(new Problem(ProblemType.LIBRARY, now));
     }
 
     private void scan() {

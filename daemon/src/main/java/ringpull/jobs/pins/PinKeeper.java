@@ -24,6 +24,7 @@ import ringpull.core.limits.Periodic;
 import ringpull.core.manifest.ContentPart;
 import ringpull.core.manifest.ManifestJson;
 import ringpull.core.text.Problem;
+import ringpull.core.text.ProblemType;
 import ringpull.core.text.Quantities;
 import ringpull.store.BlobStore;
 import ringpull.store.FileBlobStore;
@@ -207,7 +208,7 @@ public final class PinKeeper implements AutoCloseable {
         String figures =
                 "pins fill the store (" + Quantities.bytes(pinnedBytes) + " of " + Quantities.bytes(limitBytes) + ")";
         return Optional.of(new Problem(
-                "pins-fill-store",
+                ProblemType.PINS_FILL_STORE,
                 figures
                         + (pinnedBytes > limitBytes
                                 ? " beyond the space that it may use, and pinned content without an origin is never"
@@ -225,7 +226,7 @@ public final class PinKeeper implements AutoCloseable {
         String why = failures.get(id(pin));
         if (isSecret(pin.content())) {
             return Optional.of(new Problem(
-                    "private-pin-incomplete",
+                    ProblemType.PRIVATE_PIN_INCOMPLETE,
                     "pinned content is incomplete (see ringpull ls): "
                             + (why == null ? "if this lasts, " : "it cannot be downloaded; ")
                             + "pull or add it again, free space for it, or unpin it"));
@@ -234,7 +235,7 @@ public final class PinKeeper implements AutoCloseable {
                 ? "[prefetch] downloads it again in its next pass, if it fits"
                 : "it is downloaded again within a minute, unless this node is paused";
         return Optional.of(new Problem(
-                "pin-incomplete",
+                ProblemType.PIN_INCOMPLETE,
                 pin.content().name(),
                 "the pinned " + pin.content().name() + " is incomplete: " + (why == null ? next : why)));
     }

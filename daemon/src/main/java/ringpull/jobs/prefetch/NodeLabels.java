@@ -23,6 +23,7 @@ import ringpull.core.files.FileProblem;
 import ringpull.core.files.WholeFile;
 import ringpull.core.limits.Periodic;
 import ringpull.core.text.Problem;
+import ringpull.core.text.ProblemType;
 
 /**
  * Lists the complete {@code [prefetch]} images and models in a file that Node Feature Discovery turns into labels of the
@@ -112,7 +113,7 @@ public final class NodeLabels implements AutoCloseable {
                             ? FileProblem.writing(there, e).getMessage()
                             : there + " does not exist: does Node Feature Discovery run here?");
 
-            problem = Optional.of(new Problem("node-labels", why));
+            problem = Optional.of(new Problem(ProblemType.NODE_LABELS, why));
         }
     }
 

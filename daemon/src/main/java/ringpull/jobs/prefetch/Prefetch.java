@@ -28,6 +28,7 @@ import ringpull.core.files.FileProblem;
 import ringpull.core.limits.Background;
 import ringpull.core.limits.Job;
 import ringpull.core.text.Problem;
+import ringpull.core.text.ProblemType;
 import ringpull.origin.bucket.BucketFiles;
 import ringpull.origin.bucket.BucketSession;
 import ringpull.origin.cloud.BucketProviders;
@@ -415,11 +416,13 @@ public final class Prefetch implements AutoCloseable {
             String name = item.name();
             String refusal = refusals.get(name);
             if (item.state() == Prefetched.State.FAILED) {
-                problems.add(
-                        new Problem("prefetch-missing", name, "[prefetch] " + name + " is not here: " + item.note()));
+                problems.add(new Problem(
+                        ProblemType.PREFETCH_MISSING, name, "[prefetch] " + name + " is not here: " + item.note()));
             } else if (refusal != null) {
                 problems.add(new Problem(
-                        "prefetch-refused", name, "[prefetch] " + name + " stays at its stored version: " + refusal));
+                        ProblemType.PREFETCH_REFUSED,
+                        name,
+                        "[prefetch] " + name + " stays at its stored version: " + refusal));
             }
         }
         return problems;

@@ -13,6 +13,7 @@ import java.util.Optional;
 import java.util.function.Supplier;
 import ringpull.core.config.Hours;
 import ringpull.core.text.Problem;
+import ringpull.core.text.ProblemType;
 
 /** Reports {@code [prefetch]} entries that have not failed, but are missing and make no progress. Thread-safe. */
 public final class StalledPrefetch {
@@ -50,7 +51,7 @@ public final class StalledPrefetch {
             next.put(entry.name(), new Since(missingBytes, since.at()));
             if (!now.isBefore(since.at().plus(STALL_TIMEOUT))) {
                 problems.add(new Problem(
-                        "prefetch-missing",
+                        ProblemType.PREFETCH_MISSING,
                         entry.name(),
                         "[prefetch] " + entry.name() + " is not here: no blob has arrived for "
                                 + STALL_TIMEOUT.toMinutes() + " minutes"

@@ -13,6 +13,7 @@ import ringpull.core.config.PrefetchConfig;
 import ringpull.core.config.PrefetchLists;
 import ringpull.core.files.FileCheck;
 import ringpull.core.text.Problem;
+import ringpull.core.text.ProblemType;
 
 /** Works out what this node prefetches, from the configuration, {@code [prefetch] file} and the node's labels. Thread-safe. */
 public final class WantedNames {
@@ -37,7 +38,7 @@ public final class WantedNames {
             return List.of();
         } catch (ConfigException e) {
             return List.of(new Problem(
-                    "prefetch-file-invalid",
+                    ProblemType.PREFETCH_FILE_INVALID,
                     "[prefetch] file cannot be used (" + e.problems().getFirst()
                             + "): correct it. Until then its changes are ignored, and nothing is unpinned"));
         }

@@ -13,6 +13,7 @@ import ringpull.core.config.PrefetchConfig;
 import ringpull.core.files.FileProblem;
 import ringpull.core.limits.Background;
 import ringpull.core.text.Problem;
+import ringpull.core.text.ProblemType;
 import ringpull.host.unpack.Outcome;
 import ringpull.host.unpack.UnpackState.Decline;
 import ringpull.store.FileBlobStore;
@@ -134,7 +135,7 @@ public final class KeptImages implements AutoCloseable {
                 ? "It is unpacked when 5 % of the disk would stay free beyond --min-free"
                 : "The daemon retries until " + (isPrefetched ? "it leaves the list" : "you unpin it");
         return new Problem(
-                "pin-not-unpacked",
+                ProblemType.PIN_NOT_UNPACKED,
                 image.name,
                 (isPrefetched ? "[prefetch] " : "the pinned ") + image.name + " is not unpacked: " + why.detail() + ". "
                         + next);

@@ -15,6 +15,7 @@ import ringpull.core.limits.Caches;
 import ringpull.core.manifest.ContentPart;
 import ringpull.core.metrics.Meters;
 import ringpull.core.text.Problem;
+import ringpull.core.text.ProblemType;
 import ringpull.core.trace.Journal;
 import ringpull.host.unpack.Outcome;
 import ringpull.host.unpack.UnpackState.Decline;
@@ -139,7 +140,7 @@ final class UnpackReport {
         }
         return why.stream()
                 .map(found -> new Problem(
-                        "unpacker",
+                        ProblemType.UNPACKER,
                         "Ringpull does not unpack images (" + found.detail() + "): "
                                 + (found.outcome() == Outcome.OTHER_SETUP
                                         ? "switch it off with ringpull setup containerd --unpack --undo"

@@ -14,6 +14,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import ringpull.core.limits.Timeouts;
 import ringpull.core.limits.Wait;
 import ringpull.core.text.Problem;
+import ringpull.core.text.ProblemType;
 import ringpull.host.os.Descriptor;
 import ringpull.host.os.FileStatus;
 
@@ -86,7 +87,7 @@ final class Share {
         return real.equals(root)
                 ? Optional.empty()
                 : Optional.of(new Problem(
-                        "share-path",
+                        ProblemType.SHARE_PATH,
                         root.toString(),
                         "files of the share " + root
                                 + " cannot be pulled (its path has a symbolic link): set [[share]] path to " + real
@@ -97,7 +98,7 @@ final class Share {
         return calls.oldestNanos() < timeouts.nanos(Wait.SHARE_STALL)
                 ? Optional.empty()
                 : Optional.of(new Problem(
-                        "share-stalled",
+                        ProblemType.SHARE_STALLED,
                         root.toString(),
                         "the share " + root
                                 + " does not answer (pulls from it wait): check its server, and its mount on"

@@ -15,6 +15,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import ringpull.core.files.WholeFile;
 import ringpull.core.text.Problem;
+import ringpull.core.text.ProblemType;
 import ringpull.host.os.Descriptor;
 import ringpull.host.os.UnixServer;
 import ringpull.host.os.UnixSocket;
@@ -79,7 +80,7 @@ public final class SharePort implements AutoCloseable {
             port.listen(list(controlSocket), hasUsers ? "rw-rw-rw-" : "rw-rw----");
         } catch (IOException e) {
             port.problems = List.of(new Problem(
-                    "share-socket",
+                    ProblemType.SHARE_SOCKET,
                     "files of a [[share]] cannot be pulled (" + e.getMessage() + "): correct that, and restart"));
         }
         return port;

@@ -7,7 +7,6 @@ import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
@@ -235,16 +234,7 @@ public final class CsiVolumes {
             AtomicReference<String> mounted = new AtomicReference<>("");
             var _ = mounter.mount(
                     source, volume.layout(), volume.point(), readers, steps.andThen(size), (version, ofContent) -> {
-                        if (!List.of(version, ofContent).contains(earlier.orElse(version))) {
-                            throw new IOException(
-                                    ofContent.isEmpty()
-                                            ? "the daemon runs an earlier release than the driver: update and restart"
-                                                    + " it"
-                                            : "it has changed since this Pod started, and the node has lost the Pod's"
-                                                    + " version "
-                                                    + earlier.orElseThrow()
-                                                    + ": delete the Pod, so that a new one gets the current files");
-                        }
+                        requireVersion(earlier.orElse(version), version, ofContent);
                         steps.beforeMount();
                         VolumeRecord record = new VolumeRecord(
                                 volume.namespace(), ofContent.isEmpty() ? version : ofContent, size.blobs());
@@ -253,6 +243,18 @@ public final class CsiVolumes {
                         mounted.set(version);
                     });
             return Objects.requireNonNull(mounted.get());
+        }
+    }
+
+    /** See {@link Mounter.Downloads} for the two versions of a download. */
+    private static void requireVersion(String ofPod, String version, String ofContent) throws IOException {
+        if (!ofPod.equals(version) && !ofPod.equals(ofContent)) {
+            throw new IOException(
+                    ofContent.isEmpty()
+                            ? "the daemon runs an earlier release than the driver, and cannot tell whether the files"
+                                    + " have changed since this Pod started: update and restart it"
+                            : "it has changed since this Pod started, and the node has lost the Pod's version " + ofPod
+                                    + ": delete the Pod, so that a new one gets the current files");
         }
     }
 

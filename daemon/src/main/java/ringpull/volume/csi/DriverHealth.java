@@ -11,6 +11,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import ringpull.core.limits.FailingJobs;
+import ringpull.core.text.ProblemType;
 import ringpull.core.text.SafeText;
 import ringpull.v1.VolumeReport;
 import ringpull.v1.kubelet.NodePublishVolumeRequest;
@@ -88,12 +89,12 @@ final class DriverHealth {
                         || failing.pod.filter(Files::notExists).isPresent());
         VolumeReport.Builder report = VolumeReport.newBuilder().setFailing(failures.size());
         failures.values().stream().limit(LISTED_MAX).forEach(failing -> report.addFailures(failing.failure));
-        realKubelet.ifPresent(
-                real -> report.addProblemIds("csi-kubelet-directory").addProblems(Volume.wrongKubelet(kubelet, real)));
+        realKubelet.ifPresent(real -> report.addProblemIds(ProblemType.CSI_KUBELET_DIRECTORY.id())
+                .addProblems(Volume.wrongKubelet(kubelet, real)));
         if (!isRegistered
                 && realKubelet.isEmpty()
                 && started.plus(REGISTRATION_MAX).isBefore(now)) {
-            report.addProblemIds("csi-unregistered")
+            report.addProblemIds(ProblemType.CSI_UNREGISTERED.id())
                     .addProblems("kubelet has not registered the CSI driver (its socket is in " + kubelet
                             + "/plugins_registry): set csi.kubeletDir in Ringpull's Helm values to kubelet's"
                             + " --root-dir");
@@ -103,7 +104,7 @@ final class DriverHealth {
                 .filter(failing -> failing.code == Status.Code.RESOURCE_EXHAUSTED)
                 .map(Failing::failure)
                 .findFirst()
-                .ifPresent(first -> report.addProblemIds("volume-too-large")
+                .ifPresent(first -> report.addProblemIds(ProblemType.VOLUME_TOO_LARGE.id())
                         .addProblems("a volume does not fit on this node (Pod " + first.getNamespace() + "/"
                                 + first.getPod() + "): " + first.getMessage()));
         failingJobs

@@ -2,20 +2,17 @@ package ringpull.volume.importer;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.Base64;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.ExecutionException;
-import java.util.concurrent.FutureTask;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import ringpull.core.files.TextFile;
+import ringpull.core.limits.Subprocess;
 
 /**
  * A user's {@code .credentials} file of enroot, with lines of the form {@code machine HOST login NAME password SECRET}. A shell expands
@@ -24,7 +21,7 @@ import ringpull.core.files.TextFile;
 public record EnrootCredentials(Path file) {
     private static final int FILE_BYTES_MAX = 1 << 20;
     private static final int PASSWORD_BYTES_MAX = 16 << 10;
-    private static final long COMMAND_SECONDS_MAX = 60;
+    private static final Duration COMMAND_TIMEOUT = Duration.ofSeconds(60);
 
     /** netrc allows line breaks between the words. */
     private static final Pattern ENTRY =
@@ -33,14 +30,14 @@ public record EnrootCredentials(Path file) {
     private static final Pattern WORD = Pattern.compile("\"((?:[^\"\\\\]|\\\\.)*+)\"|\\S+");
 
     /** Returns a Docker configuration with the login for this image, or an empty text if there is none. */
-    public String dockerConfig(EnrootName name) throws IOException, InterruptedException {
+    public String dockerConfig(EnrootName name) throws IOException {
         Optional<String> login = name.user().contains(":") ? Optional.of(name.user()) : login(name);
         return login.map(pair -> "{\"auths\":{\"" + name.image().repository().registry() + "\":{\"auth\":\""
                         + Base64.getEncoder().encodeToString(pair.getBytes(UTF_8)) + "\"}}}")
                 .orElse("");
     }
 
-    private Optional<String> login(EnrootName name) throws IOException, InterruptedException {
+    private Optional<String> login(EnrootName name) throws IOException {
         if (!Files.exists(file)) {
             return Optional.empty();
         }
@@ -71,21 +68,17 @@ public record EnrootCredentials(Path file) {
     }
 
     /** Returns an empty text if the shell prints nothing in time. The image is then requested anonymously. */
-    private static String expand(String words) throws IOException, InterruptedException {
-        Process shell = new ProcessBuilder("/bin/sh", "-c", "echo " + words)
-                .redirectInput(new File("/dev/null"))
-                .redirectError(ProcessBuilder.Redirect.DISCARD)
-                .start();
-        FutureTask<byte[]> output =
-                new FutureTask<>(() -> shell.getInputStream().readNBytes(PASSWORD_BYTES_MAX));
-        Thread.ofPlatform().daemon().name("password").start(output);
+    private static String expand(String words) {
         try {
-            return new String(output.get(COMMAND_SECONDS_MAX, TimeUnit.SECONDS), UTF_8);
-        } catch (ExecutionException | TimeoutException e) {
-            shell.descendants().forEach(ProcessHandle::destroyForcibly);
+            return Subprocess.run(
+                            List.of("/bin/sh", "-c", "echo " + words),
+                            System.getenv(),
+                            "",
+                            PASSWORD_BYTES_MAX,
+                            COMMAND_TIMEOUT)
+                    .output();
+        } catch (IOException e) {
             return "";
-        } finally {
-            shell.toHandle().destroyForcibly();
         }
     }
 }

@@ -1,7 +1,6 @@
 package ringpull.volume.mount;
 
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -11,16 +10,15 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import ringpull.core.files.MountInfo;
 
 /** Finds Ringpull's mounts in the kernel's tables. A bind mount has its folder's name in its root, and an overlay as its source. */
 public final class MountTable {
     static final String PREFIX = "ringpull-";
-    private static final Pattern FOLDER = Pattern.compile("(?:/mounts/| - overlay )(" + PREFIX + "[0-9a-f]{32})[/ ]");
-    private static final Pattern ESCAPE = Pattern.compile("\\\\([0-3][0-7]{2})");
-    private static final int POINT_FIELD = 4;
+    private static final Pattern FOLDER = Pattern.compile("(?:/mounts/|^)(" + PREFIX + "[0-9a-f]{32})(?:/|$)");
 
     private MountTable() {}
 
@@ -64,18 +62,14 @@ public final class MountTable {
 
     private static List<Mount> read(Path process) throws IOException {
         List<Mount> mounts = new ArrayList<>();
-        String table = new String(Files.readAllBytes(process.resolve("mountinfo")), StandardCharsets.UTF_8);
-        for (String line : table.split("\n", -1)) {
-            Matcher folder = FOLDER.matcher(line);
-            if (line.contains(PREFIX) && folder.find()) {
-                String point = ESCAPE.matcher(line.split(" ", -1)[POINT_FIELD])
-                        .replaceAll(octal ->
-                                Matcher.quoteReplacement(Character.toString(Integer.parseInt(octal.group(1), 8))));
-                // While a folder is being mounted, it is also bound to itself.
-                if (!point.contains(folder.group(1))) {
-                    mounts.add(new Mount(point, folder.group(1)));
-                }
-            }
+        for (MountInfo mount : MountInfo.read(process.resolve("mountinfo"))) {
+            Stream.of(mount.root(), mount.type().equals("overlay") ? mount.source() : "")
+                    .flatMap(field -> FOLDER.matcher(field).results())
+                    .map(found -> found.group(1))
+                    .findFirst()
+                    // While a folder is being mounted, it is also bound to itself.
+                    .filter(folder -> !mount.point().contains(folder))
+                    .ifPresent(folder -> mounts.add(new Mount(mount.point(), folder)));
         }
         return mounts;
     }

@@ -35,7 +35,7 @@ public record Listing(
             throws CommandFailed {
         return switch (Reference.parse(name)) {
             case Reference.Bucket objects
-            when name.startsWith("https:") && buckets.isPlainUrl(objects) ->
+            when objects.isUrl() && buckets.isPlainUrl(objects) ->
                 new Listing(name, List.of(PullTarget.of(name, new Reference.Url(name))), () -> {});
             case Reference.Bucket objects -> buckets.list(objects, filter);
             case Reference.Shared shared -> shares.list(shared, filter);

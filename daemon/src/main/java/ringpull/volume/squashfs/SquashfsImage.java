@@ -113,11 +113,6 @@ public final class SquashfsImage {
         return !digest.hex().equals(contents.getManifestsMap().get(digest.toString()));
     }
 
-    /** The size of all layers in the registry. */
-    public long compressedBytes() {
-        return manifest.layers().stream().mapToLong(ContentPart::sizeBytes).sum();
-    }
-
     /** The daemon's remark for the user; may be empty. */
     public String note() {
         return contents.getNote();

@@ -14,6 +14,7 @@ import ringpull.core.config.LogSettings;
 import ringpull.core.files.FileProblem;
 import ringpull.core.files.RotatedFile;
 import ringpull.core.text.Problem;
+import ringpull.core.text.ProblemType;
 import ringpull.core.text.SafeText;
 
 /** Writes one line of JSON for each response of the mirror. A line that cannot be written is lost, and reported as a problem. Thread-safe. */
@@ -68,7 +69,7 @@ public final class AccessLog {
         return last == null || last.at.plus(GAP_REPORTED).isBefore(now())
                 ? List.of()
                 : List.of(new Problem(
-                        "access-log",
+                        ProblemType.ACCESS_LOG,
                         "the access log is incomplete (lines lost since the start: " + lostLines.get() + "): "
                                 + last.why));
     }

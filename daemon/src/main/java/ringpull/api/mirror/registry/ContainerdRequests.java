@@ -10,6 +10,7 @@ import java.util.SequencedMap;
 import java.util.function.Predicate;
 import ringpull.core.blob.Repository;
 import ringpull.core.text.Problem;
+import ringpull.core.text.ProblemType;
 
 /** The requests of containerd and of its image verifier. They show whether it uses the mirror and the verifier. Thread-safe. */
 public final class ContainerdRequests {
@@ -96,7 +97,7 @@ public final class ContainerdRequests {
                 .filter(entry -> entry.getValue().bypasses >= BYPASSES_MIN
                         && entry.getValue().bypassed.isAfter(oldest))
                 .map(entry -> new Problem(
-                        "pulls-bypass-mirror",
+                        ProblemType.PULLS_BYPASS_MIRROR,
                         entry.getKey(),
                         "containerd does not use the mirror for " + entry.getKey() + " ("
                                 + entry.getValue().bypasses

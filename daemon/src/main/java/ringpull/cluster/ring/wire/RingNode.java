@@ -44,6 +44,7 @@ import ringpull.core.config.Config;
 import ringpull.core.limits.Timeouts;
 import ringpull.core.limits.Wait;
 import ringpull.core.text.Problem;
+import ringpull.core.text.ProblemType;
 import ringpull.core.tls.PeerTls;
 import ringpull.v1.AdmitReply;
 
@@ -196,14 +197,14 @@ public final class RingNode implements MemberCalls, Membership, Holders, Rendezv
                 && members().stream()
                         .anyMatch(state -> state.status().counts() && MemberVersion.isBefore04(state.member()))) {
             problems.add(new Problem(
-                    "inventory-limit",
+                    ProblemType.INVENTORY_LIMIT,
                     "this node announces only " + RingLimits.BLOBS_PER_MEMBER
                             + " of its blobs, and nodes before release 0.4.0 cannot find the others:"
                             + " upgrade them (ringpull members shows the versions)"));
         }
         if (ring.isIndexFull()) {
             problems.add(new Problem(
-                    "holder-index-full",
+                    ProblemType.HOLDER_INDEX_FULL,
                     "the ring announces more blobs than this node's memory can index, so it asks other nodes before"
                             + " downloads, and ls counts too few holders: raise the heap"
                             + " (docs/reference/sizing.md#memory), or set [ring] announce = \"zone\""));
