@@ -24,11 +24,23 @@ import ringpull.store.StoreFull;
 import ringpull.store.StoredBlob;
 
 /**
- * Downloads one blob, unless it can be rebuilt from a base: through its swarm, directly from the origin for whatever that does not deliver, and then verifies the
- * whole. After a digest mismatch the bytes are discarded and downloaded again, from the origin alone and then from each
- * holder alone, so that one dishonest holder among many is identified and does no harm.
+ * Downloads one blob, verifies it and stores it, unless it is stored already or can be rebuilt from a base.
  *
- * <p>Owned by the virtual thread that calls {@link #run}, the <em>download thread</em>.
+ * <p>The bytes come from many sources, but the digest covers only the whole blob. A mismatch does not show which source was wrong, so a
+ * plain retry could fail forever on one dishonest holder. Even the size that a holder announces may be false.
+ *
+ * <p>A download is therefore a series of <em>attempts</em>, which {@link SourceOrder} supplies. An attempt reads through the swarm,
+ * from holders that agree on the size. If it includes the origin, it then reads the rest directly from there. When a source only fails,
+ * the next attempt can use the chunks received so far. After a digest mismatch they are discarded, and the blob is downloaded from the
+ * origin alone and then from each holder alone, which isolates the wrong source. An attempt that has resumed a partial file is first
+ * repeated, because the earlier bytes may be the only cause.
+ *
+ * <p>Clients may read during the download, which restricts the retries. Once bytes are released to clients, only an origin may
+ * continue, because another holder might disagree with them. If a client has received bytes of an attempt that ends in a mismatch, the
+ * download fails, so that no response combines them with those of another attempt.
+ *
+ * <p>Owned by the virtual thread that calls {@link #run}, the <em>download thread</em>. It reports a failure to the {@link BlobFetch}
+ * after it has left the swarm and closed the file, because another download of the blob may then start. See docs/design/downloads.md.
  */
 final class Download {
     private static final FoldedLog log = FoldedLog.of(Download.class);

@@ -20,8 +20,23 @@ import ringpull.core.limits.FoldedLog;
 import ringpull.host.os.Disk;
 
 /**
- * The files of partial blobs and their reserved space. Other blobs are evicted if a new one does not fit. A file is removed
- * from here when its blob is completed or dropped.
+ * The files of partial blobs and their reserved space. Other blobs are evicted if a new one does not fit.
+ *
+ * <p>If downloads took their space as the bytes arrived, several could start on the same free space, and all fail near their ends. So
+ * {@link #open} admits one at a time. It counts every partial file with its final size, evicts the victims that {@link Quota} chooses,
+ * and preallocates the file where the file system can. Victims that the new file need not wait for are evicted in the background.
+ *
+ * <p>A digest has at most one partial file, which is either open for one download or <em>idle</em>. An idle file remains from an
+ * interrupted download, from before a restart, or from a complete blob with damaged chunks ({@link #demote}). It can be resumed, and it
+ * can be evicted unless it is pinned. A file is removed from here when its blob is completed or dropped.
+ *
+ * <p>Resuming replaces the {@link PartialFile} with a new object. A thread that has listed an idle file can therefore tell by its
+ * identity whether a download has used it since ({@link #isUntouched}).
+ *
+ * <p>Thread-safe, with two locks. {@code admission} is taken first, and is held from the calculation of space to the allocation,
+ * including the wait for the disk. {@code lock} guards the sums and is not held during that wait, so reading the usage or completing a
+ * download does not queue behind an admission. A completed blob moves to {@link CompleteBlobs} under {@code lock}, so the sums count it
+ * exactly once. See docs/design/pins-eviction-and-mounts.md#eviction.
  */
 final class PartialFiles {
     private static final FoldedLog log = FoldedLog.of(PartialFiles.class);

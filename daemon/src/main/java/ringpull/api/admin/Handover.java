@@ -57,11 +57,25 @@ import ringpull.v1.MissedNode;
 import ringpull.v1.TakeRequest;
 
 /**
- * One attempt to get every blob of a drained or cordoned node confirmed by a member that stays. A blob that another member announces is confirmed
- * too, because that member may be draining at the same moment, and relying on this node's copy.
+ * One attempt to get every blob of a drained or cordoned node confirmed by a member that stays.
  *
- * <p>Pins and blobs without an origin are <em>essential</em>. They go first with their records, may displace a member's cache, and alone
- * decide whether the attempt has failed. The cache follows, as far as space and time allow.
+ * <p>Copying only the blobs that no other member announces is not safe: such a member may be draining at the same moment, and relying
+ * on this node's copy. So announced blobs are confirmed too. Nor can success depend on every blob, because all caches of a ring
+ * eventually fill up.
+ *
+ * <p>Pins and blobs without an origin are therefore <em>essential</em>. They go first with their records, and alone decide whether the
+ * attempt has failed. The cache follows, as far as space and time allow.
+ *
+ * <p>Blobs travel in batches, and a name's blobs stay together where possible. A batch is offered to a few members, beginning with
+ * those that hold most of it. If none takes an essential batch, they are asked again, and may then displace their cache. At the end,
+ * the takers confirm their batches once more, because they may have evicted them or died meanwhile.
+ *
+ * <p>A drained node stops announcing each delivered blob, so that the taker no longer counts on this copy. A cordoned node keeps
+ * serving. If content is added, published or pinned during the attempt, the rest of the cache is skipped, and the {@link Outcome} asks
+ * for another attempt.
+ *
+ * <p>{@link #run} is called once, and blocks. It plans a window of blobs at a time, and delivers several batches in parallel.
+ * See docs/design/pins-eviction-and-mounts.md#draining.
  */
 final class Handover {
     private static final Logger log = LoggerFactory.getLogger(Handover.class);

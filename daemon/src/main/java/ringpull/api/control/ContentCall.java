@@ -47,7 +47,26 @@ import ringpull.v1.Contents;
 import ringpull.v1.ImagePullRequest;
 import ringpull.v1.ResolveRequest;
 
-/** Runs one call that resolves, fetches or reads content. Everything is pinned before it is downloaded. */
+/**
+ * Runs one call of the control socket that resolves, fetches or reads content.
+ *
+ * <p>One call that downloads a whole name would not suit a copy: its folder may have most files already, and the rest may not fit into
+ * the store together. But a caller cannot be allowed to read any digest either, because the store has other tenants' private blobs. So
+ * the work is split into three calls, whose shared state belongs to the command's connection ({@link Granted}, {@link ConnectionPins}).
+ *
+ * <p>{@link #resolve} asks the catalog with the caller's identity, and grants the name's content to the connection. {@code fetch}
+ * downloads all of a granted name, or some of its blobs. {@link #read} sends a stored file. {@link #pull} maps the single call of
+ * earlier releases to these.
+ *
+ * <p>Being listed in a granted manifest does not make a blob readable, because a manifest can name any digest. Reading also needs a
+ * {@link Permit}, which is requested only in {@link #allowRead}.
+ *
+ * <p>Blobs are pinned before they are downloaded, so that a later file cannot evict an earlier one. The pins end with the connection at
+ * the latest. If a single blob does not fit and the caller allows it, its bytes bypass the store and are sent in the response.
+ *
+ * <p>An instance serves one call. The constructor takes the connection's state from the gRPC context, so it must run on the thread that
+ * has received the call. The other methods block. See docs/design/name-resolution.md#the-control-socket.
+ */
 final class ContentCall {
     /** Each read counts with one reply against the limit for all users, and a command runs eight reads at once. */
     private static final int READ_BYTES = 128 << 10;

@@ -22,8 +22,24 @@ import ringpull.v1.TaskPoll;
 import ringpull.v1.TaskState;
 
 /**
- * The rollout tasks of this node. A task needs no open call, so the sender needs no connection to each of a thousand nodes. It is
- * cancelled, or its content is released, when the sender stops polling it. Thread-safe.
+ * The rollout tasks that run on this node.
+ *
+ * <p>A rollout can take hours on a thousand nodes. If each task were one long call, the sender would need a connection to every node,
+ * and a broken connection would cancel a download. So the sender calls {@link #start}, and then {@link #poll} repeatedly. The polls are
+ * also a heartbeat: a task that gets none for {@link Wait#ROLLOUT_POLL} is cancelled, or its content is released.
+ *
+ * <p>Equal requests have the same id, so a repeated command joins the running task. A task that has ended runs again, because its blobs
+ * may have been evicted. An empty {@link TaskState} tells the sender to start again: the task is unknown, as after a restart, or its
+ * content was released or lost.
+ *
+ * <p>A fast node must not evict the content while the command waits for slow ones. A finished task therefore leaves its pins in a
+ * {@link TaskHold}. A new run with the same id inherits that hold, and the earlier run then no longer releases it. When {@code rm}
+ * removes a task's content, {@link #cancel} fails that task and those that name it as their first, so that the rollout does not
+ * download it again.
+ *
+ * <p>Each task has two virtual threads: a worker, which blocks in the download, and a supervisor, which watches the heartbeat and
+ * cleans up. Thread-safe. The monitor guards the table of tasks, and a poll waits outside it.
+ * See docs/design/name-resolution.md#rollouts.
  */
 public final class NodeTasks implements AutoCloseable {
     private static final Logger log = LoggerFactory.getLogger(NodeTasks.class);

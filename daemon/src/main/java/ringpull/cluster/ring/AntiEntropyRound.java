@@ -9,8 +9,25 @@ import ringpull.core.limits.Timeouts;
 import ringpull.core.limits.Wait;
 
 /**
- * The initiating side of one anti-entropy round. Compares this node's state with a peer's, from the roots of their
- * {@link HashTrees} down to the entries that differ. Each side then sends the entries that the other lacks.
+ * The initiating side of one anti-entropy round, in which two members exchange the entries that the other lacks. {@link Differences} is
+ * the responding side.
+ *
+ * <p>Gossip can miss a change, and a joining node has missed all of them. Sending the whole state would repair that, but its size grows
+ * with the members and their blobs, although two views are usually almost equal. So a round descends the {@link HashTrees} of members
+ * and inventories, and transfers only what differs. Equal views cost one request.
+ *
+ * <p>{@code Compare} sends the roots, and the peer returns the hashes of the groups below each root that differs. {@code Compares}
+ * sends a batch of buckets, and the peer lists the entries of those that differ. {@code Repair} requests the missing entries, and
+ * carries the members that the peer lacks. The last two steps repeat until no bucket is left. Members come before inventories. If both
+ * sides know the same members, their states are compared last.
+ *
+ * <p>A round need not finish: the number of its requests and the size of each response are limited, and a busy peer ends it. What it
+ * has learned stays, and a later round finds the rest. Each round starts at a random group, so that unfinished rounds do not all repair
+ * the same part. {@link SyncProgress} is told of a full sync only if no members were left out, and the peer is eligible or knows the
+ * same members.
+ *
+ * <p>Part of the ring's state machine: it runs on that thread, and each response triggers the next request.
+ * See docs/design/membership.md.
  */
 final class AntiEntropyRound implements Exchanges.Reply {
     private static final int QUESTIONS_MAX = 64;

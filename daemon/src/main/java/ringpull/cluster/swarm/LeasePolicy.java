@@ -3,7 +3,28 @@ package ringpull.cluster.swarm;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Decides how many leases read a blob from the origin or the holders at once, and how long they are. */
+/**
+ * Decides, at a blob's home, how many leases read the blob from the origin or the holders at once, and how long they are. Each running
+ * lease is one <em>stream</em>.
+ *
+ * <p>No fixed number of streams suits all origins. One that limits each connection needs many, even for a lone puller. If a link is the
+ * bottleneck, further streams only delay each chunk. The home cannot tell these cases apart, so it grants two kinds of streams.
+ *
+ * <p><em>Usual</em> streams need no measurement. {@link #streams} derives their limit from the blob's size, the number of pullers and
+ * the {@link StreamBudget}, and {@link #share} gives each puller its part: up to four for a lone node, and one each for four or more
+ * nodes.
+ *
+ * <p><em>Added</em> streams go to a puller that has a lease and asks for more ({@link StreamDemand}), first as a trial, and then
+ * because its rate has risen. They have a higher limit, which counts both kinds. No trial starts near the end of a blob that several
+ * pullers are reading. A lease does not record its kind: those beyond a puller's share count as added, and so leave the usual streams
+ * to pullers that join later. A rack's home has one limit for both kinds, which comes from its {@link RackPuller}.
+ *
+ * <p>A short lease costs a request, and a long one delays the chunks behind it. So leases start short, grow with what their puller has
+ * downloaded, and shrink towards the end of the blob, so that all streams finish together ({@link #length}).
+ *
+ * <p>The policy has no mutable state, and only {@link #shortenOverlong} changes the {@link LeaseBook}. It runs on the swarm's thread.
+ * See docs/design/downloads.md#leases-without-racks-or-zones.
+ */
 final class LeasePolicy {
     /** Number of streams needed to keep an origin busy while some of them are between requests. */
     private static final int STREAMS_MIN = 4;

@@ -10,7 +10,27 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import ringpull.core.blob.Digest;
 
-/** The leases that a puller holds. It reads them from the origin only while no holder can serve them. */
+/**
+ * The leases that a puller holds for one blob. It reads them from the origin only while no holder can serve them.
+ *
+ * <p>A lease cannot simply be one request to the origin. While it runs, the home may shorten or revoke it, holders may appear or fail,
+ * and the origin may cut the response. So each lease has a {@link Task} with its position, which outlives the single reads. This class
+ * starts only the reads from the origin. {@link #forHolders} and {@link #forOtherRacks} list the chunks that are to be read from
+ * members.
+ *
+ * <p>The home sends the puller's whole list of leases, and {@link #granted} reconciles the tasks with it. That list may be older than
+ * the puller's last report. The id of an ended lease is therefore remembered until the home no longer lists it, so that the lease does
+ * not start again.
+ *
+ * <p>The chunks of a read from the origin are reserved in the {@link ChunkExchange}, so that they are not requested from members too. A
+ * lease advances past settled chunks, and not past those that were only received. If it ended earlier, the home would lease them to
+ * another puller.
+ *
+ * <p>A cut read normally resumes at its first missing chunk. After repeated failures there, or if the origin is busy, the puller
+ * returns the lease and pauses. During the pause, and after a refusal, {@link #leaseLimit} is zero unless holders serve the leases.
+ *
+ * <p>Part of the swarm's state machine: it runs on that thread, and emits effects instead of doing I/O. See docs/design/downloads.md.
+ */
 final class OriginLeases {
 
     private static final int FRUITLESS_READS_MAX = 3;

@@ -20,7 +20,25 @@ import ringpull.core.blob.ByteRange;
 import ringpull.transport.TransferException;
 import ringpull.transport.session.HolderSessions;
 
-/** The reader's end of a connection. It requests ranges, reads the offered pieces, and releases their leases. */
+/**
+ * The reader's end of an RDMA connection. It requests ranges, reads the offered pieces, and releases their leases.
+ *
+ * <p>An RDMA READ needs registered memory at both ends, and the holder's process does not learn when it has completed. So the reader
+ * cannot just read a blob's file. It sends {@code Ask}, with a MAC from its session. The {@link HolderPair} copies a part of the range
+ * into its staging window, and offers it as a {@code Piece} for a limited time, the <em>lease</em>. {@link OfferedPieces} reads the
+ * piece when a receive slot is free, and sends {@code Done}, after which the holder can reuse that memory. The pieces of cancelled
+ * reads are released too, or they would fill the window.
+ *
+ * <p>One timeout could not tell a busy holder from a dead route. So a reader that waits for offers pings a silent holder. If the
+ * silence lasts, the connection fails. If the holder answers but offers nothing, only the requested reads fail, and the connection
+ * stays.
+ *
+ * <p>A connection ends in two steps. {@link #broke} fails all reads at once, so that they can fall back. The device may still write
+ * into the slots of outstanding READs, so these are freed only in {@link #unlinked}, after the queue pair has been destroyed.
+ *
+ * <p>The connection's thread owns the state (see {@link Pair}). Calls from other threads, such as {@link #submit}, queue a task for it.
+ * See docs/design/decisions.md#disks-and-transports.
+ */
 final class ReaderPair extends Pair implements RdmaPath.Connection {
     /** Maximum number of outstanding range requests, which leaves one for a ping. Further ones are queued here. */
     private static final int ASKED_RANGES_MAX = HolderPair.RANGES_MAX - 1;

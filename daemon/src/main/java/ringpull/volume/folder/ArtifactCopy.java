@@ -27,8 +27,26 @@ import ringpull.core.manifest.ContentPart;
 import ringpull.volume.folder.ArtifactLayers.Entry;
 
 /**
- * Writes the files of artifacts into a folder, as their layers arrive. Where the file system can, the files share
- * their blocks with the store until one of the two is changed. Used by one thread, except for {@link #writeEarly}.
+ * Writes the files of artifacts into a folder, as their layers arrive. Where the file system can, the files share their blocks with the
+ * store until one of the two is changed.
+ *
+ * <p>A loop that downloads and writes each file is not enough. All ranks of a job may pull into one folder at once, the folder may
+ * contain another version of the model, and the copies may compete with the store for one disk. {@link LayerWriter} writes or compares
+ * a single layer. This class decides the locking, the order, and when to stop.
+ *
+ * <p>A command that finds a file missing takes a <em>turn</em>: a lock in the folder, whose key is derived from the list of files.
+ * Other commands with that list wait for the lock, find nothing missing, release it, and compare the files concurrently. A lock with a
+ * random key excludes no other command, and only protects this command's part files.
+ *
+ * <p>Existing files are compared before missing ones are written. After a difference, the missing files of that list are skipped, so
+ * that the folder does not mix two versions. An archive can be compared only while it is unpacked, so the layers before it stay.
+ *
+ * <p>Plain files go through a {@link WriteQueue}, which writes them in parallel and reports them in order. They are written one by one
+ * if two claim the same path. So are an artifact's large files if space is short, because the store cannot evict a blob during its
+ * copy.
+ *
+ * <p>Used by one thread, except for {@link #writeEarly}, for which {@link #close} waits.
+ * See docs/design/name-resolution.md#copies-in-folders.
  */
 public final class ArtifactCopy implements AutoCloseable {
     private static final String ELSEWHERE = ", or choose another folder with --to";
