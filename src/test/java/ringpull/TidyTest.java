@@ -173,6 +173,14 @@ class TidyTest {
     }
 
     @Test
+    void noTwoClassesShareAName() throws IOException {
+        assertThat(files(SOURCES, ".java").stream()
+                        .map(TidyTest::className)
+                        .filter(name -> !name.equals("package-info")))
+                .doesNotHaveDuplicates();
+    }
+
+    @Test
     void everyPackageSaysWhatItIs() throws IOException {
         List<Path> silent = new ArrayList<>();
         for (Path file : files(SOURCES, ".java")) {

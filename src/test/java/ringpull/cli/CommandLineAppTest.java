@@ -21,6 +21,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import picocli.CommandLine.Command;
+import ringpull.cli.service.DaemonStarter;
 import ringpull.demo.DemoCommand;
 
 /** What holds for every command, and the ones that ask no daemon. */

@@ -13,18 +13,18 @@ import ringpull.cluster.ring.Member;
 
 /** A daemon behind a real control socket, a neighbour, and the parts of an image. */
 @Timeout(60)
-abstract class DaemonFixture {
-    static final String IMAGE = TestDaemon.REPOSITORY + ":tag";
+public abstract class DaemonFixture {
+    public static final String IMAGE = TestDaemon.REPOSITORY + ":tag";
 
-    final Member nodeB = TestRing.member("node-b", 'b', "r2", "");
-    final byte[] config = TestImages.bytes(20, 1);
-    final byte[] layer = TestImages.bytes(3000, 2);
-    final byte[] otherLayer = TestImages.bytes(3 << 20, 3);
+    public final Member nodeB = TestRing.member("node-b", 'b', "r2", "");
+    public final byte[] config = TestImages.bytes(20, 1);
+    public final byte[] layer = TestImages.bytes(3000, 2);
+    public final byte[] otherLayer = TestImages.bytes(3 << 20, 3);
 
     @TempDir
-    Path directory;
+    public Path directory;
 
-    TestDaemon daemon;
+    public TestDaemon daemon;
 
     @BeforeEach
     void start() throws IOException {
@@ -36,12 +36,12 @@ abstract class DaemonFixture {
         daemon.close();
     }
 
-    Ran ringpull(String... arguments) {
+    public Ran ringpull(String... arguments) {
         return Ran.against(daemon.socket, arguments);
     }
 
     /** The registry has an image of these layers, and all of its parts. */
-    void publish(byte[]... layers) {
+    public void publish(byte[]... layers) {
         daemon.publish(config);
         for (byte[] bytes : layers) {
             daemon.publish(bytes);

@@ -15,7 +15,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import ringpull.cli.doctor.Diagnosis;
 import ringpull.cli.doctor.Doctor;
+import ringpull.cli.doctor.DoctorCommand;
 import ringpull.cli.doctor.RdmaPort;
+import ringpull.cli.setup.RepairContainerdCommand;
 import ringpull.host.containerd.ContentClient;
 import ringpull.host.containerd.IngestRepair;
 

@@ -13,6 +13,7 @@ import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 import ringpull.api.control.TestDaemon;
 import ringpull.catalog.hub.Hub;
+import ringpull.cli.pull.PullView;
 import ringpull.core.blob.Digest;
 import ringpull.origin.hub.HubAnswer;
 import ringpull.origin.hub.HubPath;

@@ -13,12 +13,18 @@ import java.util.Map;
 import picocli.CommandLine;
 import ringpull.api.client.CommandFailed;
 import ringpull.api.client.Reconnection;
+import ringpull.cli.inspect.HoldersCommand;
+import ringpull.cli.inspect.TraceCommand;
+import ringpull.cli.pull.MountCommand;
+import ringpull.cli.pull.PinCommand;
+import ringpull.cli.pull.PullCommand;
+import ringpull.cli.service.DaemonStarter;
 import ringpull.core.limits.Timeouts;
 import ringpull.core.limits.Wait;
 
 /** What a command printed, and how it ended. */
 public record Ran(int exitCode, String out, String err) {
-    static final DaemonStarter NO_STARTER = (_, _) -> {
+    public static final DaemonStarter NO_STARTER = (_, _) -> {
         throw new AssertionError("no daemon was to be started");
     };
 
@@ -65,7 +71,7 @@ public record Ran(int exitCode, String out, String err) {
         return command(new MountCommand(false, environment), all.toArray(String[]::new));
     }
 
-    static Ran of(String... arguments) {
+    public static Ran of(String... arguments) {
         return of(NO_STARTER, false, arguments);
     }
 
@@ -88,7 +94,7 @@ public record Ran(int exitCode, String out, String err) {
     }
 
     /** Runs a command that the test has constructed. */
-    static Ran command(Object command, String... arguments) {
+    public static Ran command(Object command, String... arguments) {
         StringWriter out = new StringWriter();
         StringWriter err = new StringWriter();
         CommandLine parser = new CommandLine(command)

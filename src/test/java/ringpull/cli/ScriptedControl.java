@@ -33,12 +33,12 @@ import ringpull.v1.VerifyEvent;
 import ringpull.v1.VerifyRequest;
 
 /** A control service that answers every call with the messages that a test has written. */
-final class ScriptedControl extends ControlGrpc.ControlImplBase implements AutoCloseable {
+public final class ScriptedControl extends ControlGrpc.ControlImplBase implements AutoCloseable {
     private final EventLoopGroup eventLoop = new MultiThreadIoEventLoopGroup(1, NioIoHandler.newFactory());
     private final List<Message> answers;
     private final Server server;
 
-    ScriptedControl(Path socket, List<Message> answers) throws IOException {
+    public ScriptedControl(Path socket, List<Message> answers) throws IOException {
         this.answers = answers;
         this.server = NettyServerBuilder.forAddress(UnixDomainSocketAddress.of(socket))
                 .channelType(NioServerDomainSocketChannel.class)

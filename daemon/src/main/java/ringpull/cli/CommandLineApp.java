@@ -18,6 +18,53 @@ import picocli.CommandLine.Model.UsageMessageSpec;
 import picocli.CommandLine.UnmatchedArgumentException;
 import ringpull.api.client.CommandFailed;
 import ringpull.api.client.ExitCode;
+import ringpull.cli.common.CommandOutput;
+import ringpull.cli.content.AddCommand;
+import ringpull.cli.content.ListCommand;
+import ringpull.cli.content.RemoveCommand;
+import ringpull.cli.content.VerifyCommand;
+import ringpull.cli.doctor.DoctorCommand;
+import ringpull.cli.inspect.HoldersCommand;
+import ringpull.cli.inspect.MembersCommand;
+import ringpull.cli.inspect.RingCommand;
+import ringpull.cli.inspect.StatusCommand;
+import ringpull.cli.inspect.TraceCommand;
+import ringpull.cli.join.JoinCommand;
+import ringpull.cli.join.LeaveCommand;
+import ringpull.cli.join.LocalContainerd;
+import ringpull.cli.join.SecretCommand;
+import ringpull.cli.maintain.DrainCommand;
+import ringpull.cli.maintain.PauseCommand;
+import ringpull.cli.maintain.ReloadCommand;
+import ringpull.cli.maintain.ResumeCommand;
+import ringpull.cli.pki.PkiCommand;
+import ringpull.cli.pki.PkiInitCommand;
+import ringpull.cli.pki.PkiInspectCommand;
+import ringpull.cli.pki.PkiIssueCommand;
+import ringpull.cli.pull.MountCommand;
+import ringpull.cli.pull.PinCommand;
+import ringpull.cli.pull.PullCommand;
+import ringpull.cli.pull.UnmountCommand;
+import ringpull.cli.pull.UnpinCommand;
+import ringpull.cli.service.AwaitDaemonSetCommand;
+import ringpull.cli.service.CsiCommand;
+import ringpull.cli.service.DaemonCommand;
+import ringpull.cli.service.DaemonStarter;
+import ringpull.cli.service.HelperCommand;
+import ringpull.cli.service.ImporterCommand;
+import ringpull.cli.service.Preload;
+import ringpull.cli.service.UnpackerCommand;
+import ringpull.cli.service.UntaintCommand;
+import ringpull.cli.setup.RepairCommand;
+import ringpull.cli.setup.RepairContainerdCommand;
+import ringpull.cli.setup.SetupCommand;
+import ringpull.cli.setup.SetupContainerdCommand;
+import ringpull.cli.setup.SetupDockerCommand;
+import ringpull.cli.setup.SetupPodmanCommand;
+import ringpull.cli.setup.SetupPyxisCommand;
+import ringpull.cli.setup.SetupSociCommand;
+import ringpull.cli.setup.SetupStargzCommand;
+import ringpull.cli.setup.VerifierCheckCommand;
 import ringpull.core.config.ConfigException;
 import ringpull.core.files.FileProblem;
 import ringpull.core.text.Remedy;
@@ -43,7 +90,7 @@ public final class CommandLineApp {
     }
 
     /** As above, with other streams. */
-    static int run(String[] arguments, DaemonStarter starter, Streams streams, Object... more) {
+    public static int run(String[] arguments, DaemonStarter starter, Streams streams, Object... more) {
         int exitCode = execute(withoutAlias(arguments), starter, streams, more);
         if (streams.out().checkError() && !isPipe()) {
             streams.err()

@@ -1,6 +1,7 @@
 package ringpull.cli;
 
 import picocli.CommandLine.Command;
+import ringpull.cli.common.CommandGroup;
 
 /** The root of all commands. */
 @Command(

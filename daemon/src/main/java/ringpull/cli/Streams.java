@@ -8,4 +8,4 @@ import java.io.PrintWriter;
  * @param terminal whether {@code out} is a terminal
  * @param pod whether the command runs in a Kubernetes Pod, where advice for a host does not apply
  */
-record Streams(PrintWriter out, PrintWriter err, boolean terminal, boolean pod) {}
+public record Streams(PrintWriter out, PrintWriter err, boolean terminal, boolean pod) {}

@@ -8,6 +8,7 @@ import picocli.CommandLine.Option;
 import ringpull.api.client.CommandFailed;
 import ringpull.api.client.ControlClient;
 import ringpull.api.client.ExitCode;
+import ringpull.cli.service.DaemonStarter;
 import ringpull.core.blob.Reference;
 import ringpull.v1.ResolveRequest;
 import ringpull.volume.squashfs.SquashfsImage;

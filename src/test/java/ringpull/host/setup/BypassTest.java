@@ -77,7 +77,7 @@ class BypassTest {
 
         Files.writeString(containerd, Files.readString(containerd).replace("1.7.20", "containerd v2.3.7"));
         assertThat(bypass().all()).extracting(Problem::id).containsExactly("concurrent-unpacks");
-        assertThat(KeptRegistration.ofConfig(config, hosts, _ -> {}, new Evidence(Optional::empty, Set.of())))
+        assertThat(KeptRegistration.ofConfig(config, hosts, _ -> {}, new DisprovedProblems(Optional::empty, Set.of())))
                 .as("in a Pod")
                 .isEqualTo(bypass().all());
         assertThat(new Setup(hosts, config, Optional.of(containerd), Optional.empty(), MIRROR, false, true)

@@ -134,7 +134,7 @@ class HostsRegistrationTest {
                         hosts.resolve("config.toml"),
                         Setup.HOSTS_DIRECTORY,
                         _ -> {},
-                        new Evidence(Optional::empty, Set.of())))
+                        new DisprovedProblems(Optional::empty, Set.of())))
                 .hasSize(problems);
     }
 

@@ -310,7 +310,7 @@ class LayerWriterTest {
         assertThat(RecordingFile.readAllEvents(temp.resolve("syncs.jfr")))
                 .filteredOn(sync -> sync.getThread().getJavaThreadId()
                         == Thread.currentThread().threadId())
-                .hasSize(Unpacking.SINGLE_SYNCS_MAX);
+                .hasSize(ArchiveExtraction.SINGLE_SYNCS_MAX);
     }
 
     @Test
@@ -324,11 +324,11 @@ class LayerWriterTest {
     void anIncompleteFileHasNoNameOrIsALockedPartFile() throws Exception {
         try (TargetFolder top = TargetFolder.open(target);
                 Descriptor folder = top.enter(List.of());
-                NewFile unnamed = NewFile.in(folder, 0600)) {
+                UnnamedFile unnamed = UnnamedFile.in(folder, 0600)) {
             unnamed.write(new ByteArrayInputStream(BYTES), BYTES.length, _ -> {});
             assertThat(written()).isEmpty();
 
-            try (NewFile part = NewFile.partIn(folder, 0600)) {
+            try (UnnamedFile part = UnnamedFile.partIn(folder, 0600)) {
                 part.write(new ByteArrayInputStream(BYTES), BYTES.length, _ -> {});
                 PartFiles.removeAbandoned(target, () -> false);
                 part.place("x");

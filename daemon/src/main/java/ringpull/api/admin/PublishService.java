@@ -4,6 +4,7 @@ import io.grpc.stub.StreamObserver;
 import java.util.Optional;
 import java.util.function.Supplier;
 import ringpull.catalog.publish.PublishedNames;
+import ringpull.cluster.rpc.Answers;
 import ringpull.core.blob.Digest;
 import ringpull.v1.NewestReply;
 import ringpull.v1.NewestRequest;

@@ -11,6 +11,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import ringpull.api.members.OtherMembers;
+import ringpull.api.members.Selection;
 import ringpull.catalog.name.NamePattern;
 import ringpull.catalog.name.Removal;
 import ringpull.cluster.ring.Member;

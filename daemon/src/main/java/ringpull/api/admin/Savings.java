@@ -3,6 +3,7 @@ package ringpull.api.admin;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
+import ringpull.api.members.OtherMembers;
 import ringpull.cluster.ring.Member;
 import ringpull.cluster.ring.MemberVersion;
 import ringpull.cluster.ring.Membership;

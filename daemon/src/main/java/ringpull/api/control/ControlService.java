@@ -363,7 +363,7 @@ final class ControlService extends ControlGrpc.ControlImplBase {
 
     @Override
     public void readRange(ReadRangeRequest request, StreamObserver<ReadRangeReply> observer) {
-        unary(observer, rangeReads, () -> RangeAnswer.of(sources.store(), ConnectionPins.granted(), request));
+        unary(observer, rangeReads, () -> ReadRangeCall.of(sources.store(), ConnectionPins.granted(), request));
     }
 
     @Override

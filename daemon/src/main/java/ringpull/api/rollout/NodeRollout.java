@@ -3,7 +3,7 @@ package ringpull.api.rollout;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.function.Supplier;
-import ringpull.api.admin.MissReason;
+import ringpull.api.members.MissReason;
 import ringpull.v1.TakeRecordsRequest;
 import ringpull.v1.TaskPoll;
 import ringpull.v1.TaskState;

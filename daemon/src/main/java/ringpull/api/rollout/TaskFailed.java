@@ -1,7 +1,7 @@
 package ringpull.api.rollout;
 
 import java.util.Set;
-import ringpull.api.admin.MissReason;
+import ringpull.api.members.MissReason;
 import ringpull.core.blob.Reason;
 import ringpull.v1.TaskState;
 

@@ -133,7 +133,7 @@ public final class NameRecorder implements Arrivals, AutoCloseable {
      */
     public void added(String path, Digest root) throws IOException {
         store.sync(List.of(root));
-        List<NamedContent.Part> parts = new StoredImage(store, Source.RING_ONLY, root).parts();
+        List<NamedContent.Part> parts = new StoredParts(store, Source.RING_ONLY, root).parts();
         if (!parts.isEmpty()) {
             store.names()
                     .recordDurably(
@@ -148,7 +148,7 @@ public final class NameRecorder implements Arrivals, AutoCloseable {
                 .toList();
         for (Root image : isNamed || known.isEmpty() ? List.of(root) : known) {
             if (changedImages.add(image)) {
-                new StoredImage(store, image.source, image.digest)
+                new StoredParts(store, image.source, image.digest)
                         .manifests()
                         .forEach(manifest -> remember(manifest, image));
             }
@@ -337,7 +337,7 @@ public final class NameRecorder implements Arrivals, AutoCloseable {
 
     /** The home of a tag has manifests of images that it never pulled, so an image needs a blob besides its manifests. */
     private void adopt(Root root, Set<Digest> unnamed, Set<Digest> covered) throws IOException {
-        StoredImage image = new StoredImage(store, root.source, root.digest);
+        StoredParts image = new StoredParts(store, root.source, root.digest);
         covered.addAll(image.manifests());
         if (image.parts().stream()
                 .anyMatch(part -> !image.manifests().contains(part.digest()) && unnamed.contains(part.digest()))) {
@@ -371,7 +371,7 @@ public final class NameRecorder implements Arrivals, AutoCloseable {
                 queue.remove().run();
             }
             for (Root root : changedImages) {
-                new StoredImage(store, root.source, root.digest).parts().forEach(part -> add(key(root), part));
+                new StoredParts(store, root.source, root.digest).parts().forEach(part -> add(key(root), part));
             }
         } finally {
             changedImages.clear();

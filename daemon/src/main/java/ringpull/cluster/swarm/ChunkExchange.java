@@ -34,7 +34,7 @@ final class ChunkExchange {
     private final RunningReads reads;
 
     private final RecentRate rate;
-    private final Announcements announcements;
+    private final ChunkAnnouncements announcements;
 
     /** Chunks are announced in aligned groups of this size, as far as the rest of the group is on its way. */
     private int groupChunks = 1;
@@ -58,7 +58,7 @@ final class ChunkExchange {
         statements = new Statement[chunks];
         reads = new RunningReads(here, hereOrComing, mesh);
         rate = new RecentRate(context.nowNanos());
-        announcements = new Announcements(context, mesh, here, rate);
+        announcements = new ChunkAnnouncements(context, mesh, here, rate);
     }
 
     int chunks() {

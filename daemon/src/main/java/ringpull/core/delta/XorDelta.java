@@ -45,7 +45,7 @@ public final class XorDelta {
      */
     public static OptionalLong write(BlobFile base, BlobFile file, Output out) throws IOException {
         List<Block> blocks = Block.match(base, file);
-        try (Buffers buffers = new Buffers();
+        try (BlockBuffers buffers = new BlockBuffers();
                 ZstdCompressCtx zstd = new ZstdCompressCtx().setLevel(LEVEL)) {
             long sampledBytes = 0;
             long packedBytes = 0;
@@ -89,9 +89,9 @@ public final class XorDelta {
         return samples;
     }
 
-    private static ByteBuffer pack(Block block, BlobFile base, BlobFile file, Buffers buffers, ZstdCompressCtx zstd)
-            throws IOException {
-        Buffers.read(file, block.offset(), block.length(), buffers.block);
+    private static ByteBuffer pack(
+            Block block, BlobFile base, BlobFile file, BlockBuffers buffers, ZstdCompressCtx zstd) throws IOException {
+        BlockBuffers.read(file, block.offset(), block.length(), buffers.block);
         buffers.packed.clear();
         if (block.baseOffset() == Block.NO_BASE || buffers.xor(base, block.baseOffset())) {
             zstd.compress(buffers.packed, buffers.block);
@@ -107,27 +107,28 @@ public final class XorDelta {
      */
     public static void apply(BlobFile base, BlobFile delta, long sizeBytes, Output out) throws IOException {
         ByteBuffer header = ByteBuffer.allocate(HEADER_BYTES);
-        check(Buffers.read(delta, 0, HEADER_BYTES, header).getLong() == MAGIC, "it has an unknown format");
+        check(BlockBuffers.read(delta, 0, HEADER_BYTES, header).getLong() == MAGIC, "it has an unknown format");
         check(header.getLong() == base.sizeBytes(), "it is for another base");
         long at = HEADER_BYTES;
-        try (Buffers buffers = new Buffers();
+        try (BlockBuffers buffers = new BlockBuffers();
                 ZstdDecompressCtx zstd = new ZstdDecompressCtx()) {
             for (long leftBytes = sizeBytes; leftBytes > 0; ) {
-                long baseOffset = Buffers.read(delta, at, HEADER_BYTES, header).getLong();
+                long baseOffset =
+                        BlockBuffers.read(delta, at, HEADER_BYTES, header).getLong();
                 int length = header.getInt();
                 int packedBytes = header.getInt();
                 check(length > 0 && length <= Math.min(Block.BYTES_MAX, leftBytes), "a block has an invalid length");
                 check(
-                        packedBytes >= 0 && packedBytes <= Buffers.PACKED_BYTES_MAX,
+                        packedBytes >= 0 && packedBytes <= BlockBuffers.PACKED_BYTES_MAX,
                         "a block has an invalid packed length");
                 boolean hasBase = baseOffset != Block.NO_BASE;
                 check(
                         hasBase ? baseOffset >= 0 && baseOffset <= base.sizeBytes() - length : packedBytes > 0,
                         "a block is outside the base");
                 if (packedBytes == 0) {
-                    Buffers.read(base, baseOffset, length, buffers.block);
+                    BlockBuffers.read(base, baseOffset, length, buffers.block);
                 } else {
-                    Buffers.read(delta, at + HEADER_BYTES, packedBytes, buffers.packed);
+                    BlockBuffers.read(delta, at + HEADER_BYTES, packedBytes, buffers.packed);
                     check(
                             zstd.decompress(buffers.block.clear().limit(length), buffers.packed) == length,
                             "a block is too short");

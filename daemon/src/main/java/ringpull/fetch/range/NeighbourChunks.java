@@ -73,19 +73,19 @@ final class NeighbourChunks {
                 .toList();
         Set<MemberId> ids = new HashSet<>();
         holders.forEach(holder -> ids.add(holder.member().id()));
-        Claims known = parts.claims();
+        OfferedLadders known = parts.claims();
         if (known.sizeBytes() == sizeBytes
                 && known.checked() == wanted.checked()
                 && known.asked().containsAll(ids)) {
             return;
         }
         RunningTime.Stopwatch watch = timeouts.clock().start();
-        List<Future<Optional<Claims.Claim>>> answers = holders.stream()
+        List<Future<Optional<OfferedLadders.Claim>>> answers = holders.stream()
                 .map(holder -> threads.submit(() -> claim(holder.member(), wanted.digest(), sizeBytes)))
                 .toList();
-        List<Claims.Claim> claims = new ArrayList<>();
+        List<OfferedLadders.Claim> claims = new ArrayList<>();
         try {
-            for (Future<Optional<Claims.Claim>> answer : answers) {
+            for (Future<Optional<OfferedLadders.Claim>> answer : answers) {
                 while (!answer.isDone() && watch.elapsed().compareTo(timeouts.of(Wait.RANGE_LADDER)) < 0) {
                     var _ = Tasks.tryWithin(RunningTime.BEAT, answer);
                 }
@@ -96,20 +96,21 @@ final class NeighbourChunks {
         } finally {
             answers.forEach(answer -> answer.cancel(true));
         }
-        parts.claims(new Claims(sizeBytes, ids, claims, wanted.checked()));
+        parts.claims(new OfferedLadders(sizeBytes, ids, claims, wanted.checked()));
     }
 
-    private Optional<Claims.Claim> claim(Member member, Digest digest, long sizeBytes) throws InterruptedException {
-        return ladders.of(member, digest, sizeBytes).map(offer -> new Claims.Claim(member, offer));
+    private Optional<OfferedLadders.Claim> claim(Member member, Digest digest, long sizeBytes)
+            throws InterruptedException {
+        return ladders.of(member, digest, sizeBytes).map(offer -> new OfferedLadders.Claim(member, offer));
     }
 
     /** Returns an attempt for each member from which a range within one chunk can be read and checked. */
     List<Hedge.Attempt<byte[], IOException>> attempts(RangeCache parts, ByteRange range, BlobTrace trace) {
-        Claims claims = parts.claims();
+        OfferedLadders claims = parts.claims();
         int chunk = (int) (range.offset() / Chunk.SIZE_BYTES);
         int from = (int) (range.offset() - (long) chunk * Chunk.SIZE_BYTES);
         List<Hedge.Attempt<byte[], IOException>> attempts = new ArrayList<>();
-        for (Claims.Claim claim : claims.of(chunk)) {
+        for (OfferedLadders.Claim claim : claims.of(chunk)) {
             attempts.add(Hedge.Attempt.silentIf(
                     () -> transport.isSilent(claim.by().dataAddress()),
                     () -> readOrForget(parts, claim, chunk, trace)
@@ -118,7 +119,7 @@ final class NeighbourChunks {
         return attempts;
     }
 
-    private Optional<byte[]> readOrForget(RangeCache parts, Claims.Claim claim, int chunk, BlobTrace trace)
+    private Optional<byte[]> readOrForget(RangeCache parts, OfferedLadders.Claim claim, int chunk, BlobTrace trace)
             throws IOException, InterruptedException {
         try {
             Optional<byte[]> bytes = read(claim, chunk, trace);
@@ -134,7 +135,7 @@ final class NeighbourChunks {
         }
     }
 
-    private Optional<byte[]> read(Claims.Claim claim, int chunk, BlobTrace trace)
+    private Optional<byte[]> read(OfferedLadders.Claim claim, int chunk, BlobTrace trace)
             throws TransferException.Busy, IOException, InterruptedException {
         Member from = claim.by();
         Digest digest = trace.digest();

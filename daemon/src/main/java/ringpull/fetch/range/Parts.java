@@ -201,7 +201,7 @@ public final class Parts implements AutoCloseable {
         if (size.isPresent()) {
             neighbours.hear(cache, wanted, size.getAsLong());
         }
-        Claims claims = cache.claims();
+        OfferedLadders claims = cache.claims();
         ByteRange range = wanted.range(size, claims);
         boolean wantsAll = wanted.isOfSmallBlob(size) || cache.isMostlyAsked(range, size.orElse(Long.MAX_VALUE));
         return !wantsAll && isReadable(cache, wanted, range, claims) && load(cache, wanted, range, trace);
@@ -231,7 +231,7 @@ public final class Parts implements AutoCloseable {
     }
 
     /** Whether the range can be read from the origin, or verified by the ladders of peers. */
-    private static boolean isReadable(RangeCache cache, Wanted wanted, ByteRange range, Claims claims) {
+    private static boolean isReadable(RangeCache cache, Wanted wanted, ByteRange range, OfferedLadders claims) {
         return (wanted.source().isPresent() && !cache.isOriginUnauthenticated()) || claims.canVerify(range);
     }
 

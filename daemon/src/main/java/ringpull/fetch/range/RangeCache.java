@@ -30,7 +30,7 @@ final class RangeCache {
     private long relayedBytes;
     private long heldBytes;
     private volatile boolean unverified;
-    private volatile Claims claims = Claims.NONE;
+    private volatile OfferedLadders claims = OfferedLadders.NONE;
 
     /**
      * The blob's size, once it is confirmed by the origin, a manifest or a checked chunk. A size that a member merely
@@ -54,11 +54,11 @@ final class RangeCache {
     }
 
     /** The ladders that holders sent for the blob. */
-    Claims claims() {
+    OfferedLadders claims() {
         return claims;
     }
 
-    void claims(Claims received) {
+    void claims(OfferedLadders received) {
         claims = received;
     }
 

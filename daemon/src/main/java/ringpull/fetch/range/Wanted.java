@@ -44,7 +44,7 @@ public record Wanted(
     }
 
     /** The range to read. It has at least one byte, so that the read confirms the blob's size. */
-    ByteRange range(OptionalLong size, Claims claims) {
+    ByteRange range(OptionalLong size, OfferedLadders claims) {
         ByteRange range = part.in(size.orElse(part instanceof BlobPart.Bytes ? Chunk.BLOB_BYTES_MAX : 0));
         if (range.length() > 0) {
             return range;

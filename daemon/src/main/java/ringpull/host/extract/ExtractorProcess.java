@@ -103,8 +103,8 @@ final class ExtractorProcess {
             throws IOException {
         String folder = number + "/";
         Kernel.check(Kernel.LIBC.mkdirat(Kernel.CURRENT_FOLDER, Kernel.c(folder), 0700), "create", folder);
-        try (Bounds bounds =
-                        new Bounds(freeBytesMin, () -> reply(PROGRESS, number, ""), () -> cancelled.contains(number));
+        try (LayerLimits bounds = new LayerLimits(
+                        freeBytesMin, () -> reply(PROGRESS, number, ""), () -> cancelled.contains(number));
                 Completion.Notes notes = new Completion.Notes(folder + ExtractedLayer.NOTES);
                 Tree tree = new Tree(folder + ExtractedLayer.FILES, isBottom, bounds);
                 LayerStream stream = reader.open(blob::read, diffId, mayGuess)) {

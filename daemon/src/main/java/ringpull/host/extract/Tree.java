@@ -40,7 +40,7 @@ final class Tree implements AutoCloseable {
 
     private final String root;
     private final boolean isBottom;
-    private final Bounds bounds;
+    private final LayerLimits bounds;
 
     /** Parents precede their children. */
     private final Map<String, Folder> folders = new LinkedHashMap<>();
@@ -71,7 +71,7 @@ final class Tree implements AutoCloseable {
     }
 
     /** @param isBottom whether no layer is below. containerd then writes no whiteouts. */
-    Tree(String root, boolean isBottom, Bounds bounds) {
+    Tree(String root, boolean isBottom, LayerLimits bounds) {
         this.root = root;
         this.isBottom = isBottom;
         this.bounds = bounds;
@@ -162,7 +162,7 @@ final class Tree implements AutoCloseable {
                 Content content = new Content(root + path, metadata, entry.offset(), entry.sizeBytes());
                 long left = entry.sizeBytes();
                 do {
-                    long step = Math.min(left, Bounds.STEP_BYTES);
+                    long step = Math.min(left, LayerLimits.STEP_BYTES);
                     left -= step;
                     bounds.addBytes(step, left);
                     stream.copy(step, content);
@@ -280,7 +280,7 @@ final class Tree implements AutoCloseable {
 
     private static String path(String name) throws Declined {
         String raw = Metadata.raw(name);
-        Bounds.checkName(raw);
+        LayerLimits.checkName(raw);
         StringBuilder path = new StringBuilder(raw.length() + 1);
         for (String part : raw.split("/", -1)) {
             require(!part.equals(".."), "a name leads upwards:", raw);

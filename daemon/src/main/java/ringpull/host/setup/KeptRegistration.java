@@ -28,12 +28,12 @@ public final class KeptRegistration {
     private final HostsRegistration registration;
     private final URI mirror;
     private final Predicate<String> excluded;
-    private final Evidence evidence;
+    private final DisprovedProblems evidence;
     private final FileCheck files = new FileCheck(this::register);
     private final Periodic timer = Periodic.platform("hosts-directory");
 
     private KeptRegistration(
-            HostsRegistration registration, URI mirror, Predicate<String> excluded, Evidence evidence) {
+            HostsRegistration registration, URI mirror, Predicate<String> excluded, DisprovedProblems evidence) {
         this.evidence = evidence;
         this.registration = registration;
         this.mirror = mirror;
@@ -46,8 +46,8 @@ public final class KeptRegistration {
             URI mirror,
             Predicate<String> excluded,
             Supplier<Optional<Instant>> lastRequest) {
-        KeptRegistration kept =
-                new KeptRegistration(registration, mirror, excluded, new Evidence(lastRequest, DISPROVED_BY_REQUEST));
+        KeptRegistration kept = new KeptRegistration(
+                registration, mirror, excluded, new DisprovedProblems(lastRequest, DISPROVED_BY_REQUEST));
         var _ = kept.problems();
         kept.timer.start(PERIOD, kept::problems);
         return kept;
@@ -87,7 +87,7 @@ public final class KeptRegistration {
     }
 
     /** A Pod has containerd's files, but not its binary. */
-    static List<Problem> ofConfig(Path file, Path hosts, Consumer<Path> input, Evidence evidence) {
+    static List<Problem> ofConfig(Path file, Path hosts, Consumer<Path> input, DisprovedProblems evidence) {
         input.accept(file);
         try {
             EffectiveConfig config = EffectiveConfig.of(file, Optional.empty());

@@ -70,7 +70,7 @@ public final class PodVerifier implements AutoCloseable {
     private final URI mirror;
     private final List<Policy> policies;
     private final Map<String, String> environment;
-    private final Evidence evidence;
+    private final DisprovedProblems evidence;
     private final FileCheck files = new FileCheck(this::install);
     private final Periodic timer = Periodic.platform("verifier");
     private volatile Optional<ImageVerifier> installed = Optional.empty();
@@ -82,7 +82,7 @@ public final class PodVerifier implements AutoCloseable {
             URI mirror,
             List<Policy> policies,
             Map<String, String> environment,
-            Evidence evidence) {
+            DisprovedProblems evidence) {
         this.environment = environment;
         this.evidence = evidence;
         this.root = root;
@@ -103,7 +103,7 @@ public final class PodVerifier implements AutoCloseable {
             Map<String, String> environment,
             Supplier<Optional<Instant>> lastRequest) {
         PodVerifier verifier = new PodVerifier(
-                root, options, mirror, policies, environment, new Evidence(lastRequest, DISPROVED_BY_REQUEST));
+                root, options, mirror, policies, environment, new DisprovedProblems(lastRequest, DISPROVED_BY_REQUEST));
         if (options.whenDown.isPresent()) {
             var _ = verifier.problems();
             verifier.timer.start(PERIOD, verifier::renew);

@@ -89,10 +89,10 @@ public final class HttpContent {
         Optional<Long> length = answer.length();
         InputStream body = answer.stream();
         boolean differs = known.isPresent() && !length.equals(Optional.of(known.getAsLong()));
-        if (differs && Compression.isClaimed(answer)) {
+        if (differs && ContentEncoding.isClaimed(answer)) {
             BufferedInputStream begin = new BufferedInputStream(body);
             begin.mark(3);
-            boolean compressed = Compression.isGzip(begin.readNBytes(3));
+            boolean compressed = ContentEncoding.isGzip(begin.readNBytes(3));
             begin.reset();
             if (compressed) {
                 return stream(reached, new GZIPInputStream(begin), known.getAsLong(), 0, Long.MAX_VALUE, offset, end);

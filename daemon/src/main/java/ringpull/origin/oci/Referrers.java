@@ -14,7 +14,7 @@ import ringpull.core.blob.Digest;
 import ringpull.origin.Origin.TagAnswer;
 import ringpull.origin.OriginException;
 import ringpull.origin.SignatureTags;
-import ringpull.origin.http.Compression;
+import ringpull.origin.http.ContentEncoding;
 import ringpull.origin.http.EndpointAnswer;
 import ringpull.origin.http.HttpAnswer;
 import ringpull.origin.http.HttpContent;
@@ -72,7 +72,7 @@ final class Referrers {
     private static JsonNode entries(HttpAnswer answer) throws OriginException, InterruptedException {
         byte[] body = answer.body(PAGE_BYTES_MAX);
         try {
-            return JSON.readTree(Compression.undo(body, PAGE_BYTES_MAX).orElse(body))
+            return JSON.readTree(ContentEncoding.undo(body, PAGE_BYTES_MAX).orElse(body))
                     .path("manifests");
         } catch (IOException e) {
             throw answer.malformed("a list of referrers that is not JSON");

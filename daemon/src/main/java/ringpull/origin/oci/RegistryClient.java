@@ -20,7 +20,7 @@ import ringpull.origin.OriginException;
 import ringpull.origin.OriginStream;
 import ringpull.origin.RegistryLists;
 import ringpull.origin.SignatureTags;
-import ringpull.origin.http.Compression;
+import ringpull.origin.http.ContentEncoding;
 import ringpull.origin.http.EndpointAnswer;
 import ringpull.origin.http.Failover;
 import ringpull.origin.http.HttpAnswer;
@@ -266,7 +266,7 @@ final class RegistryClient {
         if (Digest.of(bytes).equals(digest)) {
             return bytes;
         }
-        return Compression.undo(bytes, MANIFEST_BYTES_MAX)
+        return ContentEncoding.undo(bytes, MANIFEST_BYTES_MAX)
                 .filter(before -> Digest.of(before).equals(digest))
                 .orElseThrow(() -> new OriginException.Malformed(
                         endpoint.site() + " sent " + bytes.length + " bytes that are not " + digest));
@@ -289,7 +289,7 @@ final class RegistryClient {
                     && digest.isPresent()
                     && length.isPresent()
                     && mediaType.isPresent()
-                    && !Compression.isClaimed(answer);
+                    && !ContentEncoding.isClaimed(answer);
             if (complete && length.get() > MANIFEST_BYTES_MAX) {
                 throw answer.malformed("a manifest of more than " + MANIFEST_BYTES_MAX + " bytes");
             }
@@ -314,7 +314,7 @@ final class RegistryClient {
     /** Computes a manifest's digest. A SHA-256 digest in the header must match; other algorithms are ignored. */
     private static TagAnswer hashed(ManifestAnswer manifest) throws OriginException {
         HttpAnswer answer = manifest.reached.answer();
-        byte[] bytes = Compression.undo(manifest.bytes, MANIFEST_BYTES_MAX).orElse(manifest.bytes);
+        byte[] bytes = ContentEncoding.undo(manifest.bytes, MANIFEST_BYTES_MAX).orElse(manifest.bytes);
         Digest digest = Digest.of(bytes);
         Optional<Digest> claimed = answer.header("Docker-Content-Digest").flatMap(Digest::tryParse);
         if (claimed.isPresent() && !claimed.get().equals(digest)) {

@@ -7,7 +7,7 @@ import java.util.regex.Pattern;
 import ringpull.core.blob.Repository;
 import ringpull.origin.OriginException;
 import ringpull.origin.RegistryLists;
-import ringpull.origin.http.Compression;
+import ringpull.origin.http.ContentEncoding;
 import ringpull.origin.http.EndpointAnswer;
 import ringpull.origin.http.HttpAnswer;
 import ringpull.origin.http.HttpEndpoint.Purpose;
@@ -37,7 +37,7 @@ final class RegistryPage {
             }
             byte[] body = answer.body(BYTES_MAX);
             return new RegistryLists.Page(
-                    Compression.undo(body, BYTES_MAX).orElse(body),
+                    ContentEncoding.undo(body, BYTES_MAX).orElse(body),
                     answer.mediaType().orElse("application/json"),
                     next(answer),
                     answer.header("OCI-Filters-Applied").filter(RegistryPage::isPrintable));

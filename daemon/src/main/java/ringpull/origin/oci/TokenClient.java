@@ -12,7 +12,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.regex.Pattern;
 import ringpull.origin.OriginException;
-import ringpull.origin.http.Compression;
+import ringpull.origin.http.ContentEncoding;
 import ringpull.origin.http.HttpAnswer;
 import ringpull.origin.http.HttpBody;
 import ringpull.origin.http.HttpPool;
@@ -52,7 +52,7 @@ final class TokenClient {
             }
             byte[] body = answer.body(RESPONSE_BYTES_MAX);
             try {
-                return parse(Compression.undo(body, RESPONSE_BYTES_MAX).orElse(body), now);
+                return parse(ContentEncoding.undo(body, RESPONSE_BYTES_MAX).orElse(body), now);
             } catch (IllegalArgumentException e) {
                 throw answer.malformed(String.valueOf(e.getMessage()));
             }

@@ -94,9 +94,9 @@ final class ImageFolder {
     private RelativePath below(RelativePath folder, String name) throws IOException {
         String text = folder + "/" + name;
         pathChars += text.length();
-        if (++entries > ImageTree.ENTRIES_MAX || pathChars > Unpacking.PATH_CHARS_MAX) {
+        if (++entries > ImageTree.ENTRIES_MAX || pathChars > ArchiveExtraction.PATH_CHARS_MAX) {
             throw new IOException("the folder exceeds the limit of " + ImageTree.ENTRIES_MAX + " entries, or of "
-                    + (Unpacking.PATH_CHARS_MAX >> 20) + " MiB for their paths");
+                    + (ArchiveExtraction.PATH_CHARS_MAX >> 20) + " MiB for their paths");
         }
         try {
             return RelativePath.parse(text);
@@ -108,7 +108,7 @@ final class ImageFolder {
     /** Returns what takes the place of a link. */
     private Found follow(Link link, List<String> inImage, RelativePath folder) {
         if (isInside(inImage)
-                && Unpacking.staysInside(link.target(), folder.names().size())) {
+                && ArchiveExtraction.staysInside(link.target(), folder.names().size())) {
             return new Found(inImage, link);
         }
         Found omitted = new Found(inImage, Special.MISSING);

@@ -39,7 +39,7 @@ final class ImageUnpacking {
     private final RelativePath top;
     private final LayerWriter.Download download;
     private final LongConsumer progress;
-    private final Unpacking output;
+    private final ArchiveExtraction output;
     private final ImageTree tree = new ImageTree();
 
     /** The files whose content is in the target folder. */
@@ -66,11 +66,11 @@ final class ImageUnpacking {
         this.top = RelativePath.parse(image.name());
         this.download = download;
         this.progress = progress;
-        this.output = new Unpacking(target, RelativePath.TOP, RelativePath.TOP);
+        this.output = new ArchiveExtraction(target, RelativePath.TOP, RelativePath.TOP);
     }
 
     /** If this fails, or an existing file differs, everything that it has created is removed again. */
-    Unpacking run() throws IOException, DigestMismatch, InterruptedException {
+    ArchiveExtraction run() throws IOException, DigestMismatch, InterruptedException {
         boolean isComplete = false;
         try (Descriptor folder = target.enter(List.of())) {
             for (int index = layers.size() - 1; index >= 0; index--) {
@@ -180,13 +180,13 @@ final class ImageUnpacking {
             throws IOException {
         Optional<Path> there = target.find(path);
         if (there.isPresent()) {
-            if (Unpacking.hasContent(there.get(), content)) {
+            if (ArchiveExtraction.hasContent(there.get(), content)) {
                 copies.put(file, new Copy(path.toString(), false, file.mode));
             }
             return;
         }
         target.spend(entry.sizeBytes());
-        try (NewFile part = NewFile.in(folder, (file.mode & PERMISSIONS) | 0600)) {
+        try (UnnamedFile part = UnnamedFile.in(folder, (file.mode & PERMISSIONS) | 0600)) {
             part.write(content, entry.sizeBytes(), _ -> onProgress.run());
             parts.add(PartFiles.newName());
             part.placeUnsynced(parts.getLast());

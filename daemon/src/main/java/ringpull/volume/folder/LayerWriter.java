@@ -183,7 +183,7 @@ final class LayerWriter {
             return new Written(file, false, Optional.of(file.path()).filter(_ -> file.state() == State.DIFFERS));
         }
 
-        static Written of(ContentPart part, RelativePath path, Unpacking unpacked) {
+        static Written of(ContentPart part, RelativePath path, ArchiveExtraction unpacked) {
             return new Written(
                     PlacedLayer.of(part, path.toString(), unpacked.state(), unpacked.note()),
                     false,
@@ -302,7 +302,7 @@ final class LayerWriter {
             try (Content content = download.get(layer.part())) {
                 return exists
                         ? compare(layer, path, there, content)
-                        : create(layer, path, folder, content, progress, NewFile::place);
+                        : create(layer, path, folder, content, progress, UnnamedFile::place);
             }
         }
     }
@@ -335,7 +335,7 @@ final class LayerWriter {
         try (VerifiedInput in = new VerifiedInput(content.open(), layer.part().digest());
                 InputStream plain = layer.form() == Form.FILE ? in : Compression.decompress(in)) {
             Optional<FileStatus> status = layer.form() == Form.FILE ? beforeRead(there) : Optional.empty();
-            if (!Unpacking.hasContent(there, plain)) {
+            if (!ArchiveExtraction.hasContent(there, plain)) {
                 return PlacedLayer.of(layer.part(), path.toString(), State.DIFFERS, "");
             }
             TargetFolder.sync(there);
@@ -355,7 +355,7 @@ final class LayerWriter {
     }
 
     private interface Naming {
-        void give(NewFile file, String name) throws IOException;
+        void give(UnnamedFile file, String name) throws IOException;
     }
 
     private PlacedLayer create(
@@ -368,7 +368,7 @@ final class LayerWriter {
             throws IOException, DigestMismatch, InterruptedException {
         ContentPart part = layer.part();
         boolean isPlain = layer.form() == Form.FILE;
-        try (NewFile file = NewFile.in(folder, layer.original().modeIn(folder, layer.mode()))) {
+        try (UnnamedFile file = UnnamedFile.in(folder, layer.original().modeIn(folder, layer.mode()))) {
             Optional<State> byKernel = isPlain ? fromStore(file, content, part, progress) : Optional.empty();
             Digest digest = byKernel.isPresent() ? part.digest() : stream(file, content, layer, progress);
             if (isPlain && !digest.equals(part.digest())) { // only now can an earlier version's file be recognized
@@ -393,7 +393,7 @@ final class LayerWriter {
     }
 
     /** Has the kernel clone or copy the store's file. The result is always verified, because the store's disk can return wrong bytes. */
-    private static Optional<State> fromStore(NewFile file, Content content, ContentPart part, LongConsumer progress)
+    private static Optional<State> fromStore(UnnamedFile file, Content content, ContentPart part, LongConsumer progress)
             throws IOException, InterruptedException {
         try (LentFile lent = file.takesKernelCopy() ? content.borrow().orElse(null) : null) {
             if (lent == null) {
@@ -410,12 +410,12 @@ final class LayerWriter {
         return Optional.empty();
     }
 
-    private static Digest stream(NewFile file, Content content, ArtifactLayer layer, LongConsumer progress)
+    private static Digest stream(UnnamedFile file, Content content, ArtifactLayer layer, LongConsumer progress)
             throws IOException, DigestMismatch, InterruptedException {
         boolean isPlain = layer.form() == Form.FILE;
         try (VerifiedInput in = new VerifiedInput(content.open(), layer.part().digest());
                 InputStream plain = isPlain ? in : Compression.decompress(in)) {
-            file.write(plain, isPlain ? layer.part().sizeBytes() : NewFile.UNKNOWN_SIZE, progress);
+            file.write(plain, isPlain ? layer.part().sizeBytes() : UnnamedFile.UNKNOWN_SIZE, progress);
             return in.finish();
         } catch (DigestMismatch e) {
             content.repair(); // for the next pull
@@ -446,9 +446,9 @@ final class LayerWriter {
             throws IOException, DigestMismatch, InterruptedException {
         ContentPart part = layer.part();
         RelativePath path = RelativePath.parse(layer.name());
-        Unpacking unpacking = layer.form() == Form.ARCHIVE
-                ? new Unpacking(target, path, RelativePath.TOP)
-                : new Unpacking(target, path.parent(), path.parent());
+        ArchiveExtraction unpacking = layer.form() == Form.ARCHIVE
+                ? new ArchiveExtraction(target, path, RelativePath.TOP)
+                : new ArchiveExtraction(target, path.parent(), path.parent());
         try (Content content = download.get(layer.part());
                 VerifiedInput in = new VerifiedInput(content.open(), part.digest())) {
             if (content.isVerified()) {
@@ -456,7 +456,7 @@ final class LayerWriter {
             } else {
                 // Its files get their names one by one, so the whole archive must be verified first.
                 try (Descriptor folder = target.enter(RelativePath.TOP.names());
-                        NewFile copy = NewFile.in(folder, PRIVATE_MODE)) {
+                        UnnamedFile copy = UnnamedFile.in(folder, PRIVATE_MODE)) {
                     copy.write(in, part.sizeBytes(), progress);
                     in.finish();
                     try (VerifiedInput verified = new VerifiedInput(copy.read(), part.digest())) {

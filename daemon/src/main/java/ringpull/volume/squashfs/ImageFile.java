@@ -14,7 +14,7 @@ import ringpull.core.files.FileProblem;
 import ringpull.core.files.WholeFile;
 import ringpull.core.squashfs.Tables;
 import ringpull.host.os.Descriptor;
-import ringpull.volume.folder.NewFile;
+import ringpull.volume.folder.UnnamedFile;
 
 /**
  * The squashfs file while it is written. The size of a tar is known only at its end, so all layers reserve a range for each of their
@@ -26,7 +26,7 @@ final class ImageFile implements Tables.Output, AutoCloseable {
 
     private final Path path;
     private final Descriptor folder;
-    private final NewFile file;
+    private final UnnamedFile file;
     private final FileChannel channel;
     private final SquashfsImage.Progress progress;
     private final BooleanSupplier isTooOpen;
@@ -35,7 +35,11 @@ final class ImageFile implements Tables.Output, AutoCloseable {
     private long allowedBytes;
 
     private ImageFile(
-            Path path, Descriptor folder, NewFile file, BooleanSupplier isTooOpen, SquashfsImage.Progress progress) {
+            Path path,
+            Descriptor folder,
+            UnnamedFile file,
+            BooleanSupplier isTooOpen,
+            SquashfsImage.Progress progress) {
         this.path = path;
         this.folder = folder;
         this.file = file;
@@ -56,7 +60,7 @@ final class ImageFile implements Tables.Output, AutoCloseable {
         Descriptor folder = null;
         try {
             folder = Descriptor.openFolder(path.toAbsolutePath().resolveSibling("."));
-            return new ImageFile(path, folder, NewFile.in(folder, mode), isTooOpen, progress);
+            return new ImageFile(path, folder, UnnamedFile.in(folder, mode), isTooOpen, progress);
         } catch (IOException e) {
             if (folder != null) {
                 folder.close();

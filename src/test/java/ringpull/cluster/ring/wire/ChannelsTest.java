@@ -37,7 +37,7 @@ class ChannelsTest {
             used.add(channel);
             RingGrpc.newStub(channel)
                     .withExecutor(MoreExecutors.directExecutor())
-                    .exchange(RingMessage.getDefaultInstance(), new Caller(address, channel));
+                    .exchange(RingMessage.getDefaultInstance(), new RingCaller(address, channel));
         }
     }
 
@@ -51,11 +51,11 @@ class ChannelsTest {
     }
 
     /** Gives its connection up when the call fails, and takes the next: on the thread that ended the call. */
-    private final class Caller implements StreamObserver<RingMessage> {
+    private final class RingCaller implements StreamObserver<RingMessage> {
         private final Address address;
         private final ManagedChannel channel;
 
-        Caller(Address address, ManagedChannel channel) {
+        RingCaller(Address address, ManagedChannel channel) {
             this.address = address;
             this.channel = channel;
         }

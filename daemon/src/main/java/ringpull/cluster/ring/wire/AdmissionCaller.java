@@ -49,7 +49,7 @@ final class AdmissionCaller {
             if (status.getCode() == Status.Code.UNAVAILABLE || status.getCode() == Status.Code.DEADLINE_EXCEEDED) {
                 channels.discard(address, channel);
             }
-            throw new IOException(address + " (control): " + Caller.reason(status), e);
+            throw new IOException(address + " (control): " + RingCaller.reason(status), e);
         }
     }
 }

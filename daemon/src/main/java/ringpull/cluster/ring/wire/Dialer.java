@@ -89,7 +89,7 @@ final class Dialer {
             boolean itself = answer.sender().member().id().equals(member.id());
             return itself ? "" : address + " (control): a different node answers at this address";
         } catch (StatusRuntimeException e) {
-            return address + " (control): " + Caller.reason(e.getStatus());
+            return address + " (control): " + RingCaller.reason(e.getStatus());
         } catch (IllegalArgumentException e) {
             return address + " (control): the server at this address is not a Ringpull node";
         } catch (SenderVerifier.Impostor e) {

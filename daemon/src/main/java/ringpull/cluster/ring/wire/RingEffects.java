@@ -31,7 +31,7 @@ final class RingEffects {
     private static final Logger LOG = LoggerFactory.getLogger(RingEffects.class);
 
     private final ControlPort port;
-    private final Caller caller;
+    private final RingCaller caller;
     private final Dialer dialer;
     private final Map<String, SeedSource> seeds;
     private final RingEvents events;
@@ -50,7 +50,7 @@ final class RingEffects {
      */
     RingEffects(
             ControlPort port,
-            Caller caller,
+            RingCaller caller,
             Dialer dialer,
             Map<String, SeedSource> seeds,
             RingEvents events,

@@ -121,7 +121,7 @@ public final class RingNode implements MemberCalls, Membership, Holders, Rendezv
         bulk = new Channels(port.tls().map(PeerTls::controlClient).orElse(null), workers, addresses, nanoClock);
         effects = new RingEffects(
                 port,
-                new Caller(channels, port.senders(), events::add, nanoClock, timeouts.congestion()),
+                new RingCaller(channels, port.senders(), events::add, nanoClock, timeouts.congestion()),
                 new Dialer(channels, port.senders(), workers, timeouts),
                 seeds,
                 events,

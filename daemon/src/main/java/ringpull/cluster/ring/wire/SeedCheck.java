@@ -109,7 +109,7 @@ public record SeedCheck(Finding finding, String why) {
         if (refused.isPresent()) {
             return of(refused.get());
         }
-        String reason = Caller.reason(failure);
+        String reason = RingCaller.reason(failure);
         if (cause(failure, NotSslRecordException.class).isPresent()) {
             return new SeedCheck(
                     Finding.PLAIN_TEXT,

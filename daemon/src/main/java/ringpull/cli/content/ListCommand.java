@@ -1,0 +1,221 @@
+package ringpull.cli.content;
+
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+import ringpull.api.client.CommandFailed;
+import ringpull.api.client.ControlClient;
+import ringpull.api.client.ExitCode;
+import ringpull.cli.common.ControlCommand;
+import ringpull.cli.common.Json;
+import ringpull.cli.common.MissedNodes;
+import ringpull.cli.common.NameArgument;
+import ringpull.cli.common.NodesOption;
+import ringpull.cli.common.Table;
+import ringpull.cli.common.Text;
+import ringpull.core.text.MountPoints;
+import ringpull.v1.ListEntry;
+import ringpull.v1.ListReply;
+import ringpull.v1.ListRequest;
+
+/** {@code ringpull ls}. */
+@Command(
+        name = "ls",
+        header = "List the images, models and files on this node.",
+        description = {
+            "Lists this node's content by name, with one line for each version. The columns show its kind (image,"
+                + " model, url, files, or hidden for the files that ordinary users have pulled), its digest or commit,"
+                + " its size, its last use, how many nodes hold all of it, and whether it is pinned, prefetched,"
+                + " mounted, private, downloading or incomplete. A blob that several names share counts toward the"
+                + " size of each.",
+            "",
+            "A model consists of the files that were requested through this node. It is partial, and not complete,"
+                + " unless those are known to be all of its files. Size and nodes then refer to the requested files."
+                + " With --everywhere, a model is the largest set of files that a node has listed.",
+            "",
+            "An image that lacks blobs is partly cached, unless it is pinned. It may well be running: a container"
+                    + " runtime does not request layers that it has, and keeps those that the store evicts.",
+            "",
+            "An image is unpacked if containerd has the snapshots that --unpack or [prefetch] unpack asked for. If"
+                    + " a pinned one is not unpacked, ringpull status says why.",
+            "",
+            "Pins and downloads are those of this node. With --everywhere or --on, they are counted on all selected"
+                + " nodes, and with a NAME, the command also names the nodes that lack each version or its pin. It"
+                + " exits with code 3 if a node did not answer. Nodes whose daemon was stopped have left the ring, and"
+                + " are not asked. Exits with code 5 if NAME matches nothing."
+        },
+        footer = {
+            "  ringpull ls",
+            "  ringpull ls --everywhere hf://Qwen/Qwen3-8B",
+            "",
+            "Keys of --json: total, selected (the number of nodes that were asked), unnamed_blobs, unnamed_bytes,"
+                    + " entries [name, kind, version, size_bytes, present_bytes, blobs, last_use, nodes, complete,"
+                    + " private, pinned_by (operator, prefetch, mount, publisher), pinned_nodes, pins [owner, nodes],"
+                    + " unpacked_nodes, not_unpacked_nodes,"
+                    + " downloading_nodes, download_percent (of the slowest), holders (the first 8, with --everywhere),"
+                    + " lacking and unpinned (host lists), mount_points (not with --everywhere), signature (this node's"
+                    + " last verdict; empty without a policy, and always empty with --everywhere)], "
+                    + NodesOption.MISSED_KEYS
+        })
+public final class ListCommand extends ControlCommand {
+    private static final int HOLDERS_NAMED_MAX = 4;
+    private static final int LACKING_LINES_MAX = 16;
+
+    @Parameters(arity = "0..1", paramLabel = "NAME", description = "List only this. " + NameArgument.HELP)
+    private String name = "";
+
+    @Mixin
+    private NodesOption nodes = new NodesOption();
+
+    @Option(
+            names = "--unnamed",
+            description =
+                    "List the blobs that belong to no name instead. For this node, --json then has the key has_origin.")
+    private boolean unnamed;
+
+    @Option(names = "--mounts", description = "List each mount and each Pod's volume instead, with its version.")
+    private boolean mounts;
+
+    @Override
+    protected int ask(ControlClient daemon) throws CommandFailed {
+        if (mounts && (nodes.isWanted() || unnamed || json())) {
+            throw new CommandFailed(
+                    ExitCode.WRONG_USAGE,
+                    "--mounts cannot be combined with --everywhere, --on, --unnamed or --json; ls --json has"
+                            + " mount_points");
+        }
+        ListRequest request = ListRequest.newBuilder()
+                .setName(NameArgument.local(daemon, name))
+                .setEverywhere(nodes.isWanted())
+                .setOn(nodes.selector(daemon))
+                .setUnnamed(unnamed)
+                .build();
+        ListReply reply = daemon.list(request);
+        if (json()) {
+            ObjectNode json = Json.of(reply);
+            List<String> omitted =
+                    unnamed && !nodes.isWanted() ? List.of("blob_set") : List.of("blob_set", "has_origin");
+            json.path("entries").forEach(entry -> ((ObjectNode) entry).remove(omitted));
+            Json.print(out(), json);
+        } else if (mounts) {
+            printMounts(reply);
+        } else {
+            print(reply);
+        }
+        MissedNodes.print(reply.getMissedList(), err());
+        if (reply.getMissedCount() > 0) {
+            return ExitCode.ACTION_NEEDED;
+        }
+        if (!name.isEmpty() && reply.getTotal() == 0) {
+            throw new CommandFailed(ExitCode.NOT_FOUND, name + " is not on " + nodes.anyNode());
+        }
+        return ExitCode.DONE;
+    }
+
+    private void print(ListReply reply) {
+        Table table = new Table("NAME", "KIND", "VERSION", "SIZE", "LAST USED", "NODES", "STATE");
+        long now = InstantSource.system().millis();
+        for (ListEntry entry : reply.getEntriesList()) {
+            table.row(
+                    entry.getName(),
+                    entry.getKind(),
+                    NameArgument.brief(entry.getVersion()),
+                    Text.bytes(entry.getSizeBytes()),
+                    entry.getLastUseMs() == 0 ? "-" : Text.age(Duration.ofMillis(now - entry.getLastUseMs())) + " ago",
+                    nodes(entry, reply.getSelected()),
+                    Text.orDash(state(entry, reply.getSelected())));
+        }
+        table.print(out());
+        printHosts(reply, "is not complete on", ListEntry::getLacking);
+        printHosts(
+                reply, "is complete but not pinned on", entry -> entry.getPinnedNodes() > 0 ? entry.getUnpinned() : "");
+        if (reply.getTotal() > reply.getEntriesCount()) {
+            out().println((reply.getTotal() - reply.getEntriesCount()) + " more are not shown");
+        }
+        if (name.isEmpty() && !unnamed && reply.getUnnamedBlobs() > 0) {
+            out().println("Blobs without a name: " + reply.getUnnamedBlobs() + " ("
+                    + Text.bytes(reply.getUnnamedBytes()) + "); see ringpull ls --unnamed");
+        }
+    }
+
+    private void printHosts(ListReply reply, String state, Function<ListEntry, String> hosts) {
+        reply.getEntriesList().stream()
+                .filter(entry -> !hosts.apply(entry).isEmpty())
+                .limit(LACKING_LINES_MAX)
+                .forEach(entry -> out().println(entry.getName() + " (" + NameArgument.brief(entry.getVersion()) + ") "
+                        + state + ": " + hosts.apply(entry)));
+    }
+
+    private void printMounts(ListReply reply) {
+        Table table = new Table("MOUNT", "NAME", "VERSION");
+        for (ListEntry entry : reply.getEntriesList()) {
+            for (String point : entry.getMountPointsList()) {
+                table.row(MountPoints.label(point), entry.getName(), NameArgument.brief(entry.getVersion()));
+            }
+        }
+        table.print(out());
+    }
+
+    private static String nodes(ListEntry entry, int selected) {
+        String names = entry.getHoldersList().stream().limit(HOLDERS_NAMED_MAX).collect(Collectors.joining(", "));
+        return entry.getNodes()
+                + (selected == 0 ? "" : " of " + selected)
+                + (names.isEmpty() ? "" : " (" + names + (entry.getNodes() > HOLDERS_NAMED_MAX ? ", ...)" : ")"));
+    }
+
+    private static String pin(ListEntry entry, String owner, int selected) {
+        boolean hasOtherHolders = entry.getNodes() > (entry.getPresentBytes() == entry.getSizeBytes() ? 1 : 0);
+        String pinned = selected == 0 && hasOtherHolders ? "locally pinned" : "pinned";
+        String flag = switch (owner) {
+            case "operator" -> pinned;
+            case "mount" -> MountPoints.of(entry.getMountPointsList()).brief();
+            default -> pinned + " by " + owner;
+        };
+        return entry.getPinsList().stream()
+                .filter(pins -> selected > 0 && pins.getOwner().equals(owner))
+                .map(pins -> flag + " on " + pins.getNodes() + " of " + selected)
+                .findAny()
+                .orElse(flag);
+    }
+
+    private static String on(int nodes, int selected) {
+        return selected == 0 ? "" : " on " + nodes + " of " + selected;
+    }
+
+    private static String state(ListEntry entry, int selected) {
+        List<String> flags = new ArrayList<>();
+        entry.getPinnedByList().forEach(owner -> flags.add(pin(entry, owner, selected)));
+        if (entry.getUnpackedNodes() > 0) {
+            flags.add("unpacked" + on(entry.getUnpackedNodes(), selected));
+        }
+        if (entry.getNotUnpackedNodes() > 0) {
+            flags.add("not unpacked" + on(entry.getNotUnpackedNodes(), selected));
+        }
+        if (entry.getPrivate()) {
+            flags.add("private");
+        }
+        if (!entry.getSignature().isEmpty()) {
+            flags.add(entry.getSignature().equals("unsigned") ? "unsigned" : "signature " + entry.getSignature());
+        }
+        if (entry.getDownloadingNodes() > 0) {
+            flags.add("downloading" + on(entry.getDownloadingNodes(), selected)
+                    + (entry.getDownloadingNodes() > 1 ? " (slowest " : " (") + entry.getDownloadPercent() + " %)");
+        } else if (!entry.getComplete()) {
+            String present = " (" + Text.bytes(entry.getPresentBytes()) + " present)";
+            boolean isCache = entry.getKind().equals("image") && entry.getPinnedByCount() == 0;
+            flags.add(
+                    entry.getPresentBytes() == entry.getSizeBytes()
+                            ? "partial"
+                            : (isCache ? "partly cached" : "incomplete") + present);
+        }
+        return String.join(", ", flags);
+    }
+}

@@ -1,0 +1,5 @@
+/** The commands that create and inspect certificates. */
+@NullMarked
+package ringpull.cli.pki;
+
+import org.jspecify.annotations.NullMarked;

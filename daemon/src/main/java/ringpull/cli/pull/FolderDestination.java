@@ -1,0 +1,192 @@
+package ringpull.cli.pull;
+
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
+import ringpull.api.client.CommandFailed;
+import ringpull.api.client.ControlClient;
+import ringpull.api.client.ExitCode;
+import ringpull.api.client.PullStream;
+import ringpull.cli.common.ControlCommand;
+import ringpull.cli.common.Json;
+import ringpull.cli.common.Text;
+import ringpull.cli.pull.PullCommand.Placed;
+import ringpull.v1.ImagePullEvent;
+import ringpull.volume.folder.PlacedLayer;
+import ringpull.volume.pull.AtomicWriter;
+import ringpull.volume.pull.FolderWriter;
+import ringpull.volume.pull.ListingCheck;
+import ringpull.volume.pull.PullTarget;
+import ringpull.volume.pull.ShareLister;
+
+/** Writes files into the folder of {@code --to} as they arrive. */
+final class FolderDestination implements Destination {
+    /** A direct copy of more files reports only those that fail. */
+    private static final int REPORTED_FILES_MAX = 1_000;
+
+    private final ControlCommand command;
+    private final boolean terminal;
+    private final FolderWriter to;
+    private final PlacedView results;
+    private final ListingCheck listings;
+
+    /** In the order of their turns. Existing files are compared first, so that nothing is added to the files of another version. */
+    private List<PullTarget> existing = List.of();
+
+    private List<PullTarget> direct = List.of();
+    private List<PullTarget> missing = List.of();
+
+    /** Whether one line at the end counts the files of a listed folder. */
+    private boolean hasTotal;
+
+    FolderDestination(
+            ControlCommand command, boolean terminal, FolderWriter to, PlacedView results, ListingCheck listings) {
+        this.command = command;
+        this.terminal = terminal;
+        this.to = to;
+        this.results = results;
+        this.listings = listings;
+    }
+
+    @Override
+    public void plan(ControlClient daemon, List<PullTarget> all) throws CommandFailed {
+        ShareLister.check(daemon, without(all, ShareLister.withoutCtime(all)));
+        direct = directFiles(all);
+        List<PullTarget> pulled = without(all, direct);
+        hasTotal = !command.json()
+                && all.size() > 1
+                && !pulled.isEmpty()
+                && pulled.stream().allMatch(file -> file.listedBytes().isPresent());
+        existing = pulled.stream().filter(to::has).toList();
+        missing = without(pulled, existing);
+    }
+
+    @Override
+    public void fill(ControlClient daemon, PullLoop loop, List<PullTarget> all) throws CommandFailed {
+        try {
+            loop.run(daemon, existing, true);
+            if (!direct.isEmpty()) {
+                copyDirectly(direct, Path.of(daemon.status().getStoreDirectory()));
+                direct = List.of();
+            }
+            loop.run(daemon, missing, true);
+            to.end();
+        } finally {
+            to.disconnect();
+        }
+        loop.printTotal();
+        if (hasTotal) {
+            listings.run();
+            line(results.folder()
+                    + (to instanceof AtomicWriter && loop.failed() > 0
+                            ? " is unchanged"
+                            : " has " + (all.size() - loop.failed()) + " of " + all.size() + " files"));
+        }
+    }
+
+    @Override
+    public void receive(TargetPull pull) throws CommandFailed {
+        to.begin(pull.target);
+        boolean isReused = pull.target.listed().isPresent()
+                && to.reuse(pull.daemon, pull.target, pull.request(), pull.ahead, pull.events);
+        Optional<PullStream> sent = isReused ? Optional.empty() : pull.download();
+        if (pull.report.failed() > 0) {
+            pull.finish(Optional::empty);
+            return;
+        }
+        results.showIn(pull::show);
+        Optional<List<PlacedLayer>> layers = to.write(pull.daemon, pull.target, pull.report, sent, pull.events);
+        if (layers.isEmpty()) {
+            pull.repeat();
+        } else {
+            pull.finish(() -> Optional.of(withOutcome(results.placed(pull.report, layers.get()))));
+        }
+    }
+
+    /** Adds what a failure means for the folder. */
+    private Placed withOutcome(Placed placed) {
+        String line = placed.line();
+        String failure = placed.failure().isEmpty() ? "" : placed.failure() + to.warning();
+        if (!failure.isEmpty() && to instanceof AtomicWriter) {
+            line = results.folder() + " was not changed";
+            failure += ". " + line;
+        }
+        return new Placed(placed.key(), placed.json(), hasTotal ? "" : line, failure);
+    }
+
+    @Override
+    public void checkMayContinue(PullTarget failed, String message) throws CommandFailed {
+        if (to.has(failed)) {
+            throw new CommandFailed(
+                    ExitCode.FAILED,
+                    message + ". No further files were written, because " + results.folder()
+                            + " may hold another version: empty it, or use --atomic with a new path");
+        }
+    }
+
+    @Override
+    public String warning() {
+        return to.warning();
+    }
+
+    /** Selects the files of shared file systems that this command copies itself, and says why. */
+    private List<PullTarget> directFiles(List<PullTarget> all) {
+        List<PullTarget> unshared = ShareLister.withoutCtime(all);
+        if (!unshared.isEmpty()) {
+            command.err()
+                    .println("ringpull: the file system of "
+                            + unshared.getFirst().name()
+                            + " has no reliable ctime, so it is not shared:"
+                            + " this command copies its files directly. To share a bucket, name the bucket itself");
+        }
+        List<PullTarget> small = ShareLister.tooSmall(without(all, unshared));
+        if (!small.isEmpty()) {
+            command.err()
+                    .println("ringpull: this command copies " + small.size()
+                            + " small files itself, so each node reads them from the server. To share them, pack"
+                            + " them into one squashfs file");
+        }
+        return Stream.concat(unshared.stream(), small.stream()).toList();
+    }
+
+    private static List<PullTarget> without(List<PullTarget> all, List<PullTarget> some) {
+        return all.stream().filter(Predicate.not(Set.copyOf(some)::contains)).toList();
+    }
+
+    void copyDirectly(List<PullTarget> shared, Path store) throws CommandFailed {
+        PullView view = new PullView(command.out(), terminal, System::nanoTime);
+        Placed placed;
+        try {
+            results.showIn(file -> {
+                boolean isReported =
+                        shared.size() <= REPORTED_FILES_MAX || file.getState() == ImagePullEvent.State.FAILED;
+                if (isReported && !command.json()) {
+                    view.show(file);
+                }
+            });
+            placed = results.placed("", true, to.copyDirectly(shared, store));
+        } finally {
+            view.end();
+        }
+        if (command.json()) {
+            Json.print(command.out(), Json.object().set(placed.key(), placed.json()));
+        } else if (!hasTotal) {
+            line(placed.line());
+        }
+        if (!placed.failure().isEmpty()) {
+            throw new CommandFailed(ExitCode.FAILED, placed.failure());
+        }
+    }
+
+    private void line(String text) {
+        command.out().println(terminal ? Text.wrapped(text) : text);
+    }
+
+    @Override
+    public void close() {
+        to.close();
+    }
+}

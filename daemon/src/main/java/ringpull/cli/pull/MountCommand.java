@@ -1,0 +1,258 @@
+package ringpull.cli.pull;
+
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
+import java.nio.file.FileSystems;
+import java.nio.file.Files;
+import java.nio.file.LinkOption;
+import java.nio.file.Path;
+import java.nio.file.attribute.UserPrincipal;
+import java.nio.file.attribute.UserPrincipalNotFoundException;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Stream;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+import ringpull.api.client.CommandFailed;
+import ringpull.api.client.ControlClient;
+import ringpull.api.client.ExitCode;
+import ringpull.cli.common.ControlCommand;
+import ringpull.cli.common.Json;
+import ringpull.cli.common.NameArgument;
+import ringpull.cli.common.Text;
+import ringpull.core.blob.Reference;
+import ringpull.v1.ImagePullEvent;
+import ringpull.volume.mount.MountLayout;
+import ringpull.volume.mount.MountSource;
+import ringpull.volume.mount.MountTable;
+import ringpull.volume.mount.Mounter;
+import ringpull.volume.pull.BucketLister;
+import ringpull.volume.pull.PullRequests;
+
+/** {@code ringpull mount}. */
+@Command(
+        name = "mount",
+        header = "Show a model, an artifact or an image as a read-only folder.",
+        description = {
+            "Downloads what is missing, and mounts the files at DIR under their own names, when all are verified. They"
+                    + " are the store's own files, so they take no more space, and all mounts share one page cache."
+                    + " Images and packed layers are unpacked once for all mounts. Needs root.",
+            "",
+            "The source is anything that ringpull pull --to takes, with the same credentials. It is pinned until"
+                    + " ringpull unmount, and the mount works while the daemon is stopped. It ends with a reboot.",
+            "",
+            "Content that needed credentials can be read only by the user who ran sudo, or else by root. Other content"
+                    + " can be read by all, but file:///PATH only by root. --user overrides all three."
+        },
+        footer = {
+            "  sudo ringpull mount --exclude '*.bin' hf://Qwen/Qwen3-8B /models/qwen",
+            "  sudo ringpull mount --layout hub-cache hf://Qwen/Qwen3-8B /models/cache",
+            "  sudo ringpull mount --path /models registry.example/modelcars/granite:1 /models/granite",
+            "  sudo -E ringpull mount --warm --user alice s3://models/llama/ /models/llama",
+            "",
+            "Keys of --json: source, version, directory, files, size_bytes, user (empty: all)"
+        })
+public final class MountCommand extends ControlCommand {
+    private static final int WARM_STEP_BYTES = 1 << 20;
+
+    private final boolean terminal;
+    private final Map<String, String> environment;
+
+    @Parameters(
+            index = "0",
+            paramLabel = "SOURCE",
+            description = "hf://org/model, an artifact or an image in a registry, s3://bucket/folder/, a URL, or what"
+                    + " ringpull add has printed.")
+    private String name = "";
+
+    @Parameters(index = "1", paramLabel = "DIR", description = "An empty folder. It is created if it is missing.")
+    private Path directory = Path.of("");
+
+    @Option(
+            names = "--layout",
+            paramLabel = "files|hub-cache",
+            description = "With hub-cache, DIR is a Hugging Face cache, and programs load the model by its name with"
+                    + " HF_HUB_CACHE=DIR and HF_HUB_OFFLINE=1. Default: files.")
+    private String layout = MountLayout.FILES;
+
+    @Option(names = "--user", paramLabel = "NAME|UID", description = "Let only this user and root read the files.")
+    private Optional<String> user = Optional.empty();
+
+    @Option(names = "--warm", description = "Read the files into the page cache after mounting them.")
+    private boolean warm;
+
+    @Mixin
+    private SourceOptions sources = new SourceOptions();
+
+    @Option(
+            names = "--sha256",
+            paramLabel = "HEX",
+            defaultValue = "",
+            description = "The SHA-256 of the file at the URL.")
+    private String sha256 = "";
+
+    @Mixin
+    private PathOption files = new PathOption();
+
+    public MountCommand(boolean terminal, Map<String, String> environment) {
+        this.terminal = terminal;
+        this.environment = environment;
+    }
+
+    @Override
+    protected void beforeConnecting() throws CommandFailed {
+        if (NameArgument.hasScheme(directory)) {
+            throw new CommandFailed(
+                    ExitCode.WRONG_USAGE, "the second argument must be a folder: write ringpull mount SOURCE DIR");
+        }
+        var _ = layout();
+    }
+
+    private MountLayout layout() throws CommandFailed {
+        try {
+            return MountLayout.of(layout, name);
+        } catch (IllegalArgumentException e) {
+            throw new CommandFailed(ExitCode.WRONG_USAGE, String.valueOf(e.getMessage()));
+        }
+    }
+
+    @Override
+    protected int ask(ControlClient daemon) throws CommandFailed {
+        daemon.logInWith(logins(environment));
+        Mounter.checkRoot("mount");
+        try (Mounter mounter = Mounter.ofCommand(daemon, socket());
+                BucketLister lister = sources.lister(environment)) {
+            Path point = Mounter.point(directory);
+            checkEmpty(point);
+            var _ = mounter.sweep(); // the pins from before a reboot may take the space that is needed
+            Mounter.Mounted mounted = mount(daemon, mounter, lister, point);
+            if (warm) {
+                warm(point);
+            }
+            print(point, mounted);
+            return ExitCode.DONE;
+        } catch (CommandFailed e) {
+            throw e;
+        } catch (IOException e) {
+            throw new CommandFailed(ExitCode.FAILED, Mounter.describe(e));
+        } catch (InterruptedException e) {
+            throw new CommandFailed(ExitCode.FAILED, "interrupted");
+        }
+    }
+
+    private static void checkEmpty(Path point) throws IOException {
+        if (MountTable.has(point)) {
+            throw new IOException(point + " is mounted already: run ringpull unmount first");
+        }
+        if (Files.isDirectory(point, LinkOption.NOFOLLOW_LINKS)) {
+            try (Stream<Path> entries = Files.list(point)) {
+                if (entries.findAny().isPresent()) {
+                    throw new IOException(
+                            point + " is not empty, and the mount would hide its files: choose another folder");
+                }
+            }
+        } else if (Files.exists(point, LinkOption.NOFOLLOW_LINKS)) {
+            throw new IOException(point + " is a file or a symbolic link: choose a folder");
+        }
+    }
+
+    private Mounter.Mounted mount(ControlClient daemon, Mounter mounter, BucketLister lister, Path point)
+            throws IOException, InterruptedException {
+        Mounter.Readers readers = new Mounter.Readers(Optional.of(reader()), user.isEmpty(), false);
+        MountSource source = MountSource.of(name, sha256, requests(), lister, shares(Optional.empty()))
+                .withPath(files.path());
+        PullView view = new PullView(out(), terminal, System::nanoTime);
+        try {
+            return mounter.mount(
+                    source,
+                    layout(),
+                    point,
+                    readers,
+                    view.listener(err(), state -> !json() && state != ImagePullEvent.State.HERE));
+        } catch (IOException e) {
+            mounter.trySweep();
+            if (e instanceof CommandFailed failed) {
+                throw failed.with(source.targets()
+                                .getFirst()
+                                .localAdvice(
+                                        failed, !source.options().getHubToken().isEmpty())
+                        + NameArgument.hint(daemon, name));
+            }
+            throw e;
+        } finally {
+            view.end();
+        }
+    }
+
+    /** Java parses and prints a UID as a signed number. */
+    private static String signed(String user) {
+        boolean isLarge = user.matches("\\d{10}")
+                && Long.parseLong(user) > Integer.MAX_VALUE
+                && Long.parseLong(user) < 0xffffffffL;
+        return isLarge ? Integer.toString(Integer.parseUnsignedInt(user)) : user;
+    }
+
+    private static String unsigned(UserPrincipal user) {
+        String text = user.getName();
+        return text.matches("-\\d{1,10}") ? Integer.toUnsignedString((int) Long.parseLong(text)) : text;
+    }
+
+    private UserPrincipal reader() throws IOException {
+        // Root opens the files of a shared file system, and the user who ran sudo may have no right to them.
+        String wanted = user.orElse(
+                Reference.parse(name) instanceof Reference.Shared ? "0" : environment.getOrDefault("SUDO_UID", "0"));
+        try {
+            return FileSystems.getDefault().getUserPrincipalLookupService().lookupPrincipalByName(signed(wanted));
+        } catch (UserPrincipalNotFoundException e) {
+            throw new CommandFailed(ExitCode.WRONG_USAGE, "there is no user " + wanted + ": give a name or a number");
+        }
+    }
+
+    private static void warm(Path point) throws IOException {
+        ByteBuffer step = ByteBuffer.allocateDirect(WARM_STEP_BYTES);
+        try (Stream<Path> all = Files.walk(point)) {
+            for (Path file : all.filter(path -> Files.isRegularFile(path, LinkOption.NOFOLLOW_LINKS))
+                    .toList()) {
+                try (FileChannel channel = FileChannel.open(file, LinkOption.NOFOLLOW_LINKS)) {
+                    while (channel.read(step.clear()) >= 0) {
+                        // Reading fills the cache.
+                    }
+                }
+            }
+        }
+    }
+
+    private void print(Path point, Mounter.Mounted mounted) throws IOException {
+        String reader = mounted.reader().map(MountCommand::unsigned).orElse("");
+        if (json()) {
+            Json.print(
+                    out(),
+                    Json.object()
+                            .put("source", name)
+                            .put("version", mounted.version())
+                            .put("directory", point.toString())
+                            .put("files", mounted.files())
+                            .put("size_bytes", mounted.sizeBytes())
+                            .put("user", reader));
+        } else {
+            out().println("mounted " + name + " at " + point + ": " + mounted.files()
+                    + (mounted.files() == 1 ? " file, " : " files, ") + Text.bytes(mounted.sizeBytes())
+                    + (reader.isEmpty()
+                            ? ""
+                            : ", readable only by " + unsigned(Files.getOwner(point)) + " (see --user)"));
+            if (layout.equals(MountLayout.HUB_CACHE)) {
+                out().println("load it with HF_HUB_CACHE=" + point + " HF_HUB_OFFLINE=1");
+            }
+        }
+        if (!mounted.note().isEmpty()) {
+            err().println("ringpull: " + mounted.note());
+        }
+    }
+
+    private PullRequests requests() throws CommandFailed {
+        return sources.requests(this, environment);
+    }
+}

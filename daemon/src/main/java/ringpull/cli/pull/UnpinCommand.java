@@ -1,0 +1,84 @@
+package ringpull.cli.pull;
+
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Parameters;
+import ringpull.api.client.CommandFailed;
+import ringpull.api.client.ControlClient;
+import ringpull.api.client.ExitCode;
+import ringpull.cli.common.ControlCommand;
+import ringpull.cli.common.Json;
+import ringpull.cli.common.MissedNodes;
+import ringpull.cli.common.NameArgument;
+import ringpull.cli.common.NodesOption;
+import ringpull.core.text.HostList;
+import ringpull.v1.PinRequest;
+import ringpull.v1.ReleaseOnReply;
+import ringpull.v1.ReleaseOnRequest;
+
+/** {@code ringpull unpin}. */
+@Command(
+        name = "unpin",
+        header = "Let pinned content be evicted again.",
+        description = {
+            "Releases the pins that ringpull pin and ringpull add --pin have set on this node, for every version of"
+                + " the name, and those that keep its published versions. The content stays until its space is needed,"
+                + " or until ringpull rm removes it.",
+            "",
+            "Exits with code 5 if the name is not pinned. With --everywhere or --on, exits with code 1 if a node did"
+                    + " not answer, or has pinned the content only for [prefetch] or a mount."
+        },
+        footer = {
+            "  ringpull unpin hf://Qwen/Qwen3-8B",
+            "  ringpull unpin --on gpu=h100 registry.example/team/image:tag",
+            "",
+            "Keys of --json: entries [name, version, size_bytes, blobs]; with --everywhere or --on also nodes (that"
+                    + " had a pin), left (that have left after a drain), "
+                    + NodesOption.MISSED_KEYS
+        })
+public final class UnpinCommand extends ControlCommand {
+    @Parameters(paramLabel = "NAME", description = NameArgument.HELP)
+    private String name = "";
+
+    @Mixin
+    private NodesOption nodes = new NodesOption();
+
+    @Override
+    protected int ask(ControlClient daemon) throws CommandFailed {
+        if (nodes.isWanted()) {
+            return askNodes(daemon);
+        }
+        PinRequest request =
+                PinRequest.newBuilder().setName(NameArgument.of(name)).build();
+        try {
+            PinCommand.print(this, "unpinned", daemon.release(request));
+        } catch (CommandFailed e) {
+            throw e.with(NameArgument.hint(daemon, name));
+        }
+        return ExitCode.DONE;
+    }
+
+    private int askNodes(ControlClient daemon) throws CommandFailed {
+        ReleaseOnRequest request = ReleaseOnRequest.newBuilder()
+                .setName(NameArgument.of(name))
+                .setOn(nodes.selector(daemon))
+                .build();
+        ReleaseOnReply reply = daemon.release(request);
+        if (json()) {
+            Json.print(out(), Json.of(reply));
+        } else if (reply.getNodesCount() > 0) {
+            reply.getEntriesList().forEach(entry -> out().println(PinCommand.line("unpinned", entry)));
+            out().println("on " + reply.getNodesCount() + (reply.getNodesCount() == 1 ? " node: " : " nodes: ")
+                    + HostList.compress(reply.getNodesList()));
+        }
+        MissedNodes.print(reply.getMissedList(), err());
+        MissedNodes.printLeft(reply.getLeftList(), err());
+        if (reply.getMissedCount() == 0 && reply.getNodesCount() == 0) {
+            throw new CommandFailed(
+                    ExitCode.NOT_FOUND,
+                    name + " is not pinned on " + nodes.anyNode() + NameArgument.hint(daemon, name)
+                            + nodes.pathHint(name));
+        }
+        return reply.getMissedCount() == 0 ? ExitCode.DONE : ExitCode.FAILED;
+    }
+}

@@ -1,0 +1,299 @@
+package ringpull.volume.folder;
+
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.file.Files;
+import java.nio.file.LinkOption;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
+import ringpull.core.blob.DigestMismatch;
+import ringpull.core.tar.TarEntry;
+import ringpull.core.tar.TarReader;
+import ringpull.host.os.Descriptor;
+import ringpull.volume.folder.PlacedLayer.State;
+
+/** Unpacks one archive into a folder. Existing files are never changed. */
+final class ArchiveExtraction {
+    private static final int ENTRIES_MAX = 1_000_000;
+    private static final int STEP_BYTES = 1 << 16;
+
+    private static final int SKIPPED_NAMED_MAX = 100;
+
+    /** The paths of an archive's new files are kept in memory, so that they can be removed if it fails. */
+    static final long PATH_CHARS_MAX = 32L << 20;
+
+    /** The space that is assumed for a folder, a link or an empty file. */
+    private static final int ENTRY_BYTES = 4096;
+
+    /**
+     * The first files are synced one by one, and all others with one sync of the file system. That sync also waits for the data of
+     * other programs, so it would slow down the many models that have one archive per file.
+     */
+    static final int SINGLE_SYNCS_MAX = 8;
+
+    private final TargetFolder target;
+    private final RelativePath top;
+    private final RelativePath prefix;
+    private final List<String> created = new ArrayList<>();
+    private final List<String> skipped = new ArrayList<>();
+
+    private long pathChars;
+    private int files;
+    private int written;
+    private int same;
+    private int left;
+    private Optional<String> conflict = Optional.empty();
+
+    /**
+     * @param top the folder that all files must be in
+     * @param prefix the folder that the entries' names are relative to
+     */
+    ArchiveExtraction(TargetFolder target, RelativePath top, RelativePath prefix) {
+        this.target = target;
+        this.top = top;
+        this.prefix = prefix;
+    }
+
+    /**
+     * Unpacks and verifies the archive. If that fails, or an existing file differs, everything that it has created is removed again.
+     *
+     * @throws IllegalArgumentException if an entry is outside the top folder
+     */
+    void run(VerifiedInput packed) throws IOException, DigestMismatch {
+        boolean isComplete = false;
+        try (InputStream plain = Compression.decompress(packed)) {
+            enter(top.names()).close();
+            run(TarReader.lenient(plain));
+            packed.finish();
+            if (files > SINGLE_SYNCS_MAX) {
+                target.syncFileSystem();
+            }
+            isComplete = conflict.isEmpty();
+        } finally {
+            if (!isComplete) {
+                undo();
+            }
+        }
+    }
+
+    /** Removes everything that it has created. */
+    void undo() {
+        created.reversed().forEach(this::remove);
+        left += written;
+        written = 0;
+    }
+
+    private void remove(String name) {
+        RelativePath path = RelativePath.parse(name);
+        try (Descriptor folder = target.enter(path.folders())) {
+            Files.delete(folder.path().resolve(path.name()));
+        } catch (IOException e) {
+            // Another program has changed the folder. The first error is the one to report.
+        }
+    }
+
+    private Descriptor enter(List<String> names) throws IOException {
+        return target.enter(names, this::remember);
+    }
+
+    private void remember(RelativePath path) {
+        created.add(path.toString());
+        target.spend(ENTRY_BYTES);
+        pathChars += created.getLast().length();
+    }
+
+    private void run(TarReader archive) throws IOException {
+        int entries = 0;
+        for (Optional<TarEntry> entry = archive.next(); entry.isPresent(); entry = archive.next()) {
+            entries++;
+            if (entries > ENTRIES_MAX || pathChars > PATH_CHARS_MAX) {
+                throw new IOException("the archive exceeds the limit of " + ENTRIES_MAX + " entries, or of "
+                        + (PATH_CHARS_MAX >> 20) + " MiB for their paths");
+            }
+            put(entry.get(), archive.content());
+        }
+    }
+
+    private void put(TarEntry entry, InputStream content) throws IOException {
+        RelativePath path = parse(entry.name());
+        boolean isTop = path.equals(top) && entry.type() == TarEntry.Type.FOLDER;
+        if (!isTop && !path.isBelow(top)) {
+            throw new IllegalArgumentException("the archive has a file outside of " + top + ": " + path);
+        }
+        switch (entry.type()) {
+            case FOLDER -> folder(path);
+            case FILE -> file(entry, path, content);
+            case SYMBOLIC_LINK -> symbolicLink(path, entry.link());
+            case HARD_LINK -> hardLink(path, parse(entry.link()));
+            default -> skip(path, "is a device or a pipe");
+        }
+    }
+
+    private RelativePath parse(String name) {
+        try {
+            return prefix.resolve(RelativePath.parse(name));
+        } catch (IllegalArgumentException e) {
+
+            throw new IllegalArgumentException(
+                    "the archive has " + e.getMessage() + ": " + RelativePath.brief(name), e);
+        }
+    }
+
+    void folder(RelativePath path) throws IOException {
+        int before = created.size();
+        try (Descriptor folder = enter(path.names())) {
+            if (created.size() > before) {
+                FreeSpace.check(folder, ENTRY_BYTES);
+            }
+        }
+    }
+
+    private void file(TarEntry entry, RelativePath path, InputStream content) throws IOException {
+        place(path, (folder, _) -> write(entry, folder, path.name(), content), there -> hasContent(there, content));
+    }
+
+    /**
+     * A link's target may go up only at its start, through real folders: after another link, {@code ..} could lead anywhere.
+     *
+     * @param depth the number of folders between the top folder and the link
+     */
+    static boolean staysInside(String link, int depth) {
+        List<String> names = Stream.of(link.split("/", -1))
+                .filter(name -> !name.isEmpty() && !name.equals("."))
+                .toList();
+        long up = names.stream().takeWhile(".."::equals).count();
+        return !link.isEmpty() && !link.startsWith("/") && names.lastIndexOf("..") < up && up <= depth;
+    }
+
+    void symbolicLink(RelativePath path, String link) throws IOException {
+        if (!staysInside(link, path.folders().size() - top.names().size())) {
+            skip(path, "is a link that may lead out of the folder");
+            return;
+        }
+        Path to = Path.of(link);
+        place(
+                path,
+                (_, there) -> Files.createSymbolicLink(there, to),
+                there -> Files.isSymbolicLink(there)
+                        && Files.readSymbolicLink(there).equals(to));
+    }
+
+    void hardLink(RelativePath path, RelativePath link) throws IOException {
+        if (!link.isBelow(top)) {
+            skip(path, "is a link that leads out of the folder");
+            return;
+        }
+        try (Descriptor folder = enter(link.folders())) {
+            Path to = folder.path().resolve(link.name());
+            if (!Files.isRegularFile(to, LinkOption.NOFOLLOW_LINKS)) {
+                skip(path, "is a hard link to a missing file");
+                return;
+            }
+            place(path, (_, there) -> Files.createLink(there, to), there -> isSameFile(there, to));
+        }
+    }
+
+    /** Gives a complete file its name. Returns false if that name exists. */
+    boolean rename(Path part, RelativePath path) throws IOException {
+        int before = written;
+        place(path, (_, there) -> Files.move(part, there), there -> isSameFile(there, part));
+        return written > before;
+    }
+
+    private static boolean isSameFile(Path there, Path file) throws IOException {
+        return Files.isRegularFile(there, LinkOption.NOFOLLOW_LINKS) && Files.mismatch(there, file) < 0;
+    }
+
+    private interface Maker {
+        void make(Descriptor folder, Path there) throws IOException;
+    }
+
+    private interface Comparison {
+        boolean isSame(Path there) throws IOException;
+    }
+
+    private void place(RelativePath path, Maker maker, Comparison comparison) throws IOException {
+        try (Descriptor folder = enter(path.folders())) {
+            Path there = folder.path().resolve(path.name());
+            if (!Files.exists(there, LinkOption.NOFOLLOW_LINKS)) {
+                if (conflict.isPresent()) {
+                    left++;
+                    return;
+                }
+                FreeSpace.check(folder, ENTRY_BYTES);
+                maker.make(folder, there);
+                remember(path);
+                written++;
+            } else if (comparison.isSame(there)) {
+                same++;
+                // A killed command may have left it without a sync.
+                if (Files.isRegularFile(there, LinkOption.NOFOLLOW_LINKS) && ++files <= SINGLE_SYNCS_MAX) {
+                    TargetFolder.sync(there);
+                }
+            } else {
+                differs(path);
+            }
+        }
+    }
+
+    private void write(TarEntry entry, Descriptor folder, String name, InputStream content) throws IOException {
+        target.spend(entry.sizeBytes());
+        try (UnnamedFile file = UnnamedFile.in(folder, (entry.mode() & 0777) | 0600)) {
+            file.write(content, entry.sizeBytes(), _ -> {});
+            files++;
+            if (files > SINGLE_SYNCS_MAX) {
+                file.placeUnsynced(name);
+            } else {
+                file.place(name);
+            }
+        }
+    }
+
+    /** Whether a path is a regular file with exactly the bytes of a stream. */
+    static boolean hasContent(Path there, InputStream content) throws IOException {
+        if (!Files.isRegularFile(there, LinkOption.NOFOLLOW_LINKS)) {
+            return false;
+        }
+        try (InputStream existing = Files.newInputStream(there, LinkOption.NOFOLLOW_LINKS)) {
+            byte[] expected = content.readNBytes(STEP_BYTES);
+            while (expected.length > 0 && Arrays.equals(expected, existing.readNBytes(expected.length))) {
+                expected = content.readNBytes(STEP_BYTES);
+            }
+            return expected.length == 0 && existing.read() < 0;
+        }
+    }
+
+    /** From now on, files are only compared, because the folder may have another version. */
+    void differs(RelativePath path) {
+        conflict = conflict.or(() -> Optional.of(path.toString()));
+        skip(path, "exists with different content, and was not changed");
+    }
+
+    /** The first existing file that has other content. */
+    Optional<String> conflict() {
+        return conflict;
+    }
+
+    void skip(RelativePath path, String why) {
+        left++;
+        if (skipped.size() < SKIPPED_NAMED_MAX) {
+            skipped.add(path + " " + why);
+        }
+    }
+
+    State state() {
+        if (left > 0) {
+            return State.FAILED;
+        }
+        return written == 0 && same > 0 ? State.SAME : State.UNPACKED;
+    }
+
+    String note() {
+        String counts = "files written: " + written + ", already there: " + same;
+        return left == 0 ? counts : String.join("; ", skipped) + "; " + counts + ", left out: " + left;
+    }
+}
