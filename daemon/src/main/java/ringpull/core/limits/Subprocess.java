@@ -41,8 +41,10 @@ public final class Subprocess {
             List<String> command, Map<String, String> environment, String input, int outputBytesMax, Duration timeout)
             throws IOException {
         ProcessBuilder builder = new ProcessBuilder(command);
-        builder.environment().clear();
-        builder.environment().putAll(environment);
+        if (!environment.equals(System.getenv())) { // a copy would corrupt values that are not in the locale's encoding
+            builder.environment().clear();
+            builder.environment().putAll(environment);
+        }
         Process process = builder.start();
         try {
             return Tasks.within(

@@ -15,7 +15,10 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import ringpull.core.files.MountInfo;
 
-/** Finds Ringpull's mounts in the kernel's tables. A bind mount has its folder's name in its root, and an overlay as its source. */
+/**
+ * Finds Ringpull's mounts in the kernel's tables. A bind mount has its folder's name in its root, an overlay as its source, and another
+ * program's overlay in its options.
+ */
 public final class MountTable {
     static final String PREFIX = "ringpull-";
     private static final Pattern FOLDER = Pattern.compile("(?:/mounts/|^)(" + PREFIX + "[0-9a-f]{32})(?:/|$)");
@@ -63,7 +66,7 @@ public final class MountTable {
     private static List<Mount> read(Path process) throws IOException {
         List<Mount> mounts = new ArrayList<>();
         for (MountInfo mount : MountInfo.read(process.resolve("mountinfo"))) {
-            Stream.of(mount.root(), mount.type().equals("overlay") ? mount.source() : "")
+            Stream.of(mount.root(), mount.source(), mount.options())
                     .flatMap(field -> FOLDER.matcher(field).results())
                     .map(found -> found.group(1))
                     .findFirst()
