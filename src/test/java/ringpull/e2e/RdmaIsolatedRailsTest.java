@@ -32,10 +32,7 @@ import ringpull.transport.rdma.Fabric;
 class RdmaIsolatedRailsTest {
     private static final String RECEIVED = "ringpull_transport_received_bytes_total";
     private static final int RAILS = 4;
-    private static final int SIZE = 48 << 20;
-
-    /** Until it is lifted, a pull would take more than three minutes. */
-    private static final String LIMIT = "download = '256 KiB'";
+    private static final int SIZE = 24 << 20;
 
     /** Node N has 10.8.R.N on rail R, and 10.7.0.N for TCP. Its port on that rail's switch is nNrailR. */
     private static final String NETWORK = """
@@ -77,7 +74,7 @@ class RdmaIsolatedRailsTest {
         shell("ip link set n1rail0 up");
         first.await("no problem", Cluster.CEILING, () -> problems(first) == 0);
 
-        List<Future<String>> pulls = beginPulls();
+        List<Future<String>> pulls = beginPulls(4 * SIZE);
         first.await(
                 "bytes over RDMA",
                 Cluster.CEILING,
@@ -87,35 +84,27 @@ class RdmaIsolatedRailsTest {
                     "a pull has ended before the cut: " + pulls.getFirst().get());
         }
         int cut = 0;
-        for (int rail = 1; rail < RAILS; rail++) {
-            cut = overRail(rail) > overRail(cut) ? rail : cut;
+        while (overRail(cut) == 0) {
+            assertThat(++cut).as("a rail that has carried bytes").isLessThan(RAILS);
         }
         shell("ip link set rail" + cut + " down"); // the switch drops everything, and the nodes' links stay up
         assertThat(pulls).as("the cut is in mid-download").anyMatch(pull -> !pull.isDone());
-        liftLimit();
         finish(pulls, "the cut");
 
         double overCut = overRail(cut);
         double overAll = over("rdma");
-        finish(beginPulls(), "pulls on three rails");
+        finish(beginPulls(SIZE), "pulls on three rails");
         assertThat(overRail(cut)).isEqualTo(overCut);
         assertThat(over("rdma")).isGreaterThan(overAll);
 
         shell("ip link set rail" + cut + " up");
         for (int round = 1; overRail(cut) == overCut; round++) {
             assertThat(round).as("rounds until the rail carries bytes").isLessThan(10);
-            finish(beginPulls(), "the repair");
+            finish(beginPulls(SIZE), "the repair");
         }
     }
 
-    private void liftLimit() throws IOException {
-        for (int number = 1; number <= nodes.size(); number++) {
-            Path file = directory.resolve("n" + number).resolve("ringpull.toml");
-            Files.writeString(file, Files.readString(file).replace(LIMIT, ""));
-            ringpull(nodes.get(number - 1), "reload");
-        }
-    }
-
+    /** The download limit makes a pull last long enough to cut a rail during it. */
     private void start() throws IOException, InterruptedException {
         try (BlobRing ring = new BlobRing(directory)) {
             for (int number = 1; number <= 4; number++) {
@@ -126,7 +115,7 @@ class RdmaIsolatedRailsTest {
                                 "data = 'plain'",
                                 "rdma = ['10.8.0.0/16']",
                                 "rdma_memory = '64 MiB'")
-                        .more("[limits]\nback_off = false\n" + LIMIT);
+                        .more("[limits]\nback_off = false\ndownload = '1 MiB'");
                 nodes.add(NodeProcess.start(
                         nodes.isEmpty()
                                 ? config
@@ -138,16 +127,18 @@ class RdmaIsolatedRailsTest {
     }
 
     /** The first node adds a file, which the others pull. There is no origin. */
-    private List<Future<String>> beginPulls() throws IOException, InterruptedException {
-        byte[] blob = new byte[SIZE];
+    private List<Future<String>> beginPulls(int size) throws IOException, InterruptedException {
+        byte[] blob = new byte[size];
         random.nextBytes(blob);
         Digest digest = Digest.of(blob);
         Path file = Files.write(Files.createTempFile(directory, "blob", ""), blob);
         ringpull(nodes.getFirst(), "add", file.toString());
         List<Future<String>> pulls = new ArrayList<>();
         for (NodeProcess node : nodes.subList(1, nodes.size())) {
-            Cluster.awaitHolder(node, "n1", digest);
-            pulls.add(threads.submit(() -> ringpull(node, "pull", digest.toString())));
+            pulls.add(threads.submit(() -> {
+                Cluster.awaitHolder(node, "n1", digest);
+                return ringpull(node, "pull", digest.toString());
+            }));
         }
         return pulls;
     }
