@@ -17,7 +17,7 @@ final class Guest {
     private static final Path ROOT =
             Path.of(System.getProperty("ringpull.root", ".")).toAbsolutePath().normalize();
     private static final Path LIBRARIES = ROOT.resolve(Path.of("daemon/target/native", System.getProperty("os.arch")));
-    private static final Duration CEILING = Duration.ofMinutes(25);
+    private static final Duration CEILING = Duration.ofMinutes(45);
 
     private static final String NETWORK = """
         modprobe -a dummy rdma_rxe siw rdma_ucm ib_uverbs || true

@@ -69,9 +69,10 @@ class NfsInGuestTest {
 
         start 1 'vers=4 127.0.0.1:/' '1 MiB'
         start 2 'vers=3,nolock 127.0.0.1:/run/t/export' '1 GiB'
-        until members 1 && members 2 && test -e n1/r.sock.share -a -e n2/r.sock.share; do
+        # Frequent requests for metrics would take most of an emulated CPU.
+        until test -e n1/r.sock.share -a -e n2/r.sock.share && members 1 && members 2; do
           kill -0 $(cat n?/pid)
-          sleep 1
+          sleep 3
         done
 
         received() {
@@ -79,6 +80,7 @@ class NfsInGuestTest {
             awk '/^ringpull_received_bytes_total.*origin/ { n = $2 } END { print int(n) }'
         }
         pull 1 1001 first > json &
+        until grep -q '^io [1-9]' /proc/net/rpc/nfsd; do kill -0 $!; sleep 1; done
         until test $(received) -gt 0; do kill -0 $!; sleep 0.2; done
         kill -STOP $(< n1/pid)
         rpc.nfsd 0
