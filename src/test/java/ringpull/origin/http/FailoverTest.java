@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
+import com.google.common.util.concurrent.Uninterruptibles;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
@@ -25,6 +26,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import ringpull.core.limits.Tasks;
 import ringpull.origin.OriginContract;
 import ringpull.origin.OriginException;
 import ringpull.origin.OriginStream;
@@ -36,6 +38,30 @@ class FailoverTest extends HttpFixture {
     private URI nobody() throws IOException {
         return URI.create(
                 "http://127.0.0.1:" + closing(new ReservedPort("127.0.0.1")).number());
+    }
+
+    @Test
+    void aSiteIsDownIfItRefusesButNotIfAProbeFailsSlowly() throws Exception {
+        CountDownLatch otherAnswered = new CountDownLatch(1);
+        AtomicInteger asked = new AtomicInteger();
+        HostileServer server = plain((request, out) -> {
+            if (asked.incrementAndGet() == 1) {
+                Uninterruptibles.awaitUninterruptibly(otherAnswered);
+                out.close();
+            } else {
+                HostileServer.send(out, 200);
+            }
+        });
+        Endpoints slow = endpoints(server.url());
+
+        Future<Boolean> isDown = Tasks.start("probe", () -> slow.all().isDown());
+        Await.until("the probe", () -> asked.get() == 1);
+        now = now.plusSeconds(4);
+        assertThat(slow.ask()).isEqualTo(200);
+        otherAnswered.countDown();
+
+        assertThat(isDown.get()).isFalse();
+        assertThat(endpoints(nobody()).all().isDown()).isTrue();
     }
 
     @Test

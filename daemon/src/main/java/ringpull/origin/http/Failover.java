@@ -1,6 +1,7 @@
 package ringpull.origin.http;
 
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -111,8 +112,12 @@ public final class Failover<E extends HttpEndpoint> {
 
     /** Whether no endpoint responds, and not because of a timeout. */
     public boolean isDown() throws InterruptedException {
-        // The probe can both end a silence and find one.
-        return !isSilent() && !isReachable() && !isSilent();
+        // A timeout does not mark a site as silent if this process was starved, or if the site has answered others.
+        Instant slow = httpEnvironment.clock().instant().plus(SilentSites.LOSS);
+        return !isSilent()
+                && !isReachable()
+                && !isSilent()
+                && httpEnvironment.clock().instant().isBefore(slow);
     }
 
     private boolean isSilent() {

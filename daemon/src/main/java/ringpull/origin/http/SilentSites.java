@@ -13,7 +13,7 @@ import ringpull.core.limits.Caches;
  */
 final class SilentSites {
     /** Failures that are faster than this are ignored. */
-    private static final Duration LOSS = Duration.ofSeconds(2);
+    static final Duration LOSS = Duration.ofSeconds(2);
 
     /** How long a site is skipped before one request tries it again. */
     private static final Duration LEFT_ALONE = Duration.ofSeconds(30);
