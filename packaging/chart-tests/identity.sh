@@ -30,7 +30,7 @@ has "$(printf 'identity.%s,' prefetch.{aws=$role,google=reader@shop.example,azur
   '"token_url":"https://g.example"' https://iam.example/v1/projects/-/serviceAccounts/reader@shop.example:generateAccessToken
 has 'identity.prefetch.aws=pod,identity.tokenServers.eks=http://[::1]/keys' 'value: "http://[::1]/keys"'
 
-buckets='{gs://models/a/,az://models@team.blob.core.windows.net/a/,azure://models@team.blob.core.windows.net/a/,abfss://models@team.dfs.core.windows.net/a/}'
+buckets='{gs://models/a/,az://models@team.blob.core.windows.net/a/,azure://models@team.blob.core.windows.net/a/,abfss://models@team.dfs.core.windows.net/a/,abfs://models@team.dfs.core.windows.net/b/}'
 has "csi.enabled=true,csi.allow.team=$buckets,config.prefetch.models=$buckets,config.prefetch.group[0].selector=a,config.prefetch.group[0].models=$buckets" \
   --allow=team=abfss://models@team.dfs.core.windows.net/a/ 'models = ["gs://models/a/",'
 [[ $("$helm" template ringpull packaging/chart --set 'csi.enabled=true,csi.allow.team={az://models/*}' 2>&1) = *'names no storage account'* ]] ||
