@@ -36,9 +36,11 @@ final class TaskFailed extends Exception {
 
     static TaskFailed of(TaskState failed) {
         MissReason reason = MissReason.of(failed.getReason());
-        // Only the sender can find that a node is unreachable.
         return new TaskFailed(
-                reason == MissReason.UNREACHABLE ? MissReason.FAILED : reason,
+                switch (reason) {
+                    case FULL, PAUSED, DRAINED, POLICY, UNPACK, ORIGIN, REMOVED, PLATFORM -> reason;
+                    default -> MissReason.FAILED; // only the sender can find the other reasons
+                },
                 failed.getDetail(),
                 failed.getIsPartial());
     }

@@ -66,7 +66,7 @@ public final class MountTable {
     private static List<Mount> read(Path process) throws IOException {
         List<Mount> mounts = new ArrayList<>();
         for (MountInfo mount : MountInfo.read(process.resolve("mountinfo"))) {
-            Stream.of(mount.root(), mount.source(), mount.options())
+            Stream.of(mount.root(), mount.type().equals("overlay") ? mount.source() : "", mount.options())
                     .flatMap(field -> FOLDER.matcher(field).results())
                     .map(found -> found.group(1))
                     .findFirst()
