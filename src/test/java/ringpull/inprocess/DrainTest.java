@@ -10,6 +10,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Comparator;
 import java.util.List;
 import java.util.concurrent.Future;
 import java.util.function.UnaryOperator;
@@ -197,6 +198,28 @@ class DrainTest extends LocalRingFixture {
 
         assertEnds(leaving.run("drain"), 1, "not saved: " + temp.resolve("other"));
         assertThat(full.storedFile(shared.digest())).exists();
+    }
+
+    /** A member that has only cached a blob of an added file may evict it for the rest of the handover. */
+    @Test
+    void anAddedFileIsConfirmedByTheMemberThatHasAllOfIt() throws Exception {
+        List<LocalNode> staying = ring.grow(2, config -> config.quota("3 MiB")).stream()
+                .sorted(Comparator.comparing(node -> node.ring().self().id()))
+                .toList();
+        LocalNode leaving = ring.grow(1).getFirst();
+        KnownBlob shared = staying.getFirst().pull(ring.blob(2 * MIB));
+        staying.getLast().add(shared);
+        ring.awaitHolder(staying.getFirst(), shared);
+        ring.awaitHolder(staying.getLast(), shared);
+        // Announcements arrive in order, so the file's list is known after this blob.
+        ring.awaitHolder(staying.getLast(), staying.getLast().pull(ring.blob(MIB / 2)));
+        leaving.add(shared);
+        KnownBlob cached = leaving.pull(ring.blob(2 * MIB));
+
+        leaving.ringpull("drain");
+
+        assertThat(staying.getFirst().storedFile(cached.digest())).exists();
+        assertThat(staying.getLast().storedFile(shared.digest())).exists();
     }
 
     @Test

@@ -1,7 +1,9 @@
 package ringpull.api.handover;
 
+import com.google.common.collect.HashMultiset;
 import com.google.common.collect.Iterators;
 import com.google.common.collect.Maps;
+import com.google.common.collect.Multiset;
 import io.grpc.Deadline;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -326,17 +328,23 @@ final class Handover {
         return blobs.stream().anyMatch(blob -> holders(blob).isEmpty());
     }
 
-    /** Groups blobs by a member that already has them. */
+    /**
+     * Groups blobs by a member that already has them. The member with the most of them is preferred: one that has a single blob of some
+     * added files may know it only as cache, and evict it for a later batch.
+     */
     private List<HandoverBatch> withoutNames(List<BlobSummary> blobs) {
         List<HandoverBatch> batches = new ArrayList<>();
         Map<Optional<MemberId>, List<BlobSummary>> byHolder = new HashMap<>();
+        Multiset<MemberId> held = HashMultiset.create();
+        blobs.forEach(blob -> holders(blob).forEach(member -> held.add(member.id())));
+        Comparator<MemberId> preferred =
+                Comparator.<MemberId>comparingInt(held::count).reversed().thenComparing(Comparator.naturalOrder());
         for (BlobSummary blob : blobs) {
             List<Member> holders = holders(blob);
             if (holders.isEmpty() && blob.sizeBytes() > GROUPED_BYTES_MAX) {
                 batches.addAll(HandoverBatch.of(List.of(blob), cordon));
             } else if (holders.stream().noneMatch(Handover::isOfEarlierRelease)) {
-                byHolder.computeIfAbsent(
-                                holders.stream().map(Member::id).min(Comparator.naturalOrder()), _ -> new ArrayList<>())
+                byHolder.computeIfAbsent(holders.stream().map(Member::id).min(preferred), _ -> new ArrayList<>())
                         .add(blob);
             }
         }
@@ -396,7 +404,7 @@ final class Handover {
                 .toList();
     }
 
-    /** Those that hold most of the parcel come first, and then the others in the rendezvous order. */
+    /** Those that hold most of the batch come first, and then the others in the rendezvous order. */
     private List<Member> candidates(HandoverBatch batch) {
         Map<Member, Long> heldBytes = new HashMap<>();
         batch.blobs()
@@ -404,7 +412,8 @@ final class Handover {
         return Stream.concat(
                         heldBytes.entrySet().stream()
                                 .sorted(Map.Entry.<Member, Long>comparingByValue()
-                                        .reversed())
+                                        .reversed()
+                                        .thenComparing(held -> held.getKey().id()))
                                 .map(Map.Entry::getKey),
                         ring.order(batch.blobs().getFirst().digest(), RingLimits.MEMBERS).stream())
                 .filter(member -> staying.contains(member.id()))
