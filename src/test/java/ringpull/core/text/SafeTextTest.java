@@ -36,6 +36,11 @@ class SafeTextTest {
         "me:secret@host/a" is no name                 | "***@host/a" is no name
         hf://hf_secret@org/model                      | hf://***@org/model
         hf://me:secret@org/model                      | hf://***@org/model
+        ring://me:secret@host/a                       | ring://***@host/a
+        oci://me:secret@a@sha256:4bc453b53cb3         | oci://***@a@sha256:4bc453b53cb3
+        https://me:secret@sha1:5000/a                 | https://***@sha1:5000/a
+        az://me:secret@a.blob.core.windows.net        | az://***@a.blob.core.windows.net
+        https://secret@a.blob.core.windows.net        | https://***@a.blob.core.windows.net
         https:/me:secret@host                         | ***@host
         https://host/a?X-Amz-Signature=se$1&ns=b: 403 | https://host/a?X-Amz-Signature=***&ns=b: 403
         https://host/a b?sv=1&amp;sig=secret%3D.      | https://host/a b?sv=***&amp;sig=***.
@@ -58,6 +63,12 @@ class SafeTextTest {
                 "https://host:port/a: write it as image@digest",
                 "http://[::1]:5000/pkg@1.0/file",
                 "hf://org/model@refs/pr/1/a:b.json",
+                "ring://policy@sha256:4bc453b53cb3 is not pinned",
+                "ring://policy:best@4bc453b53cb3 is not pinned",
+                "docker://alpine@sha256:4bc453b53cb3",
+                "oci://alpine:3.20@sha256:4bc453b53cb3",
+                "azure://models@team.blob.core.windows.net/a",
+                "abfss://models@team.dfs.core.windows.net/a",
                 "hf://gpt2@main is 4572e31a967c",
                 "[registry/]path[:tag][@digest]",
                 "scp ca.pem root@gpu-1:/etc/ringpull/",

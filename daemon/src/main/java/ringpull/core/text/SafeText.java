@@ -21,8 +21,15 @@ public final class SafeText {
 
     private static final Pattern WORD = Pattern.compile("[^ \\n]+");
 
+    private static final String AT_DIGEST = "@sha\\d++:[0-9a-f]{12}";
+
+    /** Names that have an {@code @} behind their scheme: before a digest, a published version, or an account at Azure. */
+    private static final String NAME = "[\\w.:/-]{1,256}+" + AT_DIGEST
+            + "|(?<=ring://)[\\w.:/-]{1,256}+@[0-9a-f]{12,64}\\b"
+            + "|(?<=(?:az|azure|abfs|abfss)://)[a-z0-9$-]{1,63}+@[a-z0-9]++\\.(?:blob|dfs)\\.";
+
     /** An unescaped password may contain any character, so the user information ends at the last {@code @}. */
-    private static final Pattern USER_INFO = Pattern.compile("(?<=://)(?:"
+    private static final Pattern USER_INFO = Pattern.compile("(?<=://)(?!" + NAME + ")(?:"
             // user:password, unless the colon begins a port or ends a clause. The password may contain spaces.
             + "[^ \\n/:\\[]{0,256}+:(?!\\d*+[.,:;)'\"]*+(?:[/?# \\n]|$))(?:(?!: )[^@\\n]){0,4096}+(?<! )"
             + "(?:@[^ \\n?]{0,4096}(?=@(?!sha\\d)))?"
@@ -30,7 +37,7 @@ public final class SafeText {
             + "|(?!localhost:)[^ \\n/:.\\[]{1,256}+:\\d*+[/?#][^ \\n@]{0,4096}+(?=@(?!sha\\d))"
             // A token, or anything else in the authority, except a model's name as in hf://gpt2@main.
             + "|(?!(?<=hf://)(?!hf_)[\\w.-]++@)[^ \\n/]{1,4096}"
-            + ")(?=@)");
+            + ")(?=@)(?!" + AT_DIGEST + ")");
 
     /** The same in a URL whose scheme is missing or mistyped. An image reference has a digest or a version behind its {@code @}. */
     private static final Pattern BARE_USER_INFO =
