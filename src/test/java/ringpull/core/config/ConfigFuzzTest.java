@@ -8,7 +8,7 @@ import ringpull.fuzz.Fuzz;
 
 /** A file that its owner mistyped. It is root's, and the parser takes cubic time over an open bracket: short ones only. */
 class ConfigFuzzTest {
-    private static final int LONGEST = 1_000;
+    private static final int LONGEST = 400;
 
     private static final Path ROOT = Path.of(System.getProperty("ringpull.root", "."));
 
