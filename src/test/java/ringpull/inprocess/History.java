@@ -285,20 +285,27 @@ final class History {
 
     private void awaitCurrent(LocalNode node, String name) throws IOException, InterruptedException {
         log.add("  " + node + ": a client looks at " + name);
+        boolean mayRefuse = lacksSpace(node);
         Await.until(
                 "the current version",
                 () -> site.resolve(node, name)
-                        .equals(Optional.of(site.versions.get(name).getLast())));
+                        .map(site.versions.get(name).getLast()::equals)
+                        .orElse(mayRefuse));
+    }
+
+    /** The origin has no TLS, so a blob or a manifest that does not fit is refused, also for the next 30 s. */
+    private static boolean lacksSpace(LocalNode node) throws IOException, InterruptedException {
+        return node.metric("ringpull_store_limit_bytes", Map.of())
+                        - node.metric("ringpull_store_pinned_bytes", Map.of())
+                < 2 * HistorySite.FILE_BYTES;
     }
 
     private void load(LocalNode node, Random random) throws IOException, InterruptedException {
         if (outageSteps == 0) {
             String name = pick(REMOTE, random);
             log.add("  " + node + ": a client loads " + name);
-            double spaceBytes = node.metric("ringpull_store_limit_bytes", Map.of())
-                    - node.metric("ringpull_store_pinned_bytes", Map.of());
-            // The origin has no TLS, so a blob that does not fit is refused, also for the next 30 s.
-            Await.until("the load", () -> site.loads(node, name) || spaceBytes < 2 * HistorySite.FILE_BYTES);
+            boolean mayRefuse = lacksSpace(node);
+            Await.until("the load", () -> site.loads(node, name) || mayRefuse);
             node.awaitIdle();
         }
     }
