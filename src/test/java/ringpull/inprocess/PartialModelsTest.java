@@ -3,11 +3,18 @@ package ringpull.inprocess;
 import static org.assertj.core.api.Assertions.assertThat;
 import static ringpull.inprocess.NamesTest.ls;
 
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import ringpull.cli.Ran;
 import ringpull.origin.hub.ModelHub;
+import ringpull.transport.Await;
 
 /** {@code ls} calls a model complete only if the node has all of its files. */
 class PartialModelsTest extends HubRingFixture {
@@ -57,6 +64,45 @@ class PartialModelsTest extends HubRingFixture {
 
         node.ringpull("pull", NAME, "--exclude=*.json");
         assertThat(isComplete(node, NAME)).isTrue();
+    }
+
+    /** The first pull learns no digest of a small file, so the second one records another list. */
+    @Test
+    void aModelNeedsOnlyOneOfItsFileLists() throws Exception {
+        List<LocalNode> nodes = grow(2);
+        LocalNode node = nodes.getFirst();
+        node.ringpull("pull", NAME, "--exclude=*.json");
+        Path first = fileLists(node).getFirst();
+        node.ringpull("pull", NAME);
+        assertThat(fileLists(node)).hasSize(2);
+        nodes.getLast().ringpull("pull", NAME);
+        Await.until(
+                "two holders",
+                () -> ls(nodes.getFirst(), NAME).getFirst().path("nodes").asInt() == 2);
+
+        node = restartWithout(node, first);
+        assertThat(isComplete(node, NAME)).isTrue();
+
+        node = restartWithout(node, fileLists(node).getFirst());
+        assertThat(isComplete(node, NAME)).isFalse();
+    }
+
+    private LocalNode restartWithout(LocalNode node, Path blob) throws Exception {
+        node.stop();
+        Files.delete(blob);
+        return ring.join(node.config());
+    }
+
+    private static List<Path> fileLists(LocalNode node) throws IOException {
+        List<Path> lists = new ArrayList<>();
+        try (Stream<Path> files = Files.walk(node.config().directory().resolve("state/blobs"))) {
+            for (Path file : files.filter(Files::isRegularFile).toList()) {
+                if (Files.readString(file, StandardCharsets.ISO_8859_1).startsWith("ringpull commit")) {
+                    lists.add(file);
+                }
+            }
+        }
+        return lists;
     }
 
     @Test

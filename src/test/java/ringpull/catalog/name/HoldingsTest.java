@@ -40,7 +40,8 @@ class HoldingsTest {
                 NamedContent.Kind.MODEL,
                 version,
                 Stream.of(blobs)
-                        .map(blob -> new NamedContent.Part(blob.digest(), blob.size(), "", ""))
+                        .map(blob -> new NamedContent.Part(
+                                blob.digest(), blob.size(), blob.digest().hex(), ""))
                         .toList(),
                 Instant.EPOCH);
         store.names().record(content);

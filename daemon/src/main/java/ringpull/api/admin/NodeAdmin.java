@@ -244,6 +244,7 @@ public final class NodeAdmin {
         entry.blobs().forEach(blob -> sizes.put(blob.digest(), blob.sizeBytes()));
         entry.missing().forEach(part -> sizes.put(part.digest(), part.sizeBytes()));
         sizes.values().removeIf(sizeBytes -> sizeBytes == 0);
+        WholeModels.fileLists(entry.content()).forEach(list -> sizes.remove(list.digest()));
         Collection<Digest> digests = sizes.size() <= asked
                 ? sizes.keySet()
                 : sizes.entrySet().stream()

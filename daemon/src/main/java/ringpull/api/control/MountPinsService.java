@@ -88,9 +88,11 @@ public final class MountPinsService extends MountPinsGrpc.MountPinsImplBase {
                     known.getOrDefault(digest.content(), new NamedContent.Part(digest, sizeBytes, "", ""));
             parts.add(new NamedContent.Part(digest, sizeBytes, part.path(), part.source()));
         });
+        List<NamedContent.Part> lists = WholeModels.fileLists(recorded);
         if (recorded.parts().contains(WholeModels.MARK)
                 && recorded.parts().stream()
-                        .allMatch(part -> part.sizeBytes() == 0 || pulled.containsKey(part.digest()))) {
+                        .allMatch(part ->
+                                part.sizeBytes() == 0 || pulled.containsKey(part.digest()) || lists.contains(part))) {
             parts.add(WholeModels.MARK); // unlike the record, the pin is on disk
         }
         return recorded.with(parts);

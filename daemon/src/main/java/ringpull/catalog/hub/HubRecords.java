@@ -106,9 +106,8 @@ public final class HubRecords implements Commits {
                 .toList();
         boolean isSelection = !name.file().isEmpty() || !model.parts().contains(WholeModels.MARK);
         // The last list has the most digests.
-        Optional<NamedContent.Part> list = model.parts().reversed().stream()
-                .filter(part -> part.path().isEmpty() && part.sizeBytes() > 0)
-                .findFirst();
+        Optional<NamedContent.Part> list =
+                WholeModels.fileLists(model).reversed().stream().findFirst();
         List<PinRecords.Version> versions = new ArrayList<>();
         for (String revision : List.of(model.version(), name.revision())) {
             tag(repository, revision)

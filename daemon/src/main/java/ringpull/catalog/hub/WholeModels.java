@@ -1,6 +1,7 @@
 package ringpull.catalog.hub;
 
 import java.io.IOException;
+import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
@@ -21,6 +22,15 @@ public final class WholeModels {
     public static final NamedContent.Part MARK = new NamedContent.Part(Digest.of(new byte[0]), 0, "", "");
 
     private WholeModels() {}
+
+    /** The file lists among a model's parts. A commit has several if pulls saw other metadata, or learned other digests. */
+    public static List<NamedContent.Part> fileLists(NamedContent content) {
+        return content.kind() == NamedContent.Kind.MODEL
+                ? content.parts().stream()
+                        .filter(part -> part.path().isEmpty() && part.sizeBytes() > 0)
+                        .toList()
+                : List.of();
+    }
 
     /** True for all content but models. Reads only this node's disk, and returns false if that has no file list of the commit. */
     public static boolean isWhole(NamedContent content, FileBlobStore store) throws IOException {

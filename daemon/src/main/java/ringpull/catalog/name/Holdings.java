@@ -19,6 +19,7 @@ import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import ringpull.catalog.hub.WholeModels;
 import ringpull.core.blob.Digest;
 import ringpull.origin.SignatureTags;
 import ringpull.store.BlobStore;
@@ -130,10 +131,23 @@ public final class Holdings {
         try {
             return Stream.concat(store.names().find(id).stream(), own.stream().map(Pins.Pin::content))
                     .reduce((recorded, pinned) -> pinned.and(recorded))
-                    .map(content -> entry(content, own));
+                    .map(content -> entry(withoutReplacedLists(content, own), own));
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
+    }
+
+    /** A model needs only one file list, and no pull restores the others once they are evicted. */
+    private NamedContent withoutReplacedLists(NamedContent content, List<Pins.Pin> pins) {
+        List<NamedContent.Part> lists = WholeModels.fileLists(content);
+        Set<NamedContent.Part> evicted =
+                lists.stream().filter(store.names()::isMissing).collect(Collectors.toCollection(HashSet::new));
+        if (evicted.isEmpty() || evicted.containsAll(lists)) {
+            return content;
+        }
+        pins.forEach(pin -> pin.content().parts().forEach(evicted::remove));
+        return content.with(
+                content.parts().stream().filter(part -> !evicted.contains(part)).toList());
     }
 
     private Entry entry(NamedContent content, List<Pins.Pin> pins) {
