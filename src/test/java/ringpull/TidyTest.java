@@ -113,11 +113,12 @@ class TidyTest {
                 .containsExactlyInAnyOrderElementsOf(MAY_SLEEP.keySet());
     }
 
+    /** {@code SafeText} cannot use the parser: it finds names in free text, also malformed ones, and the parser depends on it. */
     @Test
     void onlyTheParserKnowsTheSchemesOfNames() throws IOException {
         assertThat(classesWith(SCHEME_OF_NAME))
                 .as("use Reference.parse, and add what is missing to Reference")
-                .containsExactly("Reference");
+                .containsExactly("Reference", "SafeText");
     }
 
     @Test
