@@ -3,6 +3,7 @@ package ringpull.e2e.comparison;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.common.collect.Maps;
+import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -39,6 +40,9 @@ enum Disturbance {
     /** Above the daemon's timeouts for its response headers and for an origin's next byte. */
     private static final Duration LONG = Duration.ofSeconds(25);
 
+    /** A daemon retries for 30 s after a client's request. On busy cores, seconds pass before its own request begins the pause. */
+    private static final Duration LONG_AT_START = Duration.ofSeconds(20);
+
     /** Most loaders get no byte before the file is verified, so the middle is that of the download from the source. */
     enum Moment {
         BEFORE,
@@ -58,7 +62,8 @@ enum Disturbance {
         boolean isBefore = moment == Moment.BEFORE;
         switch (this) {
             case PAUSE -> atOrigin(trial, isBefore, Effect.PAUSED, load -> load.origin.pause(SHORT));
-            case LONG_PAUSE -> atOrigin(trial, isBefore, Effect.PAUSED, load -> load.origin.pause(LONG));
+            case LONG_PAUSE ->
+                atOrigin(trial, isBefore, Effect.PAUSED, load -> load.origin.pause(isBefore ? LONG_AT_START : LONG));
             case RESET -> atOrigin(trial, isBefore, Effect.CUT, load -> load.origin.cut());
             case STATUS_429 -> atOrigin(trial, isBefore, Effect.REFUSED, load -> load.origin.refuse(429, SHORT));
             case STATUS_503 -> atOrigin(trial, isBefore, Effect.REFUSED, load -> load.origin.refuse(503, SHORT));
@@ -145,7 +150,6 @@ enum Disturbance {
     }
 
     private static void delayVerification(Trial trial, boolean isBefore) throws Exception {
-
         List<Digest> files =
                 trial.loads.stream().map(load -> load.model.largeFile).toList();
         try (DelayedVerification verification = new DelayedVerification(files)) {
@@ -208,13 +212,7 @@ enum Disturbance {
         }
         if (!isBefore) {
             trial.startLoads();
-            for (Load load : trial.loads) {
-                load.await(
-                        "its download",
-                        () -> Files.exists(trial.ownState().resolve("partial").resolve(load.model.largeFile.hex())));
-            }
-            long bytes = Cluster.fromPeers(trial.own()) + (2 << 20);
-            Await.until("the holder sends", () -> Cluster.fromPeers(trial.own()) > bytes);
+            awaitReadsFromHolder(trial);
         }
         Cluster.signal(trial.other(), signal);
         Map<Load, Long> sent = Maps.toMap(trial.loads, load -> load.origin.sentBytes());
@@ -229,6 +227,19 @@ enum Disturbance {
                         .isGreaterThan(sent.get(load));
             }
         }
+    }
+
+    /**
+     * Waits until all downloads run, but not until one could be complete. The small files of a client that starts late queue behind the
+     * others' reads from the slow holder, so that client meets the fault before its large file.
+     */
+    private static void awaitReadsFromHolder(Trial trial) throws IOException, InterruptedException {
+        Path partial = trial.ownState().resolve("partial");
+        Await.until("the holder sends", Cluster.CEILING, () -> {
+            boolean allRun =
+                    trial.loads.stream().allMatch(load -> Files.exists(partial.resolve(load.model.largeFile.hex())));
+            return Cluster.fromPeers(trial.own()) > (allRun ? 2 << 20 : 8 << 20);
+        });
     }
 
     /** Nothing holds the port between the two daemons here: packaging/test covers loads that begin in that gap. */
