@@ -37,6 +37,10 @@ class SafeTextTest {
         hf://hf_secret@org/model                      | hf://***@org/model
         hf://me:secret@org/model                      | hf://***@org/model
         ring://me:secret@host/a                       | ring://***@host/a
+        ring://me:secret@4bc453b53cb3.example/a       | ring://***@4bc453b53cb3.example/a
+        ring://me:secret@4bc453b53cb3:330/a           | ring://***@4bc453b53cb3:330/a
+        https://me:secret@sha256:4bc453b53cb3@host/a  | https://***@host/a
+        az://me@a.blob.example:secret@host            | az://***@host
         oci://me:secret@a@sha256:4bc453b53cb3         | oci://***@a@sha256:4bc453b53cb3
         https://me:secret@sha1:5000/a                 | https://***@sha1:5000/a
         az://me:secret@a.blob.core.windows.net        | az://***@a.blob.core.windows.net

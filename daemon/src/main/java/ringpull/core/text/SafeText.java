@@ -25,11 +25,11 @@ public final class SafeText {
 
     /** Names that have an {@code @} behind their scheme: before a digest, a published version, or an account at Azure. */
     private static final String NAME = "[\\w.:/-]{1,256}+" + AT_DIGEST
-            + "|(?<=ring://)[\\w.:/-]{1,256}+@[0-9a-f]{12,64}\\b"
+            + "|(?<=ring://)[\\w.:/-]{1,256}+@[0-9a-f]{12,64}(?![\\w-]|[.:]\\w)"
             + "|(?<=(?:az|azure|abfs|abfss)://)[a-z0-9$-]{1,63}+@[a-z0-9]++\\.(?:blob|dfs)\\.";
 
     /** An unescaped password may contain any character, so the user information ends at the last {@code @}. */
-    private static final Pattern USER_INFO = Pattern.compile("(?<=://)(?!" + NAME + ")(?:"
+    private static final Pattern USER_INFO = Pattern.compile("(?<=://)(?!(?:" + NAME + ")(?![^ \\n/@]{0,4096}+@))(?:"
             // user:password, unless the colon begins a port or ends a clause. The password may contain spaces.
             + "[^ \\n/:\\[]{0,256}+:(?!\\d*+[.,:;)'\"]*+(?:[/?# \\n]|$))(?:(?!: )[^@\\n]){0,4096}+(?<! )"
             + "(?:@[^ \\n?]{0,4096}(?=@(?!sha\\d)))?"
