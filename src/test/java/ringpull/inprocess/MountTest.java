@@ -10,15 +10,21 @@ import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
+import java.time.InstantSource;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import ringpull.BesideOthers;
+import ringpull.catalog.hub.WholeModels;
 import ringpull.cli.Ran;
 import ringpull.core.blob.Digest;
+import ringpull.core.config.TestConfig;
 import ringpull.e2e.NeedsRoot;
 import ringpull.origin.OriginContract;
+import ringpull.store.NamedContent;
+import ringpull.store.PinOwner;
+import ringpull.store.rocksdb.RocksBlobStore;
 
 /** {@code ringpull mount} and {@code unmount}, with real mounts. */
 @NeedsRoot
@@ -92,6 +98,22 @@ class MountTest extends MountFixture {
         assertThat(leftOver(node)).isEmpty();
         node.ringpull("rm", NAME);
         unmount(node, 5, "a b");
+    }
+
+    /** The pull with a pattern records a file list that the mount does not use. */
+    @Test
+    void thePinOfAWholeModelSaysSoDespiteAnEarlierFileList() throws Exception {
+        LocalNode node = grow(1).getFirst();
+        node.ringpull("pull", NAME, "--exclude=*.json");
+
+        mount(node, 0, NAME, "whole");
+
+        node.stop();
+        try (var store = RocksBlobStore.open(state(node), TestConfig.quota(1 << 30), InstantSource.system())) {
+            NamedContent pinned =
+                    store.pins().of(PinOwner.Kind.MOUNT).getFirst().content();
+            assertThat(pinned.parts()).contains(WholeModels.MARK);
+        }
     }
 
     @Test

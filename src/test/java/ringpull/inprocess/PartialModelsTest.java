@@ -87,6 +87,20 @@ class PartialModelsTest extends HubRingFixture {
         assertThat(isComplete(node, NAME)).isFalse();
     }
 
+    @Test
+    void aModelWithOnlyItsFirstFileListIsPinnedAndServedInAnOutage() throws Exception {
+        LocalNode node = grow(1).getFirst();
+        node.ringpull("pull", NAME, "--exclude=*.json");
+        Path first = fileLists(node).getFirst();
+        node.ringpull("pull", NAME);
+        List<Path> later = fileLists(node);
+        later.remove(first);
+        node = restartWithout(node, later.getFirst());
+        hub.stop();
+        node.ringpull("pin", NAME);
+        snapshot(node);
+    }
+
     private LocalNode restartWithout(LocalNode node, Path blob) throws Exception {
         node.stop();
         Files.delete(blob);
