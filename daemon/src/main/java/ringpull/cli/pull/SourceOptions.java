@@ -89,7 +89,8 @@ final class SourceOptions {
         if (!applies) {
             throw new CommandFailed(
                     ExitCode.WRONG_USAGE,
-                    "--include and --exclude need a model, hf://org/model, or a folder, such as s3://bucket/folder/"
+                    "--include and --exclude need a model, hf://org/model, or a folder of a bucket or a share, such as"
+                            + " s3://bucket/folder/"
                             + (writesFiles ? ". For an image, use --path" : ""));
         }
     }
