@@ -89,4 +89,10 @@ class ReferenceTest {
                 .containsExactly("https://team.blob.core.windows.net/models/a%20b+c/", "models", "a b+c/");
         assertThat(Reference.parse(name.text() + "file?sig=x")).isInstanceOf(Reference.Url.class);
     }
+
+    @Test
+    void aLongPasswordIsMaskedBeforeItsNameIsShortened() {
+        assertThat(Repository.brief("https://me:" + "hush".repeat(50) + "@host/a"))
+                .isEqualTo("https://***@host/a");
+    }
 }

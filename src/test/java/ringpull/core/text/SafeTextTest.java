@@ -103,4 +103,16 @@ class SafeTextTest {
                 .contains("\n\tat ringpull.core.text.SafeTextTest", "\nCaused by: java.io.IOException: 说明\\nFORGED")
                 .doesNotContain("\nFORGED", "secret");
     }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+        https://me:se#cret@host/a?b=c      | https://***@host/a
+        https://me@corp:s/e?cret@host/a    | https://***@host/a
+        https://host:443?to=me@corp        | https://host:443
+        https://[::1]/a:b?to=me@corp       | https://[::1]/a:b
+        https://me:secret@host/a#me@corp   | https://me:secret@host/a
+        """)
+    void removingTheQueryDoesNotCutAPassword(String url, String expected) {
+        assertThat(SafeText.withoutQuery(url)).isEqualTo(expected);
+    }
 }

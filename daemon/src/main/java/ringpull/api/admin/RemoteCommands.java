@@ -59,8 +59,8 @@ public final class RemoteCommands {
                 command,
                 names.stream()
                         .limit(NAMES_MAX)
-                        .map(name -> SafeText.line(Ascii.truncate(
-                                name.contains("://") ? SafeText.withoutQuery(name) : name, NAME_CHARS_MAX, "...")))
+                        .map(name -> SafeText.line(name.contains("://") ? SafeText.withoutQuery(name) : name))
+                        .map(name -> Ascii.truncate(name, NAME_CHARS_MAX, "..."))
                         .toList(),
                 caller);
         return caller;

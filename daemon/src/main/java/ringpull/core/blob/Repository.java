@@ -1,8 +1,10 @@
 package ringpull.core.blob;
 
+import com.google.common.base.Ascii;
 import java.util.Locale;
 import java.util.Set;
 import java.util.regex.Pattern;
+import ringpull.core.text.SafeText;
 
 /**
  * A repository in a registry, in canonical form: the host is lower-case, and {@code index.docker.io/debian} becomes
@@ -70,7 +72,8 @@ public record Repository(String registry, String path) implements Source {
 
     /** Shortens untrusted text for a message. */
     public static String brief(String text) {
-        return text.length() <= 100 ? text : text.substring(0, 100) + "…";
+        // A password is recognized by the @ behind it, which the cut may remove.
+        return text.length() <= 100 ? text : Ascii.truncate(SafeText.redact(Ascii.truncate(text, 8_192, "")), 101, "…");
     }
 
     @Override

@@ -46,6 +46,10 @@ public final class SafeText {
                     // taken as a password.
                     + "|[^:@/]*+:[^@/]++(?=@[0-9a-f]{12,64}$))");
 
+    /** User information with an unescaped {@code ?} or {@code #}. No valid URL matches, because its port would not be a number. */
+    private static final Pattern CUT_PASSWORD =
+            Pattern.compile("^(\\s*+\\w++://)(?:[^/?#]*@)?+[^/?#:\\[]*+:(?!\\d*+[/?#])[^@?#]*+[?#][^@]*+(?=@)");
+
     private static final Pattern PARAMETER =
             Pattern.compile("(?<=.)([?&#])([\\w.%;\\[\\]-]{1,100}+)=(?!=*+(?:&|$))[^&]++");
 
@@ -59,9 +63,9 @@ public final class SafeText {
         return redact(escape(text));
     }
 
-    /** Returns a URL or a path without its query and its fragment. */
+    /** Returns a URL or a path without its query and its fragment. A password that this would cut is masked first. */
     public static String withoutQuery(String url) {
-        return url.replaceFirst("(?s)[?#].*", "");
+        return CUT_PASSWORD.matcher(url).replaceFirst("$1" + HIDDEN).replaceFirst("(?s)[?#].*", "");
     }
 
     /** Whether a character can control a terminal, start a line, or hide or reorder other characters. */
