@@ -307,4 +307,22 @@ class NamesTest extends LocalRingFixture {
             assertThat(ls(node)).isEmpty();
         }
     }
+
+    @Test
+    void rmReportsAnUnknownNameInAnySpelling() throws Exception {
+        LocalNode node = ring.grow(2).getFirst();
+
+        for (String name : List.of(
+                "https://files.test/a?key=hush",
+                "https://me:hush@files.test/a",
+                "https://me:hush#1@files.test/a",
+                "HF://team/absent",
+                "abfss://models@team.dfs.core.windows.net/a")) {
+            for (String option : List.of("--json", "--everywhere")) {
+                Ran ran = node.run("rm", option, name);
+                assertThat(ran.exitCode()).as(ran.toString()).isEqualTo(5);
+                assertThat(ran.out() + ran.err()).contains("is not on").doesNotContain("hush");
+            }
+        }
+    }
 }

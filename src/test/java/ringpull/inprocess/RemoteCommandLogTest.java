@@ -40,7 +40,12 @@ class RemoteCommandLogTest extends LocalRingFixture {
             String image = NamesTest.APP + ":v1";
             KnownBlob manifest = ring.image("v1", List.of(ring.blob(20)));
             caller.ringpull("pin", "--on", "target", image);
-            caller.ringpull("rm", "--on", "target", "--force", "https://files.test/a?key=hush");
+            assertEnds(caller.run("unpin", "--on", "target", "https://me:hush#1@files.test/a"), 5, "is not pinned");
+            assertEnds(
+                    caller.run("unpin", "--on", "target", "https://" + "hush".repeat(200) + "@files.test/a"),
+                    5,
+                    "is not pinned");
+            assertEnds(caller.run("rm", "--on", "target", "--force", "https://files.test/a?key=hush"), 5, "is not on");
 
             Await.until("the last line", () -> Files.readString(target.log()).contains("0 refusals"));
             for (String what : List.of(

@@ -11,6 +11,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Collectors;
 import ringpull.api.members.OtherMembers;
 import ringpull.api.members.Selection;
 import ringpull.catalog.name.NamePattern;
@@ -18,6 +19,7 @@ import ringpull.catalog.name.Removal;
 import ringpull.cluster.ring.Member;
 import ringpull.cluster.ring.MemberVersion;
 import ringpull.core.blob.Digest;
+import ringpull.core.blob.Reference;
 import ringpull.core.limits.Wait;
 import ringpull.v1.MemberAdminGrpc;
 import ringpull.v1.NodeRemoval;
@@ -58,7 +60,7 @@ final class RingRemoval {
         Set<String> unknown = new LinkedHashSet<>(request.getNamesList());
         if (includesSelf) {
             NodeRemoval removal = node.remove(request, CALLER);
-            unknown.retainAll(removal.getUnknownList());
+            unknown.removeIf(name -> !lacks(removal, List.of(name)));
             addOwn(removal);
         }
         RemoveRequest sent = request.toBuilder()
@@ -71,8 +73,7 @@ final class RingRemoval {
                     selection.get(),
                     channel -> MemberAdminGrpc.newBlockingStub(channel).remove(sent),
                     (member, removal) -> {
-                        unknown.removeIf(
-                                name -> !removal.getUnknownList().containsAll(onOthers.getOrDefault(name, List.of())));
+                        unknown.removeIf(name -> !lacks(removal, onOthers.getOrDefault(name, List.of())));
                         add(member, removal);
                     }));
         }
@@ -93,7 +94,19 @@ final class RingRemoval {
                 .filter(removal -> removal.getNamesCount() + removal.getRefusalsCount() + removal.getBlobs() > 0)
                 .sorted(Comparator.comparing(NodeRemoval.Builder::getNode))
                 .forEach(reply::addNodes);
-        return reply.setDryRun(request.getDryRun()).addAllUnknown(unknown).build();
+        unknown.stream().map(RingRemoval::reported).distinct().forEach(reply::addUnknown);
+        return reply.setDryRun(request.getDryRun()).build();
+    }
+
+    private static boolean lacks(NodeRemoval removal, List<String> names) {
+        Set<String> unknown =
+                removal.getUnknownList().stream().map(RingRemoval::reported).collect(Collectors.toSet());
+        return names.stream().map(RingRemoval::reported).allMatch(unknown::contains);
+    }
+
+    /** A node reports an unknown name in its canonical spelling, and without credentials. */
+    private static String reported(String name) {
+        return Reference.parse(name).withoutCredentials();
     }
 
     private void removeCopies(RemoveRequest local, RemoveRequest sent, boolean includesSelf)
