@@ -11,6 +11,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Function;
 import java.util.stream.Collectors;
 import ringpull.api.members.OtherMembers;
 import ringpull.api.members.Selection;
@@ -60,7 +61,7 @@ final class RingRemoval {
         Set<String> unknown = new LinkedHashSet<>(request.getNamesList());
         if (includesSelf) {
             NodeRemoval removal = node.remove(request, CALLER);
-            unknown.removeIf(name -> !lacks(removal, List.of(name)));
+            keepUnknown(unknown, removal, List::of);
             addOwn(removal);
         }
         RemoveRequest sent = request.toBuilder()
@@ -73,7 +74,7 @@ final class RingRemoval {
                     selection.get(),
                     channel -> MemberAdminGrpc.newBlockingStub(channel).remove(sent),
                     (member, removal) -> {
-                        unknown.removeIf(name -> !lacks(removal, onOthers.getOrDefault(name, List.of())));
+                        keepUnknown(unknown, removal, name -> onOthers.getOrDefault(name, List.of()));
                         add(member, removal);
                     }));
         }
@@ -98,10 +99,12 @@ final class RingRemoval {
         return reply.setDryRun(request.getDryRun()).build();
     }
 
-    private static boolean lacks(NodeRemoval removal, List<String> names) {
+    /** @param onNode what the answering node calls a name */
+    private static void keepUnknown(Set<String> names, NodeRemoval removal, Function<String, List<String>> onNode) {
         Set<String> unknown =
                 removal.getUnknownList().stream().map(RingRemoval::reported).collect(Collectors.toSet());
-        return names.stream().map(RingRemoval::reported).allMatch(unknown::contains);
+        names.removeIf(
+                name -> !onNode.apply(name).stream().map(RingRemoval::reported).allMatch(unknown::contains));
     }
 
     /** A node reports an unknown name in its canonical spelling, and without credentials. */
