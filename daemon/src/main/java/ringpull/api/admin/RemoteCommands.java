@@ -1,6 +1,5 @@
 package ringpull.api.admin;
 
-import com.google.common.base.Ascii;
 import io.grpc.Status;
 import java.util.List;
 import java.util.Optional;
@@ -59,8 +58,8 @@ public final class RemoteCommands {
                 command,
                 names.stream()
                         .limit(NAMES_MAX)
-                        .map(name -> SafeText.line(name.contains("://") ? SafeText.withoutQuery(name) : name))
-                        .map(name -> Ascii.truncate(name, NAME_CHARS_MAX, "..."))
+                        .map(name -> name.contains("://") ? SafeText.withoutQuery(name) : name)
+                        .map(name -> SafeText.line(SafeText.shorten(name, NAME_CHARS_MAX, "...")))
                         .toList(),
                 caller);
         return caller;

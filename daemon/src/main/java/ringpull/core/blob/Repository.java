@@ -1,6 +1,5 @@
 package ringpull.core.blob;
 
-import com.google.common.base.Ascii;
 import java.util.Locale;
 import java.util.Set;
 import java.util.regex.Pattern;
@@ -72,8 +71,7 @@ public record Repository(String registry, String path) implements Source {
 
     /** Shortens untrusted text for a message. */
     public static String brief(String text) {
-        // A password is recognized by the @ behind it, which the cut may remove.
-        return text.length() <= 100 ? text : Ascii.truncate(SafeText.redact(Ascii.truncate(text, 8_192, "")), 101, "…");
+        return SafeText.shorten(text, 101, "…");
     }
 
     @Override

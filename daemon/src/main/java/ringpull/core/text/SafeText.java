@@ -1,5 +1,6 @@
 package ringpull.core.text;
 
+import com.google.common.base.Ascii;
 import java.util.HexFormat;
 import java.util.Set;
 import java.util.regex.Matcher;
@@ -18,6 +19,8 @@ public final class SafeText {
 
     /** Punctuation that belongs to the surrounding sentence if it ends a word. */
     private static final String PUNCTUATION = ".,:;)'\"";
+
+    private static final int SEARCHED_CHARS_MAX = 8_192;
 
     private static final Pattern WORD = Pattern.compile("[^ \\n]+");
 
@@ -61,6 +64,13 @@ public final class SafeText {
     /** Returns the text as one line without control characters and without credentials in URLs. */
     public static String line(String text) {
         return redact(escape(text));
+    }
+
+    /** Redacts before it cuts, because a password is recognized by the {@code @} behind it. The limit includes the ellipsis. */
+    public static String shorten(String text, int charsMax, String ellipsis) {
+        return text.length() <= charsMax
+                ? text
+                : Ascii.truncate(redact(Ascii.truncate(text, SEARCHED_CHARS_MAX, ellipsis)), charsMax, ellipsis);
     }
 
     /** Returns a URL or a path without its query and its fragment. A password that this would cut is masked first. */
