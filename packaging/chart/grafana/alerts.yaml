@@ -121,8 +121,8 @@ groups:
           summary: "{{ $value }} volumes on {{ $labels.instance }} keep failing, so their Pods do not start"
           description: "The node's status page lists the Pods, and their FailedMount events name the cause. See docs/reference/volumes.md."
       - alert: RingpullPullsFallBack
-        # The reason "forbidden" includes the registries that are excluded on purpose.
-        expr: sum by (job, instance, reason) (increase(ringpull_mirror_bypassed_total{reason!="forbidden"}[1h])) >= 5
+        # The reason "forbidden" includes the registries that are excluded on purpose, and "xet" the files that no ring can share.
+        expr: sum by (job, instance, reason) (increase(ringpull_mirror_bypassed_total{reason!~"forbidden|xet"}[1h])) >= 5
         labels: {severity: warning}
         annotations:
           summary: "Pulls on {{ $labels.instance }} fall back to the registry: {{ $labels.reason }}"

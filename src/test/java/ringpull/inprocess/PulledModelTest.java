@@ -179,7 +179,7 @@ class PulledModelTest extends HubRingFixture {
         LocalNode node = grow(1).getFirst();
         node.ringpull("pull", NAME);
 
-        HttpResponse<byte[]> head = node.send("HEAD", AT_COMMIT + "large", "User-Agent", "hf_hub/2.8.0");
+        HttpResponse<byte[]> head = node.send("HEAD", AT_COMMIT + "large", "User-Agent", "hf_hub/2.5.0");
 
         assertThat(header(head, "x-xet-refresh-route")).contains("/token/verified/");
     }

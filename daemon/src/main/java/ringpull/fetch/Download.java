@@ -73,14 +73,15 @@ final class Download {
      *
      * @param storeFull notified if the store is full, before clients see the failure
      * @param wrongBytes notified if a client has received bytes of a download that failed verification
+     * @param mismatch called for each attempt that fails verification
      */
-    void run(StoreFullCache storeFull, WrongBytes wrongBytes) {
+    void run(StoreFullCache storeFull, WrongBytes wrongBytes, Runnable mismatch) {
         try {
             Optional<StoredBlob> stored = blob.stored();
             if (stored.isPresent()) {
                 fetch.foundStored(stored.get());
             } else if (!isRebuilt()) {
-                downloadWithRetries(wrongBytes);
+                downloadWithRetries(wrongBytes, mismatch);
             }
             blob.close();
         } catch (AlreadyComplete e) {
@@ -115,7 +116,7 @@ final class Download {
         }
     }
 
-    private void downloadWithRetries(WrongBytes wrongBytes)
+    private void downloadWithRetries(WrongBytes wrongBytes, Runnable mismatch)
             throws FetchFailed, StoreFull, IOException, InterruptedException {
         choice.search();
         SourceOrder order = choice.order();
@@ -137,6 +138,7 @@ final class Download {
                 if (refuted.isEmpty()) {
                     return;
                 }
+                mismatch.run();
                 last = mismatchFailure(refuted.get(), attempt, used, wrongBytes);
                 blame.refuted(blob.partial().orElseThrow());
                 hadMismatch = true;

@@ -84,11 +84,17 @@ final class Downloads implements AutoCloseable {
     }
 
     /** Starts the download of a blob on its own thread. */
-    void begin(BlobRequest request, BlobFetch fetch, StoreFullCache storeFull, WrongBytes wrongBytes, Runnable ended) {
+    void begin(
+            BlobRequest request,
+            BlobFetch fetch,
+            StoreFullCache storeFull,
+            WrongBytes wrongBytes,
+            Runnable mismatch,
+            Runnable ended) {
         execute(() -> {
             try {
                 fetch.runsOn(Thread.currentThread());
-                download(request, fetch).run(storeFull, wrongBytes);
+                download(request, fetch).run(storeFull, wrongBytes, mismatch);
             } finally {
                 ended.run();
             }

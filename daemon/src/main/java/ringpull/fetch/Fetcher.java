@@ -66,6 +66,7 @@ public final class Fetcher implements Blobs, AutoCloseable {
     private final Meters meters;
     private final StoreFullCache storeFull;
     private final WrongBytes wrongBytes;
+    private final RefutedFiles refuted;
     private final ManifestSizes manifestSizes;
     private final Downloads downloads;
     private final Parts parts;
@@ -99,6 +100,7 @@ public final class Fetcher implements Blobs, AutoCloseable {
         this.journal = journal;
         this.meters = meters;
         this.storeFull = new StoreFullCache(store::isPinned, timeouts.clock());
+        this.refuted = new RefutedFiles(timeouts.clock());
         this.manifestSizes = new ManifestSizes(sources.origin());
         this.wrongBytes = new WrongBytes(journal, meters, wrongBytesLeft);
         this.parts = new Parts(
@@ -172,6 +174,10 @@ public final class Fetcher implements Blobs, AutoCloseable {
                         && sources.ring().find(digest, false).isEmpty()) {
                     return new Delivery.Nowhere(
                             Reason.NOT_HELD, "no node in the ring has it, and no registry was named");
+                }
+                Optional<String> pause = refuted.pause(request).filter(_ -> !isKnownAsHeld(digest));
+                if (pause.isPresent()) {
+                    return new Delivery.Nowhere(Reason.ORIGIN_INCONSISTENT, pause.get());
                 }
                 if (running.size() >= FETCHES_MAX) {
                     return new Delivery.Nowhere(Reason.OVERLOADED, FETCHES_MAX + " downloads are already running");
@@ -322,7 +328,7 @@ public final class Fetcher implements Blobs, AutoCloseable {
         if (ManifestSizes.isManifest(request)) {
             fetch.markAsManifest();
         }
-        downloads.begin(request, fetch, storeFull, wrongBytes, () -> {
+        downloads.begin(request, fetch, storeFull, wrongBytes, () -> refuted.add(request), () -> {
             running.remove(digest, fetch);
             slot.close();
         });

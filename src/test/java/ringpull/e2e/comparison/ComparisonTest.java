@@ -6,6 +6,10 @@ import com.google.common.base.Throwables;
 import com.google.common.io.MoreFiles;
 import com.google.common.io.RecursiveDeleteOption;
 import java.io.IOException;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -22,14 +26,20 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
 import ringpull.BesideOthers;
 import ringpull.LongRun;
+import ringpull.core.blob.Digest;
 import ringpull.core.limits.Tasks;
 import ringpull.demo.Programs;
+import ringpull.e2e.Cluster;
 import ringpull.e2e.NeedsPrograms;
 import ringpull.e2e.NeedsRoot;
 import ringpull.e2e.Python;
 import ringpull.e2e.comparison.Disturbance.Moment;
+import ringpull.origin.OriginContract;
+import ringpull.origin.hub.ModelHub;
+import ringpull.transport.Await;
 
 /**
  * A load that succeeds directly must succeed through a ring, with the same files. The system properties {@code ringpull.rows} and
@@ -97,6 +107,111 @@ class ComparisonTest {
         assertThat(ring.hash()).isEqualTo(direct.hash());
         assertThat(ring.bytesAtProgress()).isLessThan((workload.mebibytes() << 20) * 3 / 4);
         assertThat(ring.bytes()).isLessThan((long) (direct.bytes() * (workload == Workload.PARQUET ? 1.6 : 1.2)));
+    }
+
+    /** hf_transfer requests its ranges only when a first GET has its headers, which at a node is after the whole download. */
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void aPushDuringALoad(boolean isDirect) throws Exception {
+        byte[] weights = OriginContract.random(Client.HF_TRANSFER.sizeBytes);
+        String commit = "f".repeat(40);
+        try (Trial trial = new Trial(temp);
+                HttpClient http = HttpClient.newBuilder()
+                        .version(HttpClient.Version.HTTP_1_1)
+                        .build()) {
+            OriginFaults origin = new OriginFaults();
+            URI endpoint = serveSlowly(trial, weights, origin, isDirect);
+            Future<Programs.Outcome> load =
+                    start(trial, "huggingface-cli-0.36", endpoint, 1, "HF_HUB_ENABLE_HF_TRANSFER=1");
+            Await.until(
+                    "the middle of the file",
+                    Cluster.CEILING,
+                    () -> origin.effects().contains(OriginFaults.Effect.SLOWED));
+
+            trial.hub.push(commit, "weights", new byte[weights.length]);
+            HttpRequest head = HttpRequest.newBuilder(endpoint.resolve("/" + ModelHub.MODEL + "/resolve/main/weights"))
+                    .HEAD()
+                    .build();
+            Await.until(
+                    "the branch has moved",
+                    () -> http.send(head, HttpResponse.BodyHandlers.discarding())
+                            .headers()
+                            .allValues("x-repo-commit")
+                            .contains(commit));
+            origin.fullSpeed();
+
+            assertThat(Python.result(load.get())).isEqualTo(Digest.of(weights).hex());
+        }
+    }
+
+    /** The fault cuts all twelve responses: the hub's connections close, or the daemon is killed and starts again. */
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void twelveLoadersOnOneHost(boolean isDirect) throws Exception {
+        byte[] weights = OriginContract.random(24 << 20);
+        try (Trial trial = new Trial(temp)) {
+            OriginFaults origin = new OriginFaults();
+            URI endpoint = serveSlowly(trial, weights, origin, isDirect);
+            Path paused = Files.createFile(temp.resolve("paused"));
+            Future<Programs.Outcome> loads = start(trial, Python.PROGRAM, endpoint, 12);
+            Await.until("all loaders have bytes", Cluster.CEILING, () -> {
+                try (Stream<Path> files = Files.walk(temp.resolve("home"))) {
+                    return files.filter(file -> file.toString().endsWith(".incomplete")
+                                            && file.toFile().length() > 0)
+                                    .count()
+                            == 12;
+                }
+            });
+
+            if (isDirect) {
+                origin.cut();
+            } else {
+                Cluster.signal(trial.own(), "KILL");
+                Await.until("the daemon exits", () -> !trial.own().isAlive());
+                trial.launch(trial.own().config(), List.of());
+            }
+            origin.fullSpeed();
+            Files.delete(paused);
+
+            assertThat(Python.result(loads.get())).isEqualTo(Digest.of(weights).hex());
+        }
+    }
+
+    /** Returns the loaders' endpoint. The hub slows down after two thirds of the file. */
+    private static URI serveSlowly(Trial trial, byte[] weights, OriginFaults origin, boolean isDirect)
+            throws IOException, InterruptedException {
+        trial.hub.with("weights", weights).filter(origin);
+        origin.slowFromOffset(weights.length * 2L / 3);
+        if (isDirect) {
+            return trial.hub.url();
+        }
+        trial.startRing();
+        return trial.own().mirror();
+    }
+
+    /** Loads the weights into several caches at once, and prints their hashes without repeats. A resume waits while "paused" exists. */
+    private Future<Programs.Outcome> start(
+            Trial trial, String installation, URI endpoint, int loaders, String... variables) throws IOException {
+        Path home = Files.createDirectory(temp.resolve("home"));
+        String program = """
+            import concurrent.futures, hashlib, huggingface_hub.file_download as module, os, time
+            get = module.http_get
+            def get_unless_paused(*arguments, **named):
+                while named.get('resume_size') and os.path.exists('%s/paused'):
+                    time.sleep(0.05)
+                get(*arguments, **named)
+            module.http_get = get_unless_paused
+            def load(number):
+                path = hf_hub_download('%s', 'weights', cache_dir=f'%s/{number}')
+                return hashlib.sha256(open(path, 'rb').read()).hexdigest()
+            print(*set(concurrent.futures.ThreadPoolExecutor(12).map(load, range(%d))))
+            """.formatted(temp, ModelHub.MODEL, home, loaders);
+        String[] all = Stream.concat(Stream.of(variables), Stream.of("HF_HUB_DISABLE_XET=1"))
+                .toArray(String[]::new);
+        Future<Programs.Outcome> run =
+                Tasks.start("loaders", () -> Python.run(installation, home, endpoint, program, all));
+        trial.atEnd(() -> run.cancel(true));
+        return run;
     }
 
     @Test

@@ -71,6 +71,10 @@ public final class ModelHub implements AutoCloseable {
     private final Map<HttpServer, HttpServer> twins;
 
     private final Map<String, byte[]> files = new ConcurrentSkipListMap<>();
+
+    /** The files of the commits before the current one. */
+    private final Map<String, Map<String, byte[]>> history = new ConcurrentHashMap<>();
+
     private final AtomicInteger refusals = new AtomicInteger();
     private volatile int pauseSeconds;
     private final List<String> requests = new CopyOnWriteArrayList<>();
@@ -186,11 +190,11 @@ public final class ModelHub implements AutoCloseable {
 
     /** The signed URL of a large file. */
     public String storageUrl(String name) {
-        return storageUrl(storage, name);
+        return storageUrl(storage, commit, name);
     }
 
-    private String storageUrl(HttpServer server, String name) {
-        return url(server) + "/" + name + "?signature=secret" + signature;
+    private String storageUrl(HttpServer server, String revision, String name) {
+        return url(server) + "/" + revision + "/" + name + "?signature=secret" + signature;
     }
 
     public Map<String, byte[]> files() {
@@ -247,6 +251,12 @@ public final class ModelHub implements AutoCloseable {
     public void commit(String name, String path, byte[] file) {
         files.put(path, file);
         commit = name;
+    }
+
+    /** Like {@link #commit}, but the earlier commit and its URLs in the storage keep their files. */
+    public void push(String name, String path, byte[] file) {
+        history.put(commit, Map.copyOf(files));
+        commit(name, path, file);
     }
 
     /** The storage answers with this status from now on, or normally again after 0. */
@@ -317,7 +327,9 @@ public final class ModelHub implements AutoCloseable {
             Matcher file = Pattern.compile("(?:/datasets|/kernels)?/" + model + "/resolve/([^/]+)/(.+)")
                     .matcher(path);
             if (file.matches() && List.of("main", commit).contains(file.group(1))) {
-                file(exchange, file.group(2));
+                file(exchange, commit, file.group(2));
+            } else if (file.matches() && history.containsKey(file.group(1))) {
+                file(exchange, file.group(1), file.group(2));
             } else {
                 error(exchange, 401, "RepoNotFound", "Repository not found");
             }
@@ -352,9 +364,9 @@ public final class ModelHub implements AutoCloseable {
         }
     }
 
-    private void file(HttpExchange exchange, String name) throws IOException {
-        exchange.getResponseHeaders().set("X-Repo-Commit", commit);
-        byte[] file = files.get(name);
+    private void file(HttpExchange exchange, String revision, String name) throws IOException {
+        exchange.getResponseHeaders().set("X-Repo-Commit", revision);
+        byte[] file = history.getOrDefault(revision, files).get(name);
         if (file == null) {
             error(exchange, 404, "EntryNotFound", "Entry not found");
             return;
@@ -374,10 +386,10 @@ public final class ModelHub implements AutoCloseable {
         String digest = sha256(file);
         exchange.getResponseHeaders().set("X-Linked-Etag", "\"" + digest + "\"");
         exchange.getResponseHeaders().set("X-Linked-Size", String.valueOf(file.length));
-        exchange.getResponseHeaders().set("X-Xet-Hash", digest);
+        exchange.getResponseHeaders().set("X-Xet-Hash", xetHash(file));
         exchange.getResponseHeaders().set("Link", "<" + url(hub) + "/xet>; rel=\"xet-auth\"");
         HttpServer server = exchange instanceof HttpsExchange ? twins.getOrDefault(storage, storage) : storage;
-        exchange.getResponseHeaders().set("Location", storageUrl(server, name));
+        exchange.getResponseHeaders().set("Location", storageUrl(server, revision, name));
         exchange.sendResponseHeaders(302, -1);
     }
 
@@ -397,9 +409,10 @@ public final class ModelHub implements AutoCloseable {
             exchange.sendResponseHeaders(403, -1);
             return;
         }
-        byte[] file = Optional.ofNullable(
-                        files.get(exchange.getRequestURI().getPath().substring(1)))
-                .orElseThrow();
+        String[] revisionAndName =
+                exchange.getRequestURI().getPath().substring(1).split("/", 2);
+        byte[] file = Objects.requireNonNull(
+                history.getOrDefault(revisionAndName[0], files).get(revisionAndName[1]));
         exchange.getResponseHeaders().set("Accept-Ranges", "bytes");
         if (exchange.getRequestMethod().equals("HEAD")) {
             send(exchange, 200, file);
@@ -433,6 +446,11 @@ public final class ModelHub implements AutoCloseable {
 
     static String sha256(byte[] file) {
         return HASHES.computeIfAbsent(file, bytes -> Digest.of(bytes).hex());
+    }
+
+    /** Like the real one, it has 64 digits and is not the SHA-256. */
+    public static String xetHash(byte[] file) {
+        return new StringBuilder(sha256(file)).reverse().toString();
     }
 
     /** As git names a file. */

@@ -71,7 +71,7 @@ record ModelHubApi(URI hub, String model, String commit, Map<String, byte[]> fil
         String digest = masked ? "*".repeat(64) : ModelHub.sha256(file);
         Map<String, Object> entry = new TreeMap<>(Map.of("type", "file", "size", file.length, "path", path));
         entry.put("oid", ModelHub.gitName(file));
-        entry.put("xetHash", digest);
+        entry.put("xetHash", masked ? digest : ModelHub.xetHash(file));
         if (file.length >= ModelHub.LARGE_BYTES) {
             entry.put("lfs", Map.of("oid", digest, "size", file.length, "pointerSize", 132));
         }

@@ -122,6 +122,20 @@ public final class HubGrants {
         }
     }
 
+    /** Asks the hub itself, in place of a shared answer. Empty unless that succeeds. Blocks. The caller closes the reply. */
+    public Optional<Answer> askAlone(HubRead read) throws InterruptedException {
+        try {
+            HubReply reply = relay(read);
+            if (reply.status() == 200) {
+                return Optional.of(new Answer.Relayed(reply));
+            }
+            reply.close();
+            return Optional.empty();
+        } catch (HubFailed e) {
+            return Optional.empty();
+        }
+    }
+
     /** Blocks. The hub alone decides who may write. */
     public HubReply write(HubWrite write) throws HubFailed, InterruptedException {
         return hub.write(write);
@@ -262,7 +276,10 @@ public final class HubGrants {
                 return new Answer.Relayed(reply);
             }
             reply.close();
-            files.put(credential, new Given(reply.file().get(), clock.instant(), session));
+            Given given = new Given(reply.file().get(), clock.instant(), session);
+            files.put(credential, given);
+            // After its HEAD of a branch, a loader requests the file at the commit.
+            given.answer.source(path).ifPresent(commit -> files.put(Credential.of(commit, authorization), given));
             return granted(path, reply.file().get(), authorization, Optional.empty());
         } catch (HubFailed e) {
             return recall(read, e);

@@ -110,7 +110,8 @@ public final class Meters {
                         "store_full",
                         "store_failed",
                         "damaged",
-                        "defect")
+                        "defect",
+                        "xet")
                 .forEach(reason -> count(Metric.BYPASSED, 0, reason));
         List.of("refused", "replaced", "no_memory").forEach(reason -> count(Metric.DROPPED, 0, reason));
         sent(0);
@@ -197,7 +198,7 @@ public final class Meters {
         count(Metric.ANSWERS, times, Integer.toString(status), reason);
     }
 
-    /** A client must get a part of an image from the registry. It requests several parts, which count as one pull. */
+    /** A client must get a part of an image or a model from its origin. It requests several parts, which count as one pull. */
     public void bypassed(String repository, String reason) {
         if (bypassing.add(repository)) {
             count(Metric.BYPASSED, 1, reason);

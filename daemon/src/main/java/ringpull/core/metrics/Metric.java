@@ -27,8 +27,9 @@ enum Metric {
             Kind.COUNTER,
             "ringpull.mirror.bypassed",
             "pulls",
-            "Image pulls that the mirror could not serve, so that the client turned to the registry, by reason."
-                    + " Failures for one repository within a minute count once.",
+            "Image pulls that the mirror could not serve, so that the client turned to the registry, by reason. The"
+                    + " reason xet counts downloads from a model hub's own storage. Those of one repository within a"
+                    + " minute count once.",
             "reason"),
     DROPPED(
             Kind.COUNTER,

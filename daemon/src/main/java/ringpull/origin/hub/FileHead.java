@@ -65,6 +65,11 @@ record FileHead(HttpEndpoint endpoint, HubAnswer answer, Optional<HttpUrl> url, 
     /** @param linked the commit and the ETag from the redirects */
     private static HubAnswer answer(EndpointAnswer reached, SortedMap<String, String> linked, long sizeBytes)
             throws OriginException {
+        if (lacksSha256(reached.answer())) {
+            return HubAnswer.unverified(
+                    "the hub states only a Xet hash for this file, and no SHA-256, so the ring cannot"
+                            + " verify it: load it with huggingface_hub, which gets it from the hub");
+        }
         boolean isError = reached.answer().status() >= 400;
         if (isError && !reached.home() && linked.containsKey(COMMIT)) {
             return new HubAnswer(200, linked, Optional.empty(), new byte[0]); // the URL may be signed for GET only
@@ -89,11 +94,19 @@ record FileHead(HttpEndpoint endpoint, HubAnswer answer, Optional<HttpUrl> url, 
         return digits(answer.header("etag"), HASH);
     }
 
-    /** Whether a redirect states the SHA-256 and the size of its file. */
+    /** Whether a redirect describes its file, by the SHA-256 and the size or by a Xet hash. */
     static boolean isLarge(HttpAnswer redirect, boolean here) {
-        return !(here && hasSha256Names(redirect))
-                && redirect.header("x-linked-size").isPresent()
-                && digits(redirect.header(LINKED_ETAG), SHA256).isPresent();
+        return lacksSha256(redirect)
+                || (!(here && hasSha256Names(redirect))
+                        && redirect.header("x-linked-size").isPresent()
+                        && digits(redirect.header(LINKED_ETAG), SHA256).isPresent());
+    }
+
+    /** Whether a response is a redirect for a file that has only a Xet hash. That hash has 64 digits too, and may be the ETag. */
+    static boolean lacksSha256(HttpAnswer response) {
+        Optional<String> xet = response.header("x-xet-hash");
+        Optional<String> etag = digits(response.header(LINKED_ETAG).or(() -> response.header("etag")), SHA256);
+        return response.status() / 100 == 3 && xet.isPresent() && (etag.isEmpty() || etag.equals(xet));
     }
 
     /** Whether the repository has git's SHA-256 format. */
@@ -105,7 +118,7 @@ record FileHead(HttpEndpoint endpoint, HubAnswer answer, Optional<HttpUrl> url, 
     static Optional<HubAnswer> large(EndpointAnswer reached) throws OriginException {
         HttpAnswer response = reached.answer();
         Optional<Long> size = size(response);
-        if (size.isEmpty()) {
+        if (size.isEmpty() || lacksSha256(response)) {
             return Optional.empty();
         }
         boolean isOutsideGit = size.get() > GIT_BYTES_MAX;

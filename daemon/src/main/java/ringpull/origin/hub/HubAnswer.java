@@ -177,6 +177,12 @@ public record HubAnswer(int status, SortedMap<String, String> headers, Optional<
         return header("x-repo-commit").map(path::at).orElse(path);
     }
 
+    /** Whether this describes a file whose ETag is its SHA-256. */
+    public boolean isNamedByDigest() {
+        return file.isPresent()
+                && header("etag").orElse("").contains(file.get().digest.hex());
+    }
+
     /** The ETag without its quotes. */
     Optional<String> etag() {
         return header("etag").map(etag -> etag.replaceAll("^W/|\"", ""));

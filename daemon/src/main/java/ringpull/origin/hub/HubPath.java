@@ -23,6 +23,7 @@ public record HubPath(String text) {
     private static final Pattern BY_FORM =
             Pattern.compile("api/(?:" + HubRepository.KINDS + ")/[^/?]+(?:/[^/?]+)?/paths-info/[^/?]+(?:\\?.*)?");
     private static final Pattern PERSONAL = Pattern.compile("api/[^?]+/(?:xet-(?:read|write)-token/.*|jwt(?:\\?.*)?)");
+    private static final Pattern XET_READ_TOKEN = Pattern.compile("api/(?:[^/?]+/){2,3}xet-read-token(?:[/?].*)?");
     private static final Pattern COMMIT = Pattern.compile("[0-9a-f]{40}|[0-9a-f]{64}");
 
     /** @throws IllegalArgumentException if the text is not a valid path */
@@ -49,9 +50,14 @@ public record HubPath(String text) {
         return text.startsWith("api/") && !text.startsWith("api/resolve-cache/");
     }
 
-    /** Whether the path belongs to the API of storage buckets, whose files are available only with the Xet protocol. */
-    boolean isBucketApi() {
-        return text.startsWith("api/buckets/");
+    /** Whether the path belongs to a storage bucket, whose files have only Xet hashes. */
+    public boolean isBucket() {
+        return text.startsWith("api/buckets/") || text.startsWith("buckets/");
+    }
+
+    /** Whether the response lets the client read from the hub's storage with Xet. */
+    public boolean isXetReadToken() {
+        return XET_READ_TOKEN.matcher(text).matches();
     }
 
     /** Whether the hub returns the same response to every user who may read the repository. */

@@ -1,10 +1,10 @@
 package ringpull.origin.hub;
 
-import java.io.InputStream;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import ringpull.core.blob.Digest;
 import ringpull.origin.OriginException;
@@ -17,6 +17,7 @@ import ringpull.origin.http.HttpEndpoint.Purpose;
 /** Forwards one client's requests to the hub, and streams the responses. Nothing is stored. Blocks. Thread-safe. */
 final class HubRelay {
     private static final String LENGTH = "content-length";
+    private static final Pattern XET_AUTH = Pattern.compile("<([^<>]+)>\\s*;\\s*rel=\"?xet-auth");
 
     /** The response headers that are forwarded. The client itself follows redirects to the hub's storage. */
     private static final List<String> RELAYED = Stream.concat(
@@ -38,6 +39,7 @@ final class HubRelay {
                             "x-linked-size",
                             "ratelimit",
                             "retry-after",
+                            "x-file-mode",
                             "x-request-id",
                             "x-xet-access-token",
                             "x-xet-cas-url",
@@ -71,7 +73,8 @@ final class HubRelay {
             headers.computeIfPresent(
                     "location",
                     (_, url) -> writable.below(url).map(path -> "/" + path).orElse(url));
-            return streamed(write.path(), reached.answer(), headers);
+            return new HubReply(
+                    reached.answer().status(), headers, reached.answer().content(), Optional.empty());
         } catch (OriginException | RuntimeException e) {
             reached.close();
             throw e;
@@ -125,6 +128,9 @@ final class HubRelay {
                     answer.redirect());
         }
         Map<String, String> headers = headers(reached);
+        if (path.isBucket() || FileHead.lacksSha256(answer)) {
+            addXetOffer(answer, headers);
+        }
         boolean isRedirect = answer.status() >= 300 && answer.status() < 400;
         if (read.head() || isRedirect || file.isPresent()) {
             if (!read.head()) {
@@ -137,7 +143,18 @@ final class HubRelay {
         if (answer.status() == 200 && !path.isApi() && !isGit && !headers.containsKey(LENGTH)) {
             size(read, reached).ifPresent(size -> headers.put(LENGTH, size.toString()));
         }
-        return streamed(path, answer, headers);
+        return new HubReply(answer.status(), headers, answer.content(), Optional.empty());
+    }
+
+    /** The route stays the hub's own. A client replaces huggingface.co in it with its endpoint, as it does for any mirror. */
+    private static void addXetOffer(HttpAnswer answer, Map<String, String> headers) {
+        answer.header(HubReply.XET_HASH).ifPresent(hash -> headers.put(HubReply.XET_HASH, hash));
+        answer.headers("link")
+                .flatMap(link -> XET_AUTH.matcher(link).results())
+                .map(link -> link.group(1))
+                .findFirst()
+                .or(() -> answer.header("x-xet-refresh-route"))
+                .ifPresent(route -> headers.put("x-xet-refresh-route", route));
     }
 
     /** Requests the size of a file that came without one. It is needed to select a range, and to detect a truncated body. */
@@ -157,14 +174,5 @@ final class HubRelay {
         Map<String, String> headers = HubPages.headers(reached, RELAYED);
         reached.answer().length().ifPresent(length -> headers.put(LENGTH, length.toString()));
         return headers;
-    }
-
-    private static HubReply streamed(HubPath path, HttpAnswer answer, Map<String, String> headers)
-            throws OriginException {
-        boolean isEvents =
-                answer.mediaType().filter("text/event-stream"::equals).isPresent();
-        boolean filtered = path.isApi() && !path.isBucketApi() && !isEvents;
-        InputStream body = answer.content();
-        return new HubReply(answer.status(), headers, filtered ? new XetFilter(body) : body, Optional.empty());
     }
 }

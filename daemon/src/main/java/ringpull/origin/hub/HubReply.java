@@ -14,6 +14,9 @@ import java.util.Optional;
  */
 public record HubReply(int status, Map<String, String> headers, InputStream body, Optional<HubAnswer> file)
         implements AutoCloseable {
+    /** The header that lets a client download a file from the hub's storage with Xet. */
+    public static final String XET_HASH = "x-xet-hash";
+
     public HubReply {
         headers = Map.copyOf(headers);
     }

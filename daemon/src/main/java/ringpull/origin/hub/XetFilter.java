@@ -12,7 +12,7 @@ import java.util.regex.Pattern;
  * Removes the {@code xetHash} members from JSON. A client that finds one in a file list downloads the file with the Xet protocol,
  * which bypasses this node. The stream overwrites them with spaces, so that the Content-Length stays valid.
  */
-final class XetFilter extends InputStream {
+public final class XetFilter extends InputStream {
     private static final String MEMBER = "\"xetHash\"\\s{0,8}:\\s{0,8}(?:\"[^\"\\\\]{0,200}\"|null)";
 
     /** A member with one adjacent comma. Group 1 is the brace before a first member. Quotes in strings are escaped, and never match. */
@@ -29,7 +29,7 @@ final class XetFilter extends InputStream {
     private int filled;
     private boolean ended;
 
-    XetFilter(InputStream source) {
+    public XetFilter(InputStream source) {
         this.source = source;
     }
 

@@ -2,6 +2,7 @@ package ringpull.api.mirror.exchange;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.common.io.Closer;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -29,6 +30,7 @@ class LoaderAnswerTest {
     private static final Duration INTERVAL = Duration.ofMillis(20);
     private static final int SIZE = 3_000_000;
     private static final String FILE = "/hf/team/model/resolve/main/weights";
+    private static final String DOWNLOAD = FILE + "?download=true";
     private static final String PYTHON = "User-Agent: hf_hub/0.26.5; python/3.12";
     private static final String SHARD = "/datasets/team/data/resolve/main/train.tar";
     private static final String DIRECT = "Accept-Encoding: gzip\r\nConnection: keep-alive";
@@ -256,13 +258,12 @@ class LoaderAnswerTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {FILE, SHARD})
+    @ValueSource(strings = {DOWNLOAD, SHARD})
     void aLoaderThatReadsAlongIsKeptAliveAndOutlastsAFullStore(String path) throws Exception {
         try (TestMirror mirror = mirror();
                 RawClient loader = mirror.connect()) {
             ScriptedFetch fetch = arriving(mirror, weights).release(MIB);
             int withKeepAlive = MIB - 4096 + 3;
-            mirror.head(FILE);
 
             assertThat(loader.get(path, NEWEST).readHead().status()).isEqualTo(200);
             assertThat(loader.read(withKeepAlive)).isEqualTo(weights.slice(0, withKeepAlive));
@@ -275,8 +276,8 @@ class LoaderAnswerTest {
 
     @ParameterizedTest
     @CsvSource({
-        FILE + ", STORE_FULL, 200",
-        FILE + ", UNPROVEN, 200",
+        DOWNLOAD + ", STORE_FULL, 200",
+        DOWNLOAD + ", UNPROVEN, 200",
         SHARD + ", STORE_FULL, 409",
         SHARD + ", UNPROVEN, 409"
     })
@@ -285,7 +286,6 @@ class LoaderAnswerTest {
                 RawClient loader = mirror.connect();
                 RawClient again = mirror.connect()) {
             ScriptedFetch fetch = arriving(mirror, wrong).release(MIB);
-            mirror.head(FILE);
             loader.get(path, NEWEST).readHead();
             mirror.blobs.complete(directory, weights, "");
             fetch.fail(failure, "a test");
@@ -296,40 +296,29 @@ class LoaderAnswerTest {
         }
     }
 
-    @ParameterizedTest
-    @ValueSource(booleans = {false, true})
-    void aGetOfACommitWithoutAHeadIsAStreamOnlyAfterARequestToTheApi(boolean isStream) throws Exception {
-        String commit = "a".repeat(40);
-        try (TestMirror mirror = mirror();
-                RawClient loader = mirror.connect()) {
-            ScriptedFetch fetch = arriving(mirror, weights).release(MIB);
-            mirror.head("/hf/api/models/team/" + (isStream ? "model" : "other") + "/revision/" + commit);
-
-            loader.get(FILE.replace("main", commit), NEWEST).readThrough(isStream ? WAITING : "\r\n\r\n");
-
-            assertThat(fetch.handedOff()).isNotEqualTo(isStream);
-        }
-    }
-
     @Test
     void aStreamOfAModelWaitsAndResumes() throws Exception {
         try (TestMirror mirror = mirror();
-                RawClient loader = mirror.connect();
                 RawClient again = mirror.connect()) {
             ScriptedFetch fetch = arriving(mirror, weights).release(MIB);
-
-            assertThat(loader.get(FILE, NEWEST).readThrough(WAITING)).endsWith(WAITING);
-            assertThat(fetch.handedOff()).isFalse();
+            try (RawClient loader = mirror.connect()) {
+                assertThat(loader.get(FILE, NEWEST).readThrough(WAITING)).endsWith(WAITING);
+                assertThat(fetch.handedOff()).isFalse();
+                fetch.verify();
+                loader.readThrough("\r\n\r\n");
+                loader.read(1000);
+            }
+            mirror.awaitIdle();
             mirror.blobs.complete(directory, weights, "");
+
             assertThat(again.get(FILE, NEWEST, "Range: bytes=1000-").readHead().status())
                     .isEqualTo(206);
         }
     }
 
     @ParameterizedTest
-    @CsvSource({"true, false, 409", "false, false, 409", "true, true, 200"})
-    void wrongBytesAreRememberedAfterTheReaderHasDisconnected(boolean isStored, boolean isDownload, int resumed)
-            throws Exception {
+    @ValueSource(booleans = {false, true})
+    void wrongBytesAreRememberedAfterTheReaderHasDisconnected(boolean isStored) throws Exception {
         try (TestMirror mirror = mirror(Config.HandoffMode.AUTO, TestMirror.LONG);
                 RawClient again = mirror.connect()) {
             ScriptedFetch fetch = arriving(mirror, wrong).release(MIB);
@@ -342,12 +331,9 @@ class LoaderAnswerTest {
             if (isStored) {
                 mirror.blobs.complete(directory, weights, "");
             }
-            if (isDownload) {
-                mirror.head(SHARD);
-            }
 
             assertThat(again.get(SHARD, NEWEST, "Range: bytes=1000-").readHead().status())
-                    .isEqualTo(resumed);
+                    .isEqualTo(409);
         }
     }
 
@@ -369,22 +355,56 @@ class LoaderAnswerTest {
     }
 
     @Test
-    void aNodeThatKnowsNothingOfADownloadMakesItStartOverButNotForever() throws Exception {
-        try (TestMirror mirror = mirror(Config.HandoffMode.VERIFIED, TestMirror.LONG);
-                RawClient last = mirror.connect()) {
+    void anyNumberOfDownloadsFromAnotherDaemonStartOver() throws Exception {
+        try (TestMirror mirror = mirror(Config.HandoffMode.VERIFIED, TestMirror.LONG)) {
             mirror.blobs.complete(directory, weights, "");
-            for (int resume = 0; resume < 8; resume++) {
-                try (RawClient loader = mirror.connect()) {
-                    assertThat(loader.get(FILE, NEWEST, "Range: bytes=1000-")
-                                    .readHead()
-                                    .status())
-                            .isEqualTo(200);
-                    assertThat(loader.readRest().bytes()).isEmpty();
-                }
+            for (int loader = 0; loader < 20; loader++) {
+                assertThat(resume(mirror)).isEqualTo(200);
+            }
+        }
+    }
+
+    private static int resume(TestMirror mirror) throws IOException {
+        try (RawClient loader = mirror.connect()) {
+            int status = loader.get(DOWNLOAD, NEWEST, "Range: bytes=1000-")
+                    .readHead()
+                    .status();
+            if (status == 200) {
+                assertThat(loader.readRest().bytes()).isEmpty();
+            }
+            return status;
+        }
+    }
+
+    /** Begins downloads at the same time, and hangs up on each after its first bytes. */
+    private static void cutDownloads(TestMirror mirror, int count) throws Exception {
+        try (Closer loaders = Closer.create()) {
+            for (int i = 0; i < count; i++) {
+                RawClient loader = mirror.connect();
+                loaders.register(loader::close);
+                loader.get(DOWNLOAD, NEWEST).readHead();
+                loader.read(1000);
+            }
+        }
+        mirror.awaitIdle();
+    }
+
+    @Test
+    void aLoopOfRestartsEndsButConcurrentLoadersCountOnce() throws Exception {
+        try (TestMirror mirror = mirror(Config.HandoffMode.AUTO, TestMirror.LONG)) {
+            mirror.blobs.complete(directory, weights, "");
+            cutDownloads(mirror, 12);
+            for (int round = 1; round < 8; round++) {
+                assertThat(resume(mirror)).isEqualTo(200);
+                cutDownloads(mirror, 1);
             }
 
-            assertThat(last.get(FILE, NEWEST, "Range: bytes=1000-").readHead().status())
-                    .isEqualTo(409);
+            assertThat(resume(mirror)).isEqualTo(409);
+            assertThat(mirror.get(DOWNLOAD, "User-Agent", "hf_hub/2.9.0", "Accept-Encoding", "gzip")
+                            .body())
+                    .isEqualTo(weights.bytes());
+            mirror.awaitIdle();
+            assertThat(resume(mirror)).as("after a complete download").isEqualTo(200);
         }
     }
 
@@ -394,9 +414,9 @@ class LoaderAnswerTest {
         try (TestMirror mirror = mirror(mode, INTERVAL);
                 RawClient loader = mirror.connect()) {
             ScriptedFetch fetch = arriving(mirror, weights).release(MIB);
-            mirror.head(path);
 
-            assertThat(loader.get(path, "User-Agent: hf_hub/" + version, DIRECT).readThrough(WAITING))
+            assertThat(loader.get(path + "?download=true", "User-Agent: hf_hub/" + version, DIRECT)
+                            .readThrough(WAITING))
                     .endsWith(WAITING);
             assertThat(fetch.handedOff()).isFalse();
         }

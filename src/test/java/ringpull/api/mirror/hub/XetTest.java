@@ -31,7 +31,7 @@ import ringpull.origin.hub.HubReply;
 
 /** The routes of the Xet protocol, request by request. {@link XetClientTest} runs the real client. */
 class XetTest extends XetFixture {
-    private static final String AGENT = "unknown/None; hf_hub/2.8.0";
+    private static final String AGENT = "unknown/None; hf_hub/2.5.0";
     private static final String TOKEN = "Bearer good";
 
     private static String header(HttpResponse<?> response, String name) {

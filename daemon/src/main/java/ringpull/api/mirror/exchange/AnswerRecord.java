@@ -86,6 +86,11 @@ public final class AnswerRecord {
         pulled = Optional.of(repository);
     }
 
+    /** Records that the client will download a repository's files from the hub's own storage. */
+    public void sentToXetStorage(String repository) {
+        context.meters().bypassed(repository, "xet");
+    }
+
     /** Records that verified bytes bypass the store. */
     public void unstored() {
         isUnstored = true;

@@ -1,30 +1,17 @@
 package ringpull.api.mirror.exchange;
 
-import io.netty.handler.codec.http.HttpHeaderNames;
-import io.netty.handler.codec.http.HttpHeaderValues;
-import io.netty.handler.codec.http.HttpHeaders;
-import io.netty.handler.codec.http.HttpRequest;
-import io.netty.handler.codec.http.HttpVersion;
-import java.util.List;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
-
 /**
- * What a model loader's request allows.
+ * What a model loader may receive of a file before it is verified. {@link #of} decides that, and docs/design/model-loaders.md has its
+ * table.
  *
  * @param sizeBytes of the file, as the hub reports it
  * @param mayReadPart whether a small range may be sent without the download of the whole file, and so without its verification
  */
 public record Loader(long sizeBytes, KeepAlive keepAlive, boolean mayReadPart, Early early) {
-    private static final String PYTHON = "hf_hub/";
-    private static final Pattern PYTHON_VERSION = Pattern.compile(PYTHON + "([0-9]{1,4})\\.([0-9]{1,4})");
-    private static final String RUST = "hf-hub/";
+    /** The client retries without a limit if each attempt has some bytes. So it first stops reading along, and is then refused. */
+    private static final int CUTS_WITH_EARLY_BYTES = 1;
 
-    /** These have no timeout, or one that every received byte restarts. Other clients may limit the total time for headers. */
-    private static final List<String> PATIENT = List.of(PYTHON, RUST, "git-lfs/", "llama-cpp", "curl/", "Wget/");
-
-    private static final List<String> PROXY_HEADERS =
-            List.of("Via", "Forwarded", "X-Forwarded-For", "X-Forwarded-Proto");
+    private static final int CUTS_MAX = 8;
 
     /** What keeps the loader from timing out until the file is verified. */
     public enum KeepAlive {
@@ -47,62 +34,81 @@ public record Loader(long sizeBytes, KeepAlive keepAlive, boolean mayReadPart, E
         DOWNLOAD,
         /** Nothing, and it must discard what it has: it resumes a response that may have been a {@link #DOWNLOAD}. */
         START_OVER,
-        /** Nothing. It resumes a download that may have been taken for a {@link #STREAM}, and starts over if that had wrong bytes. */
-        CHECKED_RESUME,
+        /** An error, because it has started over too often. */
+        GIVE_UP,
         /** The same as {@link #DOWNLOAD}, for a reader that uses each byte at once, and so cannot start over. */
         STREAM
     }
 
-    /** @param isSigned whether a signature policy enforces the file's digest */
-    public static Loader of(HttpRequest request, RequestedRange range, long sizeBytes, boolean isSigned, Early early) {
-        String agent = request.headers().get(HttpHeaderNames.USER_AGENT, "");
-        // Rust's hf-hub reads whole files, after a request for byte 0. The last range of hf_transfer is one byte too
-        // long.
-        boolean readsAll = range instanceof RequestedRange.From(long first, long last)
+    /**
+     * @param isDownload whether the URL has the mark that the response to a HEAD puts into it
+     * @param mayResumeAtOldNode whether a resume could reach a node of release 0.5.0, which would continue it
+     */
+    public record Request(HubClient client, RequestedRange range, boolean isDownload, boolean mayResumeAtOldNode) {}
+
+    /**
+     * @param fits whether the store could hold the file
+     * @param isNamedByDigest whether its ETag is its SHA-256. Otherwise another node may relay a resume to the hub
+     * @param mustBeVerified whether a signature policy or the configuration forbids unverified bytes
+     * @param cuts how often in a row this daemon's responses with the file have been cut
+     */
+    public record File(
+            long sizeBytes,
+            boolean isDataset,
+            boolean fits,
+            boolean isNamedByDigest,
+            boolean mustBeVerified,
+            int cuts) {}
+
+    public static Loader of(Request request, File file) {
+        boolean mayReadPart = request.range.isBounded() && !readsAll(request, file.sizeBytes) && !file.mustBeVerified;
+        boolean isDirectHub = request.client.kind() == HubClient.Kind.HUGGINGFACE_HUB && !request.client.isProxied();
+        Early early = !isDirectHub ? Early.NOTHING : file.isDataset ? ofDataset(request, file) : ofModel(request, file);
+        return new Loader(file.sizeBytes, request.client.keepAlive(), mayReadPart, early);
+    }
+
+    private static Early ofDataset(Request request, File file) {
+        if (file.mustBeVerified || request.isDownload) {
+            return Early.NOTHING;
+        }
+        if (request.range.isBounded()) {
+            return file.fits ? Early.RANGE : Early.EVERY_RANGE;
+        }
+        boolean marksDownloads = request.client.resolvesRelativeLocation() || request.client.knowsSite();
+        return marksDownloads && file.isNamedByDigest ? Early.STREAM : Early.NOTHING;
+    }
+
+    /** Version 1.18 is the first that discards a failed download, and 1.20 the first that retries after a cut. */
+    private static Early ofModel(Request request, File file) {
+        if (!request.client.isHubSince(1, 20) || request.mayResumeAtOldNode) {
+            return Early.NOTHING;
+        }
+        if (request.range.isResume()) {
+            // Release 0.6.0 sends early bytes without the mark, so only a cut at this daemon shows that they were
+            // verified.
+            if (!request.isDownload && file.cuts > 0) {
+                return Early.NOTHING;
+            }
+            return file.cuts < CUTS_MAX ? Early.START_OVER : Early.GIVE_UP;
+        }
+        boolean readsAlong = request.isDownload
+                && !request.range.isRange()
+                && file.isNamedByDigest
+                && !file.mustBeVerified
+                && file.cuts <= CUTS_WITH_EARLY_BYTES;
+        return readsAlong ? Early.DOWNLOAD : Early.NOTHING;
+    }
+
+    /** Rust's hf-hub reads whole files, after a request for byte 0. The last range of hf_transfer is one byte too long. */
+    private static boolean readsAll(Request request, long sizeBytes) {
+        return request.range instanceof RequestedRange.From(long first, long last)
                 && (last == sizeBytes
-                        || (last > 0 && agent.contains(RUST))
+                        || (last > 0 && request.client.kind() == HubClient.Kind.RUST)
                         || (last >= sizeBytes - 1 && isRound(first)));
-        return new Loader(sizeBytes, keepAlive(request), range.isBounded() && !readsAll && !isSigned, early);
     }
 
     /** The last of a downloader's equal pieces begins at such an offset, and a footer does not. */
     private static boolean isRound(long offset) {
         return offset > 0 && (offset % (1 << 20) == 0 || offset % 1_000_000 == 0);
-    }
-
-    /** Whether huggingface_hub itself has sent the request, and not hf_transfer or a proxy. */
-    public static boolean isPython(HttpRequest request) {
-        String agent = request.headers().get(HttpHeaderNames.USER_AGENT, "");
-        return agent.contains(PYTHON)
-                && request.headers().contains(HttpHeaderNames.ACCEPT_ENCODING)
-                && !isProxied(request, agent);
-    }
-
-    public static KeepAlive keepAlive(HttpRequest request) {
-        String agent = request.headers().get(HttpHeaderNames.USER_AGENT, "");
-        KeepAlive direct = PATIENT.stream().anyMatch(agent::contains) ? KeepAlive.HEADERS : KeepAlive.BYTES;
-        return isProxied(request, agent) ? KeepAlive.PIECES : direct;
-    }
-
-    /** Whether the client is huggingface_hub, at least of this version. */
-    public static boolean isPythonSince(String agent, int major, int minor) {
-        Matcher version = PYTHON_VERSION.matcher(agent);
-        if (!version.find()) {
-            return false;
-        }
-        int own = Integer.parseInt(version.group(1));
-        return own > major || (own == major && Integer.parseInt(version.group(2)) >= minor);
-    }
-
-    /** A proxy forwards only complete headers. */
-    private static boolean isProxied(HttpRequest request, String agent) {
-        HttpHeaders headers = request.headers();
-        // Python's libraries send both of these headers, and a proxy removes the second. hf_transfer sends neither.
-        boolean lostHeader = agent.contains(PYTHON)
-                && headers.contains(HttpHeaderNames.ACCEPT_ENCODING)
-                && !headers.containsValue(HttpHeaderNames.CONNECTION, HttpHeaderValues.KEEP_ALIVE, true);
-        return lostHeader
-                || request.protocolVersion().equals(HttpVersion.HTTP_1_0)
-                || PROXY_HEADERS.stream().anyMatch(headers::contains);
     }
 }

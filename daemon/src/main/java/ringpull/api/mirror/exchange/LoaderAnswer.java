@@ -40,6 +40,11 @@ final class LoaderAnswer {
             return;
         }
 
+        if (loader.early() == Loader.Early.GIVE_UP) {
+            throw Refusal.unsafeResume(
+                    Reason.STALLED,
+                    "the responses with this file were cut too often: see the daemon's log, and load the file again");
+        }
         if (loader.early() == Loader.Early.START_OVER) {
             var _ = wanted.select(loader.sizeBytes());
             throw restart(Reason.UNPROVEN);
@@ -212,9 +217,7 @@ final class LoaderAnswer {
 
     /** The unverified bytes that the loader may have from earlier responses. */
     private List<UnconfirmedBytes.Sent> kept() {
-        return loader.keepAlive() == Loader.KeepAlive.HEADERS
-                        && loader.early() != Loader.Early.STREAM
-                        && loader.early() != Loader.Early.CHECKED_RESUME
+        return loader.keepAlive() == Loader.KeepAlive.HEADERS && loader.early() != Loader.Early.STREAM
                 ? List.of()
                 : context.unconfirmed().before(wanted.digest(), wanted.range().firstByte(loader.sizeBytes()));
     }

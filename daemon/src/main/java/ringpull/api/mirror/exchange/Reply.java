@@ -92,6 +92,11 @@ public final class Reply implements ResponseSink {
                 : "";
     }
 
+    /** The port on which the request has arrived. */
+    public int port() {
+        return channel.localAddress() instanceof InetSocketAddress address ? address.getPort() : 0;
+    }
+
     public boolean isClientOnLoopback() {
         return client instanceof InetSocketAddress address
                 && address.getAddress().isLoopbackAddress();

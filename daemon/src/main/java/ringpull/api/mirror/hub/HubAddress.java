@@ -3,6 +3,7 @@ package ringpull.api.mirror.hub;
 import com.google.common.base.CharMatcher;
 import java.util.Optional;
 import java.util.regex.Pattern;
+import ringpull.origin.hub.HubPath;
 
 /**
  * The target of a request for the model hub, which is served at the root and under {@code /hf}.
@@ -32,5 +33,14 @@ record HubAddress(String prefix, String path) {
                 || (!OF_REGISTRY.matcher(path).lookingAt()
                         && OF_HUB.matcher(path).lookingAt());
         return isOfHub ? Optional.of(new HubAddress(prefix, path)) : Optional.empty();
+    }
+
+    boolean isDownload() {
+        return path.endsWith(DownloadLocation.MARK);
+    }
+
+    /** @throws IllegalArgumentException if the path is not valid */
+    HubPath hubPath() {
+        return new HubPath(isDownload() ? path.substring(0, path.length() - DownloadLocation.MARK.length()) : path);
     }
 }

@@ -5,6 +5,7 @@ import io.netty.handler.codec.http.HttpHeaders;
 import io.netty.handler.codec.http.HttpVersion;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
+import java.io.InputStream;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.Callable;
@@ -12,6 +13,7 @@ import ringpull.api.mirror.exchange.Abort;
 import ringpull.api.mirror.exchange.BlobHeaders;
 import ringpull.api.mirror.exchange.Exchange;
 import ringpull.api.mirror.exchange.ExchangeContext;
+import ringpull.api.mirror.exchange.HubClient;
 import ringpull.api.mirror.exchange.KeepAliveThread;
 import ringpull.api.mirror.exchange.Loader;
 import ringpull.api.mirror.exchange.Refusal;
@@ -28,8 +30,11 @@ import ringpull.core.limits.Timeouts;
 import ringpull.core.limits.Wait;
 import ringpull.fetch.BlobRequest;
 import ringpull.origin.hub.HubAnswer;
+import ringpull.origin.hub.HubPath;
 import ringpull.origin.hub.HubRead;
 import ringpull.origin.hub.HubReply;
+import ringpull.origin.hub.HubScope;
+import ringpull.origin.hub.XetFilter;
 
 /**
  * Answers a model hub client with a shared answer, a response relayed from the hub, or a file.
@@ -45,7 +50,7 @@ record HubExchange(
 
     /** Returns an exchange that answers the same client with another file, after a check. */
     HubExchange forSigned(HubRead read, Signed check) {
-        HubRequest other = new HubRequest(read, request.prefix(), request.endpoint(), Optional.empty());
+        HubRequest other = new HubRequest(read, request.address(), request.client(), Optional.empty());
         return new HubExchange(other, xet, exchange, hub, Optional.of(check));
     }
 
@@ -62,7 +67,7 @@ record HubExchange(
             }
             return;
         }
-        Answer answer = ask();
+        Answer answer = withXetHashes(ask());
         try {
             answer(answer);
         } catch (Refusal e) {
@@ -98,6 +103,19 @@ record HubExchange(
         return late.isPresent() ? checked(late.get()) : answer;
     }
 
+    /** Shared answers have no Xet hashes, so the hub is asked again for this client. */
+    private Answer withXetHashes(Answer answer) throws InterruptedException {
+        boolean isCurrent =
+                answer instanceof Answer.Open open && open.response().age().isEmpty();
+        if (!isCurrent || !request.mayCopy() || mustBeVerified()) {
+            return answer;
+        }
+        return inTime(
+                () -> hub.grants().askAlone(request.read()).orElse(answer),
+                exchange.context().timeouts().nanos(Wait.HUB),
+                Optional.of(answer));
+    }
+
     private Answer askInTime() throws InterruptedException {
         Optional<Answer> earlier = request.read()
                 .authorization()
@@ -107,7 +125,7 @@ record HubExchange(
         }
 
         // The known loaders do not repeat a request for metadata that fails, so they are kept waiting.
-        if (earlier.isEmpty() && Loader.keepAlive(exchange.request()) == Loader.KeepAlive.HEADERS) {
+        if (earlier.isEmpty() && request.client().keepAlive() == Loader.KeepAlive.HEADERS) {
             Timeouts timeouts = exchange.context().timeouts();
             try (KeepAliveThread keepAlive = new KeepAliveThread()) {
                 keepAlive.start(System.nanoTime(), timeouts.of(Wait.LAZY_CLIENT), exchange.reply()::sendStatusSlowly);
@@ -138,15 +156,34 @@ record HubExchange(
 
     void relay(HubReply reply) throws Refusal, Abort, IOException, InterruptedException {
         try (reply) {
-            send(
-                    new HubBody(
-                            request, reply.status(), request.headers(reply.status(), reply.headers()), reply.body()),
-                    Reason.RELAYED);
+            HubPath path = request.path();
+            if (reply.headers().containsKey(HubReply.XET_HASH) || (path.isXetReadToken() && reply.status() == 200)) {
+                allowBypass();
+            }
+            boolean isFiltered = path.isApi()
+                    && !path.isBucket()
+                    && !reply.headers().getOrDefault("content-type", "").startsWith("text/event-stream")
+                    && (!request.mayCopy() || mustBeVerified());
+            InputStream body = isFiltered ? new XetFilter(reply.body()) : reply.body();
+            send(reply.status(), request.headers(reply.status(), reply.headers()), body, Reason.RELAYED);
         }
     }
 
+    /** The client is about to download from the hub's storage. */
+    private void allowBypass() throws Refusal {
+        if (mustBeVerified()) {
+            throw HubRefusals.unverifiable();
+        }
+        String repository =
+                HubScope.of(request.path()).map(HubScope::repository).orElse("buckets");
+        exchange.record().sentToXetStorage(repository);
+    }
+
     /** Sends a response of the hub that is not a blob. */
-    private void send(HubBody content, Reason reason) throws Refusal, Abort, IOException, InterruptedException {
+    private void send(int status, HttpHeaders headers, InputStream body, Reason reason)
+            throws Refusal, Abort, IOException, InterruptedException {
+        boolean isRedirect = request.head() && status == 200 && DownloadLocation.set(request, headers);
+        HubBody content = new HubBody(request, isRedirect ? 307 : status, headers, body);
         if (xet.isPresent() && !content.isError()) {
             throw HubRefusals.expired("the hub no longer names this file by its SHA-256");
         }
@@ -197,21 +234,18 @@ record HubExchange(
             headers.set(HttpHeaderNames.CONTENT_LENGTH, size);
             answer.file().ifPresent(_ -> headers.set(HttpHeaderNames.ACCEPT_RANGES, "bytes"));
             answer.file().ifPresent(_ -> XetExchange.offer(exchange, request, answer, headers, hub));
-            send(new HubBody(request, answer.status(), headers, new ByteArrayInputStream(answer.body())), Reason.OK);
+            send(answer.status(), headers, new ByteArrayInputStream(answer.body()), Reason.OK);
             return;
         }
         HubAnswer.HubFile file = answer.file().get();
         answer.source(request.path()).ifPresent(source -> hub.names().served(source, file.digest(), file.sizeBytes()));
-        RequestedRange range = request.range(headers);
         try {
             BlobRequest blob = request.blob(answer, file.digest());
             if (xet.isPresent()) {
                 exchange.record().serving(file.digest());
                 xet.get().answer(blob, file.sizeBytes(), exchange, from, hub.xorbKeys());
             } else {
-                Loader loader = Loader.of(
-                        exchange.request(), range, file.sizeBytes(), signed.isPresent(), early(range, answer));
-                exchange.sendToLoader(blob, loader, range, headers, from);
+                sendFile(blob, answer, headers, from);
             }
             exchange.finish(Reason.OK);
         } catch (Refusal e) {
@@ -219,16 +253,39 @@ record HubExchange(
         }
     }
 
-    private Loader.Early early(RequestedRange range, HubAnswer answer) throws Refusal {
-        HubAnswer.HubFile file = answer.file().orElseThrow();
-        boolean fits = file.sizeBytes() <= hub.storeLimitBytes().getAsLong();
-        // If the hub states no digest, another node may relay a resume to the hub, which would continue it.
-        boolean statesDigest =
-                answer.header("etag").orElse("").contains(file.digest().hex());
-        boolean mustWait = (!statesDigest && !range.isBounded())
-                || signed.isPresent()
-                || exchange.context().handoff().mode() == Config.HandoffMode.VERIFIED;
-        return hub.earlyReads().decide(request, exchange, range, fits, mustWait);
+    private void sendFile(BlobRequest blob, HubAnswer answer, HttpHeaders headers, ExchangeContext from)
+            throws Refusal, Abort, IOException, InterruptedException {
+        RequestedRange range = request.range(headers);
+        long sizeBytes = answer.file().orElseThrow().sizeBytes();
+        int cuts = hub.cuts().count(blob.digest());
+        // Behind a Service, a request under /hf could reach a node of release 0.5.0.
+        boolean mayReachOldNode = !request.address().prefix().equals(HubAddress.ROOT)
+                && !exchange.reply().isClientOnLoopback();
+        Loader loader = Loader.of(
+                new Loader.Request(request.client(), range, request.address().isDownload(), mayReachOldNode),
+                new Loader.File(
+                        sizeBytes,
+                        request.path().isDatasetFile(),
+                        sizeBytes <= hub.storeLimitBytes().getAsLong(),
+                        answer.isNamedByDigest(),
+                        mustBeVerified(),
+                        cuts));
+        boolean isCounted = !range.isBounded() && request.client().kind() == HubClient.Kind.HUGGINGFACE_HUB;
+        try {
+            exchange.sendToLoader(blob, loader, range, headers, from);
+        } catch (Refusal | Abort | IOException | InterruptedException e) {
+            if (isCounted && exchange.reply().sentBytes() > 0) {
+                hub.cuts().cut(blob.digest(), cuts);
+            }
+            throw e;
+        }
+        if (isCounted) {
+            hub.cuts().completed(blob.digest());
+        }
+    }
+
+    private boolean mustBeVerified() {
+        return signed.isPresent() || exchange.context().handoff().mode() == Config.HandoffMode.VERIFIED;
     }
 
     /** The error is permanent only if eviction cannot help. Commands and running downloads occupy the store temporarily. */

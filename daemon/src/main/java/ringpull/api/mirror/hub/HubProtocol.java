@@ -12,6 +12,7 @@ import java.util.Optional;
 import ringpull.api.mirror.exchange.Abort;
 import ringpull.api.mirror.exchange.ClientGone;
 import ringpull.api.mirror.exchange.Exchange;
+import ringpull.api.mirror.exchange.HubClient;
 import ringpull.api.mirror.exchange.Refusal;
 import ringpull.core.blob.Reference;
 
@@ -36,9 +37,10 @@ public final class HubProtocol implements Exchange.Protocol {
     @Override
     public void answer() throws Refusal, Abort, IOException, InterruptedException {
         HubAddress address = HubAddress.of(exchange.request().uri()).orElseThrow();
+        HubClient client = HubClient.of(exchange.request(), exchange.reply().port());
         Optional<XetExchange> xet = Optional.empty();
         if (XetExchange.handles(address)) {
-            xet = XetExchange.parse(exchange.request(), address, hub.xorbKeys());
+            xet = XetExchange.parse(exchange.request(), address, client, hub.xorbKeys());
             if (xet.isEmpty()) {
                 exchange.reply()
                         .sendWhole(
@@ -49,10 +51,10 @@ public final class HubProtocol implements Exchange.Protocol {
                 return;
             }
         }
-        HubRequest request = xet.isPresent() ? xet.get().file() : HubRequest.parse(exchange.request(), address, body);
+        HubRequest request =
+                xet.isPresent() ? xet.get().file() : HubRequest.parse(exchange.request(), address, client, body);
 
         isForFile = request.path().isFile();
-        hub.earlyReads().requested(request, exchange);
         exchange.record()
                 .requested(Reference.Model.SCHEME + request.path().text().replace("/resolve/", "@"), null);
         HubExchange unchecked = new HubExchange(request, xet, exchange, hub, Optional.empty());

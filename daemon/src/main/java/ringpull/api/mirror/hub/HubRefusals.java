@@ -65,6 +65,16 @@ final class HubRefusals {
         return refusal;
     }
 
+    /** The client would download from the hub's storage, although it may receive only verified bytes. */
+    static Refusal unverifiable() {
+        return new Refusal(
+                HttpResponseStatus.FORBIDDEN,
+                "DENIED",
+                Reason.FORBIDDEN,
+                "this download would use the hub's Xet storage, which this node cannot verify, and [handoff] mode ="
+                        + " \"verified\" or a signature policy forbids that: unset HF_ENDPOINT for it");
+    }
+
     /** A Xet client's URL or token is not valid. For a URL, the client requests a new one. */
     static Refusal expired(String detail) {
         return new Refusal(HttpResponseStatus.FORBIDDEN, "DENIED", Reason.MALFORMED_REQUEST, detail);

@@ -17,6 +17,7 @@ import java.util.Set;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import ringpull.api.mirror.exchange.HubClient;
 import ringpull.api.mirror.exchange.Refusal;
 import ringpull.api.mirror.exchange.RequestedRange;
 import ringpull.core.blob.ContentKind;
@@ -32,16 +33,13 @@ import ringpull.origin.hub.HubWrite;
 /**
  * A request of a model hub client.
  *
- * @param prefix the path of the endpoint
- * @param endpoint the URL of this hub as the client addresses it, with a trailing slash
  * @param write empty for a read request
  */
-record HubRequest(HubRead read, String prefix, Optional<String> endpoint, Optional<HubWrite> write) {
-
+record HubRequest(HubRead read, HubAddress address, HubClient client, Optional<HubWrite> write) {
     private static final String RANGE = "Range";
     private static final String IF_RANGE = "If-Range";
 
-    private static final Pattern HOST = Pattern.compile("[A-Za-z0-9._:\\[\\]-]{1,260}");
+    private static final Pattern EXPAND = Pattern.compile("(?i)[?&]expand=true");
     private static final String LINK_HEADER = "link";
     private static final Set<HttpMethod> WRITES =
             Set.of(HttpMethod.POST, HttpMethod.PUT, HttpMethod.PATCH, HttpMethod.DELETE);
@@ -55,7 +53,8 @@ record HubRequest(HubRead read, String prefix, Optional<String> endpoint, Option
     /** The hub's message for a token that does not exist, which loaders report as such. */
     private static final String INVALID_TOKEN = "Invalid credentials in Authorization header";
 
-    static HubRequest parse(HttpRequest request, HubAddress address, InputStream body) throws Refusal, IOException {
+    static HubRequest parse(HttpRequest request, HubAddress address, HubClient client, InputStream body)
+            throws Refusal, IOException {
         HttpHeaders headers = request.headers();
         boolean head = request.method().equals(HttpMethod.HEAD);
         boolean writes = WRITES.contains(request.method());
@@ -63,8 +62,7 @@ record HubRequest(HubRead read, String prefix, Optional<String> endpoint, Option
             throw Refusal.methodNotAllowed(request.method().name(), "unset HF_ENDPOINT for it");
         }
         try {
-            // Download links on the hub's web pages have this suffix.
-            HubPath path = new HubPath(address.path().replaceFirst("\\?download=true$", ""));
+            HubPath path = address.hubPath();
             if (isShortForm(request, path)) {
                 path = new HubPath(path + "?" + new String(body.readAllBytes(), StandardCharsets.ISO_8859_1));
                 writes = false;
@@ -75,10 +73,8 @@ record HubRequest(HubRead read, String prefix, Optional<String> endpoint, Option
                             head,
                             Optional.ofNullable(headers.get(HttpHeaderNames.AUTHORIZATION)),
                             copy(headers, request.method().equals(HttpMethod.GET) ? GET_HEADERS : READ_HEADERS)),
-                    address.prefix(),
-                    Optional.ofNullable(headers.get(HttpHeaderNames.HOST))
-                            .filter(host -> HOST.matcher(host).matches())
-                            .map(host -> "http://" + host + address.prefix()),
+                    address,
+                    client,
                     writes ? Optional.of(write(request, path, body)) : Optional.empty());
         } catch (IllegalArgumentException e) {
             throw Refusal.malformed(HttpResponseStatus.BAD_REQUEST, String.valueOf(e.getMessage()));
@@ -116,6 +112,21 @@ record HubRequest(HubRead read, String prefix, Optional<String> endpoint, Option
         return read.path();
     }
 
+    /** The URL of this hub as the client addresses it, with a trailing slash. */
+    Optional<String> endpoint() {
+        return client.site().map(site -> site + address.prefix());
+    }
+
+    /**
+     * Whether the client may want the Xet hashes for a copy between repositories, which needs a token. HfFileSystem would download
+     * with such a hash, but keeps it only from a request with {@code expand}.
+     */
+    boolean mayCopy() {
+        return path().isAskedByForm()
+                && read.authorization().isPresent()
+                && !EXPAND.matcher(path().text()).find();
+    }
+
     boolean head() {
         return read.head();
     }
@@ -142,11 +153,11 @@ record HubRequest(HubRead read, String prefix, Optional<String> endpoint, Option
         }
         String location = fromHub.getOrDefault("location", "");
         if (location.startsWith("/") && !location.startsWith("//")) {
-            headers.set(HttpHeaderNames.LOCATION, prefix + location.substring(1));
+            headers.set(HttpHeaderNames.LOCATION, address.prefix() + location.substring(1));
         }
         headers.remove(LINK_HEADER);
         Optional<String> link = Optional.ofNullable(fromHub.get(LINK_HEADER)).filter(text -> text.startsWith("<"));
-        link.ifPresent(next -> headers.set(LINK_HEADER, "<" + endpoint.orElse(prefix) + next.substring(1)));
+        link.ifPresent(next -> headers.set(LINK_HEADER, "<" + endpoint().orElse(address.prefix()) + next.substring(1)));
         return headers;
     }
 }

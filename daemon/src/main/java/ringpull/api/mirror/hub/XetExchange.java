@@ -22,7 +22,7 @@ import java.util.regex.Pattern;
 import ringpull.api.mirror.exchange.Abort;
 import ringpull.api.mirror.exchange.Exchange;
 import ringpull.api.mirror.exchange.ExchangeContext;
-import ringpull.api.mirror.exchange.Loader;
+import ringpull.api.mirror.exchange.HubClient;
 import ringpull.api.mirror.exchange.Refusal;
 import ringpull.api.mirror.exchange.Reply;
 import ringpull.api.mirror.exchange.RequestedRange;
@@ -57,9 +57,6 @@ final class XetExchange {
     /** A loader downloads this many files at a time. */
     private static final int FILES_AT_ONCE = 8;
 
-    /** Other libraries ignore the route in the offer, and would ask the hub's storage for a name that it does not know. */
-    private static final String CLIENT = "hf_hub/";
-
     private final HttpRequest request;
     private final XetTicket ticket;
     private final Route route;
@@ -73,16 +70,15 @@ final class XetExchange {
         record Xorb(long index) implements Route {}
     }
 
-    private XetExchange(HttpRequest request, String prefix, XetTicket ticket, Route route) throws Refusal, IOException {
+    private XetExchange(HttpRequest request, String prefix, HubClient client, XetTicket ticket, Route route)
+            throws Refusal, IOException {
         this.request = request;
         this.ticket = ticket;
         this.route = route;
         HttpRequest plain = new DefaultHttpRequest(request.protocolVersion(), HttpMethod.GET, prefix + ticket.path());
-        for (CharSequence name : List.of(HttpHeaderNames.HOST, HttpHeaderNames.USER_AGENT)) {
-            plain.headers().set(name, request.headers().getAll(name));
-        }
+        plain.headers().set(HttpHeaderNames.USER_AGENT, request.headers().getAll(HttpHeaderNames.USER_AGENT));
         ticket.authorization().ifPresent(header -> plain.headers().set(HttpHeaderNames.AUTHORIZATION, header));
-        file = HubRequest.parse(plain, new HubAddress(prefix, ticket.path()), InputStream.nullInputStream());
+        file = HubRequest.parse(plain, new HubAddress(prefix, ticket.path()), client, InputStream.nullInputStream());
         if (!file.path().isFile() || file.endpoint().isEmpty()) {
             throw Refusal.malformed(
                     HttpResponseStatus.BAD_REQUEST, "a Xet request must name a file, and have a Host header");
@@ -91,25 +87,26 @@ final class XetExchange {
 
     /** Adds the offer to the response to a file's HEAD, if the client should use Xet. */
     static void offer(Exchange exchange, HubRequest hubRequest, HubAnswer answer, HttpHeaders headers, HubContext hub) {
-        HttpRequest request = exchange.request();
+        HubClient client = hubRequest.client();
         HubAnswer.HubFile file = answer.file().orElseThrow();
         // Every xorb is requested under this path, so it must always name the same file.
         Optional<HubPath> atCommit = answer.header("x-repo-commit")
                 .map(hubRequest.path()::at)
                 .filter(path -> path.isFixed() && path.source().isPresent());
-        String userAgent = exchange.userAgent();
-        boolean isLfs = answer.header("etag").orElse("").contains(file.digest().hex());
-        if (!isLfs || atCommit.isEmpty() || hubRequest.endpoint().isEmpty() || !userAgent.contains(CLIENT)) {
+        // Other libraries ignore the route in the offer, and would ask the hub's storage for a name that it does not
+        // know.
+        if (!answer.isNamedByDigest() || atCommit.isEmpty() || client.site().isEmpty() || !client.isHubSince(0, 0)) {
             return;
         }
-        // Behind a proxy, the client may not reach this node under the URLs in the offer.
-        boolean proxied = request.headers().contains("X-Forwarded-For")
-                || request.headers().contains("Forwarded");
         // Larger files would evict each other between two xorbs. A response over plain HTTP keeps its file open.
         boolean fits = file.sizeBytes() <= hub.storeLimitBytes().getAsLong() / FILES_AT_ONCE
                 || exchange.context().blobs().isStored(file.digest());
-        if (file.sizeBytes() <= PLAIN_BYTES_MAX
-                && (proxied || resumesFiles(userAgent) || file.sizeBytes() < BYTES_MIN || !fits)) {
+        // A client ignores the Location beside an offer, so its download of a dataset could be taken for a stream.
+        boolean prefersXet = client.route() == HubClient.Route.DIRECT
+                && !client.declinesXet()
+                && !resumesFiles(client)
+                && !hubRequest.path().isDatasetFile();
+        if (file.sizeBytes() <= PLAIN_BYTES_MAX && !(prefersXet && file.sizeBytes() >= BYTES_MIN && fits)) {
             return;
         }
         headers.set("X-Xet-Hash", file.digest().hex());
@@ -122,8 +119,8 @@ final class XetExchange {
      * Before version 1.18, huggingface_hub keeps the file of a failed load, and appends to it over plain HTTP. hf_xet leaves holes in
      * that file. So these versions get Xet only for files that they never load over plain HTTP.
      */
-    private static boolean resumesFiles(String userAgent) {
-        return !Loader.isPythonSince(userAgent, 1, 18);
+    private static boolean resumesFiles(HubClient client) {
+        return !client.isHubSince(1, 18);
     }
 
     static boolean handles(HubAddress address) {
@@ -131,7 +128,7 @@ final class XetExchange {
     }
 
     /** Empty for the client's telemetry, which is discarded. */
-    static Optional<XetExchange> parse(HttpRequest request, HubAddress address, XorbKeys keys)
+    static Optional<XetExchange> parse(HttpRequest request, HubAddress address, HubClient client, XorbKeys keys)
             throws Refusal, IOException {
         String path = address.path().substring(PREFIX.length());
         if (path.endsWith("/telemetry") && request.method().equals(HttpMethod.POST)) {
@@ -144,7 +141,11 @@ final class XetExchange {
         Matcher match = TOKEN.matcher(path);
         if (match.matches()) {
             return Optional.of(new XetExchange(
-                    request, address.prefix(), new XetTicket(match.group(1), authorization), new Route.Token()));
+                    request,
+                    address.prefix(),
+                    client,
+                    new XetTicket(match.group(1), authorization),
+                    new Route.Token()));
         }
         if (match.usePattern(RECONSTRUCTION).matches()) {
             XetTicket ticket = authorization
@@ -154,6 +155,7 @@ final class XetExchange {
             return Optional.of(new XetExchange(
                     request,
                     address.prefix(),
+                    client,
                     ticket,
                     new Route.Reconstruction("2".equals(match.group(1)) ? 2 : 1, match.group(2))));
         }
@@ -162,8 +164,8 @@ final class XetExchange {
             XetTicket ticket = keys.ticket(match.group(1))
                     .or(() -> XetTicket.decode(match.group(2)).map(XetTicket::anonymous))
                     .orElseThrow(XetExchange::expiredUrl);
-            return Optional.of(
-                    new XetExchange(request, address.prefix(), ticket, new Route.Xorb(Long.parseLong(match.group(3)))));
+            return Optional.of(new XetExchange(
+                    request, address.prefix(), client, ticket, new Route.Xorb(Long.parseLong(match.group(3)))));
         }
         throw Refusal.malformed(HttpResponseStatus.BAD_REQUEST, "not a route of the Xet download protocol");
     }
