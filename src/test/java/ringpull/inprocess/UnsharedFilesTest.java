@@ -70,6 +70,10 @@ class UnsharedFilesTest extends HubRingFixture {
         assertThat(header(head, "location")).isEqualTo(hub.storageUrl(LARGE));
         assertThat(bypasses(node)).isOne();
         if (!hasToken) {
+            HttpResponse<byte[]> withoutXet = node.send("HEAD", FILES + "main/weights", "User-Agent", "hf_hub/2.9.0");
+            assertThat(header(withoutXet, "x-xet-hash"))
+                    .as("it would ignore the Location")
+                    .isEmpty();
             for (String[] command : new String[][] {{"pull", NAME}, {"pull", NAME, "--to", folder + "/model"}}) {
                 var ran = node.run(command);
                 assertThat(ran.exitCode()).isNotZero();

@@ -70,6 +70,18 @@ class UnstoredModelTest extends HubRingFixture {
     }
 
     @Test
+    void aFileThatNeverMatchesItsDigestIsPaused() throws Exception {
+        hub.corrupt(1000, Integer.MAX_VALUE);
+        LocalNode node = small();
+
+        for (int attempt = 0; attempt < 4; attempt++) {
+            assertThat(range(node, 0).statusCode()).isEqualTo(429);
+        }
+
+        assertThat(hub.storageBytes()).isLessThan(5L * LARGE.length);
+    }
+
+    @Test
     void aDamagedHolderIsReplacedByTheOrigin() throws Exception {
         LocalNode holder = grow(1).getFirst();
         holder.ringpull("pull", NAME);

@@ -175,7 +175,7 @@ public final class Fetcher implements Blobs, AutoCloseable {
                     return new Delivery.Nowhere(
                             Reason.NOT_HELD, "no node in the ring has it, and no registry was named");
                 }
-                Optional<String> pause = refuted.pause(request).filter(_ -> !isKnownAsHeld(digest));
+                Optional<String> pause = pause(request);
                 if (pause.isPresent()) {
                     return new Delivery.Nowhere(Reason.ORIGIN_INCONSISTENT, pause.get());
                 }
@@ -194,6 +194,11 @@ public final class Fetcher implements Blobs, AutoCloseable {
             fetch.awaitFailed();
             running.remove(digest, fetch);
         }
+    }
+
+    /** Says why a file is not downloaded now. A holder has the right bytes, so it ends the pause. */
+    private Optional<String> pause(BlobRequest request) {
+        return refuted.pause(request).filter(_ -> !isKnownAsHeld(request.digest()));
     }
 
     /** Returns null if the client has no slot left for another download. */
@@ -364,12 +369,17 @@ public final class Fetcher implements Blobs, AutoCloseable {
         if (!storeFull.contains(digest) || isStored(digest) || !isAllowed(digest, request.source())) {
             return false;
         }
+        Optional<String> pause = pause(request);
+        if (pause.isPresent()) {
+            throw new FetchFailed(Reason.ORIGIN_INCONSISTENT, pause.get());
+        }
         unstored.read(
                 trace(digest),
                 sizeBytes,
                 bytes,
                 (range, usesHolders, to) -> readUnstored(request, sizeBytes, range, usesHolders, to),
-                sink);
+                sink,
+                () -> refuted.add(request));
         return true;
     }
 

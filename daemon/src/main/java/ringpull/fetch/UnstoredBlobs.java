@@ -43,9 +43,10 @@ final class UnstoredBlobs {
                 throws FetchFailed, IOException, InterruptedException;
     }
 
-    void read(BlobTrace trace, long sizeBytes, ByteRange bytes, Reader reader, Blobs.Sink sink)
+    /** @param refuted called for each pass over the whole blob that fails verification */
+    void read(BlobTrace trace, long sizeBytes, ByteRange bytes, Reader reader, Blobs.Sink sink, Runnable refuted)
             throws FetchFailed, IOException, InterruptedException {
-        Ladder ladder = pass(new Key(trace.digest(), sizeBytes)).await(reader, trace);
+        Ladder ladder = pass(new Key(trace.digest(), sizeBytes)).await(reader, trace, refuted);
         ClientShare.Work work =
                 bytes.length() == sizeBytes ? ClientShare.Work.UNSTORED_FILE : ClientShare.Work.UNSTORED_READ;
         try (var _ = ClientShare.current().acquire(work)) {
@@ -92,7 +93,8 @@ final class UnstoredBlobs {
             this.verification = new Verification(key.digest);
         }
 
-        Ladder await(Reader reader, BlobTrace trace) throws FetchFailed, IOException, InterruptedException {
+        Ladder await(Reader reader, BlobTrace trace, Runnable refuted)
+                throws FetchFailed, IOException, InterruptedException {
             turn.lockInterruptibly();
             try {
                 while (ladder == null) {
@@ -100,7 +102,7 @@ final class UnstoredBlobs {
                     if (failure != null) {
                         throw new FetchFailed(Reason.ORIGIN_INCONSISTENT, String.valueOf(failure.getMessage()));
                     }
-                    run(reader, trace);
+                    run(reader, trace, refuted);
                 }
                 return ladder;
             } finally {
@@ -108,7 +110,8 @@ final class UnstoredBlobs {
             }
         }
 
-        private void run(Reader reader, BlobTrace trace) throws FetchFailed, IOException, InterruptedException {
+        private void run(Reader reader, BlobTrace trace, Runnable refuted)
+                throws FetchFailed, IOException, InterruptedException {
             try (var _ = ClientShare.current().acquire(ClientShare.Work.UNSTORED_READ)) {
                 reader.read(
                         new ByteRange(0, key.sizeBytes).from(verification.hashedBytes()),
@@ -121,6 +124,7 @@ final class UnstoredBlobs {
                 trace.note("proof", "", key.sizeBytes, "verified, and not stored");
             } catch (DigestMismatch e) {
                 noteFailure(trace, hasPeerBytes, String.valueOf(e.getMessage()));
+                refuted.run();
                 mismatch = hasPeerBytes ? null : e;
                 usesHolders = false;
                 hasPeerBytes = false;

@@ -377,12 +377,12 @@ class LoaderAnswerTest {
     }
 
     /** Begins downloads at the same time, and hangs up on each after its first bytes. */
-    private static void cutDownloads(TestMirror mirror, int count) throws Exception {
+    private static void cutDownloads(TestMirror mirror, int count, String headers) throws Exception {
         try (Closer loaders = Closer.create()) {
             for (int i = 0; i < count; i++) {
                 RawClient loader = mirror.connect();
                 loaders.register(loader::close);
-                loader.get(DOWNLOAD, NEWEST).readHead();
+                loader.get(DOWNLOAD, headers).readHead();
                 loader.read(1000);
             }
         }
@@ -393,16 +393,20 @@ class LoaderAnswerTest {
     void aLoopOfRestartsEndsButConcurrentLoadersCountOnce() throws Exception {
         try (TestMirror mirror = mirror(Config.HandoffMode.AUTO, TestMirror.LONG)) {
             mirror.blobs.complete(directory, weights, "");
-            cutDownloads(mirror, 12);
+            for (int round = 0; round < 8; round++) {
+                cutDownloads(mirror, 1, PYTHON + "\r\n" + DIRECT); // it does that before it starts hf_transfer
+            }
+            cutDownloads(mirror, 12, NEWEST);
             for (int round = 1; round < 8; round++) {
                 assertThat(resume(mirror)).isEqualTo(200);
-                cutDownloads(mirror, 1);
+                cutDownloads(mirror, 1, NEWEST);
             }
 
             assertThat(resume(mirror)).isEqualTo(409);
-            assertThat(mirror.get(DOWNLOAD, "User-Agent", "hf_hub/2.9.0", "Accept-Encoding", "gzip")
-                            .body())
-                    .isEqualTo(weights.bytes());
+            try (RawClient loader = mirror.connect()) {
+                loader.get(DOWNLOAD, NEWEST).readHead();
+                assertThat(loader.read(SIZE)).isEqualTo(weights.bytes());
+            }
             mirror.awaitIdle();
             assertThat(resume(mirror)).as("after a complete download").isEqualTo(200);
         }

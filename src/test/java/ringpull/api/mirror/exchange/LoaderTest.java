@@ -83,6 +83,7 @@ class LoaderTest {
                 !file.contains("too large"),
                 !file.contains("another ETag"),
                 file.contains("must be verified"),
-                cuts.getOrDefault(file.replaceFirst(".*, ", ""), 0));
+                cuts.getOrDefault(file.replaceFirst(".*, ", ""), 0),
+                file.contains("streamed here"));
     }
 }

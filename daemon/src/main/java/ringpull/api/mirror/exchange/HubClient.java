@@ -71,16 +71,14 @@ public record HubClient(Kind kind, int version, Route route, Optional<String> si
                 || PROXY_HEADERS.stream().anyMatch(headers::contains);
 
         Optional<String> scheme = forwarded(headers, "proto").map(text -> text.toLowerCase(Locale.ROOT));
-        Optional<String> statedHost = forwarded(headers, "host");
+        Optional<String> statedHost = forwarded(headers, "host").filter(_ -> scheme.isPresent());
         String host = statedHost.orElse(headers.get(HttpHeaderNames.HOST, ""));
         String folder = headers.get("X-Forwarded-Prefix", "").replaceFirst("/$", "");
         Optional<String> site =
                 Optional.of(scheme.orElse("http") + "://" + host + folder).filter(SITE.asMatchPredicate());
         Route route;
         if (isProxied) {
-            route = site.isPresent() && scheme.isPresent() && statedHost.isPresent()
-                    ? Route.STATING_PROXY
-                    : Route.OTHER_PROXY;
+            route = site.isPresent() && statedHost.isPresent() ? Route.STATING_PROXY : Route.OTHER_PROXY;
         } else {
             route = site.isPresent() && host.endsWith(":" + port) ? Route.DIRECT : Route.OTHER_PORT;
         }

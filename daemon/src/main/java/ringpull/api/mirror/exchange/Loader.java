@@ -44,13 +44,24 @@ public record Loader(long sizeBytes, KeepAlive keepAlive, boolean mayReadPart, E
      * @param isDownload whether the URL has the mark that the response to a HEAD puts into it
      * @param mayResumeAtOldNode whether a resume could reach a node of release 0.5.0, which would continue it
      */
-    public record Request(HubClient client, RequestedRange range, boolean isDownload, boolean mayResumeAtOldNode) {}
+    public record Request(HubClient client, RequestedRange range, boolean isDownload, boolean mayResumeAtOldNode) {
+        /** Whether huggingface_hub itself has sent the request, and not hf_transfer or a proxy. */
+        boolean isFromHub() {
+            return client.kind() == HubClient.Kind.HUGGINGFACE_HUB && !client.isProxied();
+        }
+
+        /** Version 1.18 is the first that discards a failed download, and 1.20 the first that retries after a cut. */
+        public boolean canStartOver() {
+            return isFromHub() && client.isHubSince(1, 20) && !mayResumeAtOldNode;
+        }
+    }
 
     /**
      * @param fits whether the store could hold the file
      * @param isNamedByDigest whether its ETag is its SHA-256. Otherwise another node may relay a resume to the hub
      * @param mustBeVerified whether a signature policy or the configuration forbids unverified bytes
-     * @param cuts how often in a row this daemon's responses with the file have been cut
+     * @param cuts how often in a row this daemon's downloads of the file have been cut
+     * @param wasStreamed whether a stream of the file has recently begun at this daemon
      */
     public record File(
             long sizeBytes,
@@ -58,17 +69,17 @@ public record Loader(long sizeBytes, KeepAlive keepAlive, boolean mayReadPart, E
             boolean fits,
             boolean isNamedByDigest,
             boolean mustBeVerified,
-            int cuts) {}
+            int cuts,
+            boolean wasStreamed) {}
 
     public static Loader of(Request request, File file) {
         boolean mayReadPart = request.range.isBounded() && !readsAll(request, file.sizeBytes) && !file.mustBeVerified;
-        boolean isDirectHub = request.client.kind() == HubClient.Kind.HUGGINGFACE_HUB && !request.client.isProxied();
-        Early early = !isDirectHub ? Early.NOTHING : file.isDataset ? ofDataset(request, file) : ofModel(request, file);
+        Early early = file.isDataset ? ofDataset(request, file) : ofModel(request, file);
         return new Loader(file.sizeBytes, request.client.keepAlive(), mayReadPart, early);
     }
 
     private static Early ofDataset(Request request, File file) {
-        if (file.mustBeVerified || request.isDownload) {
+        if (!request.isFromHub() || request.isDownload || file.mustBeVerified) {
             return Early.NOTHING;
         }
         if (request.range.isBounded()) {
@@ -78,15 +89,14 @@ public record Loader(long sizeBytes, KeepAlive keepAlive, boolean mayReadPart, E
         return marksDownloads && file.isNamedByDigest ? Early.STREAM : Early.NOTHING;
     }
 
-    /** Version 1.18 is the first that discards a failed download, and 1.20 the first that retries after a cut. */
     private static Early ofModel(Request request, File file) {
-        if (!request.client.isHubSince(1, 20) || request.mayResumeAtOldNode) {
+        if (!request.canStartOver()) {
             return Early.NOTHING;
         }
         if (request.range.isResume()) {
-            // Release 0.6.0 sends early bytes without the mark, so only a cut at this daemon shows that they were
-            // verified.
-            if (!request.isDownload && file.cuts > 0) {
+            // Release 0.6.0 sends early bytes without the mark, so a stream that began elsewhere may have unverified
+            // ones.
+            if (!request.isDownload && file.wasStreamed) {
                 return Early.NOTHING;
             }
             return file.cuts < CUTS_MAX ? Early.START_OVER : Early.GIVE_UP;

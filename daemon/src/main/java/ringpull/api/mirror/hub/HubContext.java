@@ -19,13 +19,13 @@ public record HubContext(
         Optional<ModelSignatures> signatures,
         LongSupplier storeLimitBytes,
         XorbKeys xorbKeys,
-        CutResponses cuts) {
+        EarlierResponses earlier) {
     public HubContext(
             HubGrants grants,
             PrivateImages privateImages,
             Arrivals names,
             Optional<ModelSignatures> signatures,
             LongSupplier storeLimitBytes) {
-        this(grants, privateImages, names, signatures, storeLimitBytes, new XorbKeys(), new CutResponses());
+        this(grants, privateImages, names, signatures, storeLimitBytes, new XorbKeys(), new EarlierResponses());
     }
 }

@@ -13,7 +13,6 @@ import ringpull.api.mirror.exchange.Abort;
 import ringpull.api.mirror.exchange.BlobHeaders;
 import ringpull.api.mirror.exchange.Exchange;
 import ringpull.api.mirror.exchange.ExchangeContext;
-import ringpull.api.mirror.exchange.HubClient;
 import ringpull.api.mirror.exchange.KeepAliveThread;
 import ringpull.api.mirror.exchange.Loader;
 import ringpull.api.mirror.exchange.Refusal;
@@ -22,6 +21,7 @@ import ringpull.catalog.grant.GrantedBlob;
 import ringpull.catalog.grant.HubGrants.Answer;
 import ringpull.catalog.hub.Hub;
 import ringpull.catalog.hub.HubFailed;
+import ringpull.core.blob.Digest;
 import ringpull.core.blob.Grant;
 import ringpull.core.blob.Reason;
 import ringpull.core.config.Config;
@@ -165,7 +165,11 @@ record HubExchange(
                     && !reply.headers().getOrDefault("content-type", "").startsWith("text/event-stream")
                     && (!request.mayCopy() || mustBeVerified());
             InputStream body = isFiltered ? new XetFilter(reply.body()) : reply.body();
-            send(reply.status(), request.headers(reply.status(), reply.headers()), body, Reason.RELAYED);
+            HttpHeaders headers = request.headers(reply.status(), reply.headers());
+            if (path.isFile() && request.client().declinesXet()) {
+                headers.remove(HubReply.XET_HASH); // the client would ignore the Location beside it
+            }
+            send(reply.status(), headers, body, Reason.RELAYED);
         }
     }
 
@@ -257,30 +261,38 @@ record HubExchange(
             throws Refusal, Abort, IOException, InterruptedException {
         RequestedRange range = request.range(headers);
         long sizeBytes = answer.file().orElseThrow().sizeBytes();
-        int cuts = hub.cuts().count(blob.digest());
+        Digest digest = blob.digest();
+        EarlierResponses earlier = hub.earlier();
         // Behind a Service, a request under /hf could reach a node of release 0.5.0.
         boolean mayReachOldNode = !request.address().prefix().equals(HubAddress.ROOT)
                 && !exchange.reply().isClientOnLoopback();
-        Loader loader = Loader.of(
-                new Loader.Request(request.client(), range, request.address().isDownload(), mayReachOldNode),
-                new Loader.File(
-                        sizeBytes,
-                        request.path().isDatasetFile(),
-                        sizeBytes <= hub.storeLimitBytes().getAsLong(),
-                        answer.isNamedByDigest(),
-                        mustBeVerified(),
-                        cuts));
-        boolean isCounted = !range.isBounded() && request.client().kind() == HubClient.Kind.HUGGINGFACE_HUB;
+        Loader.Request read =
+                new Loader.Request(request.client(), range, request.address().isDownload(), mayReachOldNode);
+        Loader.File file = new Loader.File(
+                sizeBytes,
+                request.path().isDatasetFile(),
+                sizeBytes <= hub.storeLimitBytes().getAsLong(),
+                answer.isNamedByDigest(),
+                mustBeVerified(),
+                earlier.cuts(digest),
+                earlier.wasStreamed(digest));
+        Loader loader = Loader.of(read, file);
+        boolean isRecorded = read.canStartOver() && !range.isRange();
+        if (loader.early() == Loader.Early.START_OVER) {
+            earlier.restarted(digest);
+        } else if (isRecorded && !read.isDownload()) {
+            earlier.streamed(digest);
+        }
         try {
             exchange.sendToLoader(blob, loader, range, headers, from);
         } catch (Refusal | Abort | IOException | InterruptedException e) {
-            if (isCounted && exchange.reply().sentBytes() > 0) {
-                hub.cuts().cut(blob.digest(), cuts);
+            if (isRecorded && read.isDownload() && exchange.reply().sentBytes() > 0) {
+                earlier.cut(digest, file.cuts());
             }
             throw e;
         }
-        if (isCounted) {
-            hub.cuts().completed(blob.digest());
+        if (isRecorded) {
+            earlier.completed(digest);
         }
     }
 
