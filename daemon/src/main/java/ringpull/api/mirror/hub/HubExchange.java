@@ -1,5 +1,6 @@
 package ringpull.api.mirror.hub;
 
+import ringpull.core.limits.FoldedLog;
 import io.netty.handler.codec.http.HttpHeaderNames;
 import io.netty.handler.codec.http.HttpHeaders;
 import io.netty.handler.codec.http.HttpVersion;
@@ -43,6 +44,8 @@ import ringpull.origin.hub.XetFilter;
  */
 record HubExchange(
         HubRequest request, Optional<XetExchange> xet, Exchange exchange, HubContext hub, Optional<Signed> signed) {
+    private static final FoldedLog log = FoldedLog.of(HubExchange.class);
+
     /** Checks the hub's answer for a file that a signature policy enforces. Blocks. */
     interface Signed {
         Answer check(Answer answer) throws InterruptedException;
@@ -176,6 +179,7 @@ record HubExchange(
     /** The client is about to download from the hub's storage. */
     private void allowBypass() throws Refusal {
         if (mustBeVerified()) {
+            log.warn("refused a download from the hub's Xet storage, which cannot be verified: {}", request.path().folder());
             throw HubRefusals.unverifiable();
         }
         String repository =
