@@ -133,7 +133,7 @@ class TokenTest extends HostileFixture {
         assertThatThrownBy(() -> origin.resolve(repository(NAME), "v1"))
                 .isInstanceOf(OriginException.Denied.class)
                 .hasMessageNotContaining("bad-token");
-        assertThat(server.requests()).hasSize(6); // HEAD and GET, each with a token of its own
+        assertThat(server.requests()).hasSize(3); // HEAD, the token, and HEAD again
     }
 
     @Test

@@ -42,23 +42,26 @@ public final class RecordedOrigin implements Origin {
     @Override
     public OriginStream open(Source source, ContentKind kind, Digest digest, long offsetBytes)
             throws OriginException, InterruptedException {
-        return record(source, kind, digest, () -> origin.open(source, kind, digest, offsetBytes));
+        return record(source, kind, digest, false, () -> origin.open(source, kind, digest, offsetBytes));
     }
 
     @Override
     public OriginStream openRun(Source source, Digest digest, ByteRange run)
             throws OriginException, InterruptedException {
-        return record(source, ContentKind.BLOB, digest, () -> origin.openRun(source, digest, run));
+        return record(source, ContentKind.BLOB, digest, true, () -> origin.openRun(source, digest, run));
     }
 
-    private OriginStream record(Source source, ContentKind kind, Digest digest, Download download)
+    /** @param isRun whether the storage may have answered a URL that the registry signed earlier, which proves no current access */
+    private OriginStream record(Source source, ContentKind kind, Digest digest, boolean isRun, Download download)
             throws OriginException, InterruptedException {
         if (source instanceof Grant) {
             return download.open(); // says nothing about this node's own access
         }
         try {
             OriginStream stream = download.open();
-            access.record(source, true);
+            if (!isRun || !access.status(source).wasAllowed()) {
+                access.record(source, true);
+            }
             return stream;
         } catch (OriginException.Denied e) {
             if (kind == ContentKind.MANIFEST) {

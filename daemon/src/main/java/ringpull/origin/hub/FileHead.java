@@ -14,6 +14,7 @@ import ringpull.origin.http.HttpAnswer;
 import ringpull.origin.http.HttpEndpoint;
 import ringpull.origin.http.HttpEndpoint.Purpose;
 import ringpull.origin.http.HttpUrl;
+import ringpull.origin.http.StorageLinks;
 import ringpull.origin.hub.HubAnswer.HubFile;
 
 /**

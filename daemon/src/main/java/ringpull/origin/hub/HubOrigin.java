@@ -31,6 +31,7 @@ import ringpull.origin.http.HttpPool;
 import ringpull.origin.http.HttpPools;
 import ringpull.origin.http.HttpUrl;
 import ringpull.origin.http.InMemoryStream;
+import ringpull.origin.http.StorageLinks;
 
 /**
  * The client of a model hub, for anonymous requests and for requests with a client's token. A {@link HubPath}
@@ -42,6 +43,9 @@ public final class HubOrigin implements Origin {
     public static final String TAG = "now";
 
     private static final int HASHED_MAX = 16_384;
+
+    /** The lifetime of the hub's signatures. */
+    private static final Duration LINKS_LAST = Duration.ofHours(1);
 
     /** When each file was last downloaded to compute its digest. */
     private final Map<Digest, Long> hashedNanos = Caches.map(HASHED_MAX);
@@ -75,7 +79,7 @@ public final class HubOrigin implements Origin {
     /** @param urls in the order in which they are asked */
     public HubOrigin(List<URI> urls, HttpEnvironment httpEnvironment, AnonymousAccess access, Keeper keeper) {
         recent = new RecentAnswers(httpEnvironment.clock());
-        links = new StorageLinks(httpEnvironment.clock());
+        links = new StorageLinks(LINKS_LAST, httpEnvironment.clock());
         gitFiles = new GitFiles(
                 (digest, content, mediaType, source) -> {
                     keeper.keep(digest, content, mediaType, source);
@@ -150,7 +154,7 @@ public final class HubOrigin implements Origin {
     }
 
     private static StorageLinks.File file(HubPath path, HubAnswer answer, Optional<String> authorization) {
-        return StorageLinks.File.of(path, answer.file().orElseThrow().digest(), authorization);
+        return StorageLinks.File.of(path.text(), answer.file().orElseThrow().digest(), authorization);
     }
 
     /** Records that the hub rate limited this node or another member. Returns the remaining delay. */
@@ -313,7 +317,7 @@ public final class HubOrigin implements Origin {
         }
         return links.get(
                 endpoint,
-                StorageLinks.File.of(path, digest, authorization),
+                StorageLinks.File.of(path.text(), digest, authorization),
                 authorization.map(token -> Map.of("Authorization", token)).orElse(Map.of()));
     }
 

@@ -13,6 +13,7 @@ import ringpull.origin.http.Failover;
 import ringpull.origin.http.HttpAnswer;
 import ringpull.origin.http.HttpEndpoint;
 import ringpull.origin.http.HttpEndpoint.Purpose;
+import ringpull.origin.http.StorageLinks;
 
 /** Forwards one client's requests to the hub, and streams the responses. Nothing is stored. Blocks. Thread-safe. */
 final class HubRelay {
@@ -124,7 +125,7 @@ final class HubRelay {
             Digest digest = file.get().file().orElseThrow().digest();
             links.keep(
                     reached.endpoint(),
-                    StorageLinks.File.of(file.get().fixed(path), digest, read.authorization()),
+                    StorageLinks.File.of(file.get().fixed(path).text(), digest, read.authorization()),
                     answer.redirect());
         }
         Map<String, String> headers = headers(reached);

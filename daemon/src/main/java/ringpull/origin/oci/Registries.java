@@ -278,7 +278,8 @@ final class Registries {
                     route.withCredentials ? credentials : RegistryCredentials.NONE,
                     pool,
                     httpEnvironment.clock());
-            endpoints.add(new RegistryEndpoint(route.settings, pool, login, endpoints.size() == routes.size() - 1));
+            endpoints.add(new RegistryEndpoint(
+                    route.settings, pool, login, endpoints.size() == routes.size() - 1, httpEnvironment.clock()));
         }
         Config.Access access = table.map(Config.Registry::access).orElse(Config.Access.AUTO);
         boolean basic = access == Config.Access.AUTO ? ECR.matcher(registry).matches() : access == Config.Access.BASIC;

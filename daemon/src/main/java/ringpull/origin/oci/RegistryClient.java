@@ -145,7 +145,7 @@ final class RegistryClient {
     OriginStream openRun(Repository repository, Digest digest, ByteRange run)
             throws OriginException, InterruptedException {
         return endpoints.once(suspect(digest), endpoint -> {
-            OriginStream stream = HttpContent.openRun(blob(endpoint, repository, digest), run, sizes.apply(digest));
+            OriginStream stream = HttpContent.openRun(endpoint.ranges(repository, digest), run, sizes.apply(digest));
             return given(endpoint, digest, run.offset() == 0 && stream.sizeBytes() <= run.end(), stream);
         });
     }
@@ -196,6 +196,7 @@ final class RegistryClient {
 
     /** Whether another endpoint may succeed where the last one failed. */
     boolean markSuspect(Digest digest) {
+        all.forEach(endpoint -> endpoint.forgetLinks(digest));
         return record.markSuspect(digest);
     }
 
@@ -274,12 +275,21 @@ final class RegistryClient {
 
     /**
      * Empty if the response lacks headers or is a refusal: many gateways support only GET, and reject HEAD with various
-     * statuses.
+     * statuses. Only a challenge to log in is final, as it is for containerd.
      */
     private static Optional<TagAnswer> head(HttpContent.Get manifest) throws OriginException, InterruptedException {
-        try (EndpointAnswer reached = manifest.send("HEAD", MANIFEST_HEADERS, Purpose.ANSWER)) {
+        EndpointAnswer reached;
+        try {
+            reached = manifest.send("HEAD", MANIFEST_HEADERS, Purpose.ANSWER);
+        } catch (OriginException.Denied e) {
+            return Optional.empty(); // a refusal of HEAD may look like one of us
+        }
+        try (reached) {
             HttpAnswer answer = reached.answer();
-            if (answer.status() == 429 || (answer.status() >= 500 && answer.status() != 501)) {
+            boolean isChallenge = answer.status() == 401
+                    && reached.home()
+                    && answer.header("WWW-Authenticate").isPresent();
+            if (isChallenge || answer.status() == 429 || (answer.status() >= 500 && answer.status() != 501)) {
                 throw reached.failure();
             }
             Optional<Digest> digest = answer.header("Docker-Content-Digest").flatMap(Digest::tryParse);
@@ -296,8 +306,6 @@ final class RegistryClient {
             return complete
                     ? Optional.of(new TagAnswer(digest.get(), mediaType.get(), length.get()))
                     : Optional.empty();
-        } catch (OriginException.Denied e) {
-            return Optional.empty(); // a refusal of HEAD may look like one of us
         }
     }
 

@@ -2,25 +2,34 @@ package ringpull.origin.oci;
 
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.time.InstantSource;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import ringpull.core.blob.Digest;
 import ringpull.core.blob.Repository;
 import ringpull.origin.OriginException;
 import ringpull.origin.http.EndpointAnswer;
 import ringpull.origin.http.HttpAnswer;
+import ringpull.origin.http.HttpContent;
 import ringpull.origin.http.HttpEndpoint;
 import ringpull.origin.http.HttpPool;
 import ringpull.origin.http.HttpUrl;
+import ringpull.origin.http.StorageLinks;
 
 /** One base URL of a registry. Logs in when the registry requires it. Thread-safe. */
 final class RegistryEndpoint extends HttpEndpoint {
     private static final String API = "/v2";
 
+    /** A signed URL outlasts the access to its repository, so the registry is asked again after this time. */
+    private static final Duration LINKS_LAST = Duration.ofMinutes(1);
+
     private final Settings settings;
     private final String pathPrefix;
     private final RegistryLogin login;
+    private final StorageLinks links;
 
     /**
      * @param api the URL to which a repository's name is appended
@@ -44,12 +53,13 @@ final class RegistryEndpoint extends HttpEndpoint {
     }
 
     /** @param last whether no other endpoint is left to ask after this one */
-    RegistryEndpoint(Settings settings, HttpPool pool, RegistryLogin login, boolean last) {
+    RegistryEndpoint(Settings settings, HttpPool pool, RegistryLogin login, boolean last, InstantSource clock) {
         super(settings.api(), pool, last);
         String path = settings.api().path();
         this.settings = settings;
         this.pathPrefix = path.startsWith(API + "/") ? path.substring(API.length() + 1) + "/" : "";
         this.login = login;
+        this.links = new StorageLinks(LINKS_LAST, clock);
     }
 
     Settings settings() {
@@ -76,15 +86,49 @@ final class RegistryEndpoint extends HttpEndpoint {
      */
     EndpointAnswer ask(String method, Repository repository, String rest, Map<String, String> headers, Purpose purpose)
             throws OriginException, InterruptedException {
-        String path = path(repository, rest);
+        return ask(method, repository, path(repository, rest), headers, purpose, (_, _) -> false);
+    }
+
+    /** Requests ranges of a blob with this node's credentials, or straight from the storage to which they have recently led. */
+    HttpContent.Get ranges(Repository repository, Digest digest) {
+        String path = path(repository, "blobs/" + digest);
+        return links.getAtOnce(
+                this,
+                StorageLinks.File.of(path, digest, Optional.empty()),
+                (method, headers, purpose, arrival) -> ask(method, repository, path, headers, purpose, arrival));
+    }
+
+    /** The same with a client's Authorization header. */
+    HttpContent.Get rangesAs(String authorization, Repository repository, Digest digest) {
+        String path = path(repository, "blobs/" + digest);
+        Optional<String> header = Optional.of(authorization);
+        return links.getAtOnce(
+                this,
+                StorageLinks.File.of(path, digest, header),
+                (method, headers, purpose, arrival) -> send(method, path, with(headers, header), purpose, arrival));
+    }
+
+    /** Forgets the storage's URLs of a blob whose download was wrong. */
+    void forgetLinks(Digest digest) {
+        var _ = links.markSuspect(digest);
+    }
+
+    private EndpointAnswer ask(
+            String method,
+            Repository repository,
+            String path,
+            Map<String, String> headers,
+            Purpose purpose,
+            Arrival arrival)
+            throws OriginException, InterruptedException {
         RepositoryScope scope = scope(repository);
         Optional<String> ready = login.ready(scope);
-        EndpointAnswer first = send(method, path, with(headers, ready), purpose);
+        EndpointAnswer first = send(method, path, with(headers, ready), purpose, arrival);
         if (first.home() && ready.filter(RegistryLogin::isToken).isPresent() && offersNoToken(first.answer())) {
             first.close();
             login.forgetToken(scope);
             ready = Optional.empty();
-            first = send(method, path, headers, purpose);
+            first = send(method, path, headers, purpose, arrival);
         }
         if (first.answer().status() != 401 || !first.home()) {
             return first;
@@ -94,7 +138,7 @@ final class RegistryEndpoint extends HttpEndpoint {
             throw first.failure().inconclusive();
         }
         String answer = login.answer(challenges, scope, ready.orElse(""));
-        return send(method, path, with(headers, Optional.of(answer)), purpose);
+        return send(method, path, with(headers, Optional.of(answer)), purpose, arrival);
     }
 
     /**
@@ -110,6 +154,7 @@ final class RegistryEndpoint extends HttpEndpoint {
 
     void forgetToken(Repository repository) {
         login.forgetToken(scope(repository));
+        links.forget(repository.path() + "/blobs/");
     }
 
     private RepositoryScope scope(Repository repository) {

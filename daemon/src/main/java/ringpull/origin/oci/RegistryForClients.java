@@ -252,10 +252,13 @@ final class RegistryForClients {
     OriginStream openRun(Repository repository, ContentKind kind, Digest digest, ByteRange run, String authorization)
             throws OriginException, InterruptedException {
         checkUnlessAnonymous(authorization);
-        return asked.once(
-                _ -> false,
-                registry -> HttpContent.openRun(
-                        get(registry, repository, kind, digest.toString(), authorization), run, sizes.apply(digest)));
+        return asked.once(_ -> false, registry -> {
+            // An anonymous grant must not share the URLs that this node's own credentials have obtained.
+            HttpContent.Get get = kind == ContentKind.BLOB && !authorization.isEmpty()
+                    ? registry.rangesAs(authorization, repository, digest)
+                    : get(registry, repository, kind, digest.toString(), authorization);
+            return HttpContent.openRun(get, run, sizes.apply(digest));
+        });
     }
 
     private void checkUnlessAnonymous(String authorization) throws OriginException.Denied {

@@ -1,4 +1,4 @@
-package ringpull.origin.hub;
+package ringpull.origin.http;
 
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -12,26 +12,18 @@ import java.util.concurrent.locks.ReentrantLock;
 import ringpull.core.blob.Digest;
 import ringpull.core.limits.Caches;
 import ringpull.origin.OriginException;
-import ringpull.origin.http.EndpointAnswer;
-import ringpull.origin.http.HttpAnswer;
-import ringpull.origin.http.HttpContent;
-import ringpull.origin.http.HttpEndpoint;
 import ringpull.origin.http.HttpEndpoint.Purpose;
-import ringpull.origin.http.HttpUrl;
 
 /**
- * Reads files through the signed URLs to which the hub redirects. The hub counts each request for a redirect against its rate
- * limit, so a URL is reused until the storage refuses it. Thread-safe.
+ * Reads files through the signed URLs to which a hub or a registry redirects. Each redirect costs a round trip, and the hub counts it
+ * against its rate limit. So a URL is reused until the storage refuses it, but only for the credentials that obtained it. Thread-safe.
  *
- * <p>A URL from another member is used only if the hub has redirected this node itself to the same site.
+ * <p>A URL from another member is used only if the endpoint has redirected this node itself to the same site.
  */
-final class StorageLinks {
+public final class StorageLinks {
     private static final int LINKS_MAX = 4_096;
     private static final int SITES_MAX = 256;
     private static final int URL_CHARS_MAX = 4_000;
-
-    /** The lifetime of the hub's signatures. */
-    private static final Duration LASTS = Duration.ofHours(1);
 
     private final Map<File, Link> links;
     private final Map<File, HttpUrl> offered;
@@ -40,9 +32,12 @@ final class StorageLinks {
     /** Concurrent reads of a file, or the first reads from a site, wait for one redirect. */
     private final Map<Object, ReentrantLock> locks = Caches.map(LINKS_MAX);
 
-    /** @param token the hash of the Authorization header, which is empty for public files */
-    record File(HubPath path, Digest digest, Digest token) {
-        static File of(HubPath path, Digest digest, Optional<String> authorization) {
+    /**
+     * @param path below the endpoint
+     * @param token the hash of the client's Authorization header, or of an empty text if the node reads for itself
+     */
+    public record File(String path, Digest digest, Digest token) {
+        public static File of(String path, Digest digest, Optional<String> authorization) {
             return new File(path, digest, Digest.of(authorization.orElse("").getBytes(StandardCharsets.UTF_8)));
         }
     }
@@ -53,7 +48,7 @@ final class StorageLinks {
     private record Site(String endpoint, String storage) {}
 
     /** Records where an endpoint redirects a request: the first URL on another site, or else the last one. Follows all. */
-    static final class Target implements HttpEndpoint.Arrival {
+    public static final class Target implements HttpEndpoint.Arrival {
         private Optional<HttpUrl> url = Optional.empty();
         private boolean hasLeft;
 
@@ -66,18 +61,25 @@ final class StorageLinks {
             return false;
         }
 
-        Optional<HttpUrl> url() {
+        public Optional<HttpUrl> url() {
             return url;
         }
     }
 
-    StorageLinks(InstantSource clock) {
-        links = Caches.map(LINKS_MAX, LASTS, clock);
-        offered = Caches.map(LINKS_MAX, LASTS, clock);
+    /** Sends a request to the endpoint, and follows its redirects. */
+    public interface Redirected {
+        EndpointAnswer send(String method, Map<String, String> headers, Purpose purpose, HttpEndpoint.Arrival arrival)
+                throws OriginException, InterruptedException;
+    }
+
+    /** @param lifetime how long a URL is used at most */
+    public StorageLinks(Duration lifetime, InstantSource clock) {
+        links = Caches.map(LINKS_MAX, lifetime, clock);
+        offered = Caches.map(LINKS_MAX, lifetime, clock);
     }
 
     /** Records a redirect that this node received. */
-    void keep(HttpEndpoint endpoint, File file, Optional<HttpUrl> url) {
+    public void keep(HttpEndpoint endpoint, File file, Optional<HttpUrl> url) {
         if (url.map(target -> text(target).isPresent()).orElse(true)) {
             links.put(file, new Link(endpoint.site(), url));
         }
@@ -86,13 +88,13 @@ final class StorageLinks {
     }
 
     /** Empty if the URL is too long to keep, or has a password. */
-    static Optional<String> text(HttpUrl url) {
+    public static Optional<String> text(HttpUrl url) {
         return Optional.of(url.site() + url.path() + url.query())
                 .filter(text -> text.length() <= URL_CHARS_MAX && url.userInfo().isEmpty());
     }
 
     /** Records a redirect that another member received. */
-    void offer(File file, String url) {
+    public void offer(File file, String url) {
         try {
             Optional.of(HttpUrl.parse(url))
                     .filter(parsed -> text(parsed).isPresent())
@@ -103,14 +105,39 @@ final class StorageLinks {
     }
 
     /** Forgets the URLs of a blob whose download was wrong. Returns whether one came from another member. */
-    boolean markSuspect(Digest digest) {
+    public boolean markSuspect(Digest digest) {
         boolean hadOffer = offered.keySet().removeIf(file -> file.digest.equals(digest));
         links.keySet().removeIf(file -> file.digest.equals(digest));
         return hadOffer;
     }
 
+    /** Forgets the URLs of all files whose paths begin with this text. */
+    public void forget(String prefix) {
+        links.keySet().removeIf(file -> file.path.startsWith(prefix));
+    }
+
+    /**
+     * Reads from a known URL on another site, or else through the endpoint. Unlike {@link #get}, it never waits for another request's
+     * redirect, because many registries send none.
+     */
+    public HttpContent.Get getAtOnce(HttpEndpoint endpoint, File file, Redirected ask) {
+        return (method, headers, purpose) -> {
+            Optional<EndpointAnswer> known = new Request(endpoint, file, method, headers, purpose).throughKnownLink();
+            if (known.isPresent()) {
+                return known.get();
+            }
+            Target target = new Target();
+            EndpointAnswer reached =
+                    ask.send(method, headers, purpose, (redirect, here) -> !here && target.isReached(redirect, false));
+            if (target.url().isPresent() && reached.answer().status() < 400) {
+                keep(endpoint, file, target.url());
+            }
+            return reached;
+        };
+    }
+
     /** @param own the headers of each request to the hub */
-    HttpContent.Get get(HttpEndpoint endpoint, File file, Map<String, String> own) {
+    public HttpContent.Get get(HttpEndpoint endpoint, File file, Map<String, String> own) {
         return (method, headers, purpose) -> {
             Map<String, String> all = new HashMap<>(own);
             all.putAll(headers);
@@ -191,7 +218,7 @@ final class StorageLinks {
             HttpUrl url = link.get().url.get();
             boolean works = false;
             try {
-                EndpointAnswer reached = endpoint.follow(url, method, file.path.text(), headers, purpose);
+                EndpointAnswer reached = endpoint.follow(url, method, file.path, headers, purpose);
                 works = reached.answer().status() < 400
                         || reached.answer().status() == 416
                         || (isThrottled(reached) && link.get().equals(links.get(file)));
@@ -209,7 +236,7 @@ final class StorageLinks {
 
         private EndpointAnswer throughHub() throws OriginException, InterruptedException {
             Target target = new Target();
-            EndpointAnswer reached = endpoint.send(method, file.path.text(), headers, purpose, target);
+            EndpointAnswer reached = endpoint.send(method, file.path, headers, purpose, target);
             if (reached.answer().status() < 400 || (isThrottled(reached) && !reached.home())) {
                 keep(endpoint, file, target.url());
             }
