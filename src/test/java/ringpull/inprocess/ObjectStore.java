@@ -58,7 +58,7 @@ final class ObjectStore implements AutoCloseable {
     }
 
     interface Rule {
-        /** Returns a status and an error code, as in "403 AccessDenied", or "" for the usual answer. */
+        /** Returns a status and an error code, as in "403 AccessDenied", which a message may follow; "" for the usual answer. */
         String refusal(Request request) throws InterruptedException;
     }
 
@@ -97,10 +97,12 @@ final class ObjectStore implements AutoCloseable {
             refusal = "404 NoSuchKey";
         }
         if (!refusal.isEmpty()) {
+            String[] words = refusal.split(" ", 3);
             send(
                     exchange,
-                    Integer.parseInt(refusal.substring(0, 3)),
-                    "<Error><Code>" + refusal.substring(4) + "</Code></Error>");
+                    Integer.parseInt(words[0]),
+                    "<Error><Code>" + words[1] + "</Code>"
+                            + (words.length > 2 ? "<Message>" + words[2] + "</Message>" : "") + "</Error>");
         } else if (key.isEmpty()) {
             send(exchange, 200, pages.apply(page(query)));
         } else {

@@ -15,6 +15,7 @@ import java.nio.charset.Charset;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -726,5 +727,30 @@ class ObjectStoresTest extends LocalRingFixture {
         assertThat(list(FOLDER, Map.of()))
                 .extracting(BucketObject::fileName)
                 .containsExactlyInAnyOrder("a", "a/b", "u.txt", "u/v/w");
+    }
+
+    /** The command, the daemon's request for the first byte and its download can each meet the refusal. */
+    @ParameterizedTest
+    @CsvSource({"a, false", "'', false", "'', true"})
+    void aRefusalHasTheStoresReasonAndNoOtherAdvice(String file, boolean isOnlyOfDownload) throws Exception {
+        String token = "session/token+0123456789==";
+        Files.writeString(temp.resolve("credentials"), "aws_session_token = " + token, StandardOpenOption.APPEND);
+        store.rule = request -> request.key().equals("m/a") && (request.isDownload() || !isOnlyOfDownload)
+                ? "403 AccessDenied " + token + " lacks kms:Decrypt."
+                : "";
+
+        assertThat(pull(node("64 MiB"), 1, FOLDER + file).err())
+                .contains("AccessDenied: *** lacks kms:Decrypt)")
+                .doesNotContainIgnoringCase("check")
+                .doesNotContain("0123456789");
+    }
+
+    @Test
+    void anyRefusalOfTheBareNameLeadsToTheFolder() throws Exception {
+        store.rule = request -> request.key().equals("m") ? "412 PreconditionFailed no object" : "";
+        assertThat(list("s3://models/m", Map.of())).hasSize(1);
+
+        store.rule = request -> "403 AccessDenied no " + (request.key().isEmpty() ? "listing" : "object");
+        assertThatThrownBy(() -> list("s3://models/m", Map.of())).hasMessageContainingAll("no listing", "no object");
     }
 }

@@ -498,9 +498,7 @@ final class ContentCall {
     }
 
     static PullFailed failed(OriginException e) {
-        String advice =
-                e instanceof OriginException.Denied ? ": check the credentials, and that they have not expired" : "";
-        return new PullFailed(e.reason(), e.getMessage() + advice);
+        return new PullFailed(e.reason(), String.valueOf(e.getMessage()));
     }
 
     private ContentPulls.Pulled pullAndName(RemoteFile file, String name, Optional<Digest> digest)

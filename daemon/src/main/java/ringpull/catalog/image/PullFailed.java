@@ -80,7 +80,7 @@ public final class PullFailed extends Exception implements ContentFailure {
             case Source.Url _ ->
                 cause
                         + switch (reason) {
-                            case DENIED -> ": check the credentials, and that they have not expired";
+                            case DENIED -> ""; // the detail has the advice that fits the server's answer
                             case UNREACHABLE -> ". Check the network to the server";
                             default -> advice;
                         };

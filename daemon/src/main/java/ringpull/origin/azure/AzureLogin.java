@@ -17,6 +17,7 @@ import ringpull.origin.bucket.Renewing;
 import ringpull.origin.bucket.TokenReply;
 import ringpull.origin.bucket.TokenServers;
 import ringpull.origin.http.HttpBody;
+import ringpull.origin.url.StoreError;
 
 /** Finds a shared access signature, or gets an access token from Microsoft Entra ID. */
 record AzureLogin(CloudHttp http) {
@@ -106,7 +107,7 @@ record AzureLogin(CloudHttp http) {
                 PROGRAM_TIMEOUT);
         if (result.exitCode() != 0) {
             throw new IOException(
-                    "az has no token (" + TokenReply.withoutTokens(result.errors()) + "). Run az login, or set " + SAS);
+                    "az has no token (" + StoreError.quote(result.errors()) + "). Run az login, or set " + SAS);
         }
         TokenReply reply = new TokenReply("az", result.output());
         // Versions before 2.54 state only a local time. A token from az is valid for at least five minutes.

@@ -37,9 +37,12 @@ record BucketContents(Reference.Bucket name, List<BucketObject> objects) {
             } catch (FileNotFoundException noFolder) {
                 throw e;
             } catch (BucketSession.Refused refusal) {
-                throw e instanceof BucketSession.Refused
+                if (!(e instanceof BucketSession.Refused ofObject)) {
+                    throw new FileNotFoundException(e.getMessage() + ", and " + refusal.getMessage());
+                }
+                throw ofObject.hasAnswerOf(refusal)
                         ? e
-                        : new FileNotFoundException(e.getMessage() + ", and " + refusal.getMessage());
+                        : new BucketSession.Refused(refusal.getMessage() + ". The object " + e.getMessage());
             }
         }
         BucketContents single = new BucketContents(name.canonical(), List.of(new BucketObject(store, name, object)));

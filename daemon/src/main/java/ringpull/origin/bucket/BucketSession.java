@@ -5,10 +5,22 @@ import ringpull.core.blob.Reference;
 
 /** One caller's credentials and connections for one provider. Its objects can make links until it is closed. Thread-safe. */
 public interface BucketSession extends AutoCloseable {
-    /** The store or a token server does not accept the credentials. */
+    /** The store or a token server refuses the request. */
     final class Refused extends IOException {
+        private final String answer;
+
         public Refused(String message) {
+            this(message, message);
+        }
+
+        /** @param answer the store's reason, without the name that was requested */
+        public Refused(String message, String answer) {
             super(message);
+            this.answer = answer;
+        }
+
+        boolean hasAnswerOf(Refused other) {
+            return answer.equals(other.answer);
         }
     }
 

@@ -3,20 +3,18 @@ package ringpull.origin.bucket;
 import java.io.FileNotFoundException;
 import java.io.IOException;
 import java.time.InstantSource;
+import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import ringpull.core.blob.Reference;
+import ringpull.origin.http.HttpUrl;
 import ringpull.origin.url.FileLink;
+import ringpull.origin.url.StoreError;
 
 /** The buckets of a provider whose requests need only a token or a ready signature. Thread-safe. */
 public final class RestSession implements BucketSession {
-    /** The rest of an error may quote the signature. */
-    private static final Pattern CODE = Pattern.compile("<Code>([A-Za-z.]{1,64})</Code>");
-
     private final Api api;
     private final CloudHttp http;
     private final Renewing<BucketLogin> logins;
@@ -134,14 +132,16 @@ public final class RestSession implements BucketSession {
                 throws IOException {
             String subject = name.withKey(key).text();
             BucketLogin used = login();
-            CloudHttp.Reply reply = send(method, used.link(url), subject);
+            FileLink link = used.link(url);
+            CloudHttp.Reply reply = send(method, link, Map.of(), subject);
             if (reply.status() == 401 && !used.bearer().isEmpty()) {
                 logins.refused(used);
-                reply = send(method, login().link(url), subject);
+                link = login().link(url);
+                reply = send(method, link, Map.of(), subject);
             }
             // Credentials of another account are refused even for a public bucket.
             if ((reply.status() == 401 || reply.status() == 403) && !used.isAnonymous()) {
-                CloudHttp.Reply without = send(method, BucketLogin.ANONYMOUS.link(url), subject);
+                CloudHttp.Reply without = send(method, BucketLogin.ANONYMOUS.link(url), Map.of(), subject);
                 isPublic = without.status() == 200;
                 reply = isPublic ? without : reply;
             }
@@ -150,7 +150,7 @@ public final class RestSession implements BucketSession {
                 throw new FileNotFoundException(subject + " is a directory, in which no file was found");
             }
             if (reply.status() != 200) {
-                throw failure(subject, reply, used);
+                throw failure(subject, error(method, link, reply, subject), used);
             }
             try {
                 return parser.apply(reply);
@@ -162,29 +162,50 @@ public final class RestSession implements BucketSession {
             }
         }
 
-        private CloudHttp.Reply send(String method, FileLink link, String subject) throws IOException {
+        private CloudHttp.Reply send(String method, FileLink link, Map<String, String> more, String subject)
+                throws IOException {
+            Map<String, String> headers = new HashMap<>(link.headers());
+            headers.putAll(more);
             try {
-                return http.send(method, link.url(), link.headers(), Optional.empty());
+                return http.send(method, link.url(), headers, Optional.empty());
             } catch (IOException e) {
                 throw new IOException(subject + ": " + e.getMessage(), e);
             }
         }
 
-        private IOException failure(String subject, CloudHttp.Reply reply, BucketLogin used) {
-            Matcher inBody = CODE.matcher(reply.text());
-            String code = inBody.find() ? inBody.group(1) : reply.header("x-ms-error-code");
-            String answer = " (" + (reply.status() + " " + code).strip() + ")";
-            String usual = used.isAnonymous()
-                    ? "no credentials were found. " + howToLogIn
-                    : "check that the credentials are valid, and have " + api.rights();
-            String remedy = problem().isEmpty() ? usual : problem();
+        /** The response to HEAD has no body, so the reason for its refusal takes another request. */
+        private StoreError error(String method, FileLink link, CloudHttp.Reply reply, String subject)
+                throws IOException {
+            CloudHttp.Reply explained = method.equals("HEAD") && reply.status() != 404
+                    ? send("GET", link, Map.of("Range", "bytes=0-0"), subject)
+                    : reply;
+            String body = explained.status() == reply.status() ? explained.text() : "";
+            return StoreError.parse(
+                    reply.status(),
+                    reply.header("x-ms-error-code"),
+                    StoreError.withoutSecrets(body, HttpUrl.parse(link.url()).query(), link.headers()));
+        }
+
+        private IOException failure(String subject, StoreError error, BucketLogin used) {
             // Azure hides a private container from anonymous callers.
-            if (reply.status() == 404 && !(used.isAnonymous() && code.equals("ResourceNotFound"))) {
-                return new FileNotFoundException("there is no " + subject + answer);
+            if (error.status() == 404 && !(used.isAnonymous() && error.code().equals("ResourceNotFound"))) {
+                return new FileNotFoundException("there is no " + subject + error.with(""));
             }
-            return Set.of(401, 403, 404, 409).contains(reply.status())
-                    ? new Refused(subject + " is refused" + answer + ": " + remedy)
-                    : new IOException(subject + " cannot be read" + answer + ": check its name");
+            if (error.status() < 400) {
+                return new IOException(subject + " cannot be read" + error.with(""));
+            }
+            return new Refused(subject + " is refused" + error.with(remedy(error, used)), error.describe());
+        }
+
+        private String remedy(StoreError error, BucketLogin used) {
+            boolean mayNeedLogin = Set.of(401, 403, 404).contains(error.status())
+                    || error.code().equals("PublicAccessNotPermitted");
+            if (mayNeedLogin && !problem().isEmpty()) {
+                return problem();
+            }
+            return mayNeedLogin && used.isAnonymous()
+                    ? "no credentials were found. " + howToLogIn
+                    : error.remedy("check that the credentials have " + api.rights());
         }
     }
 }

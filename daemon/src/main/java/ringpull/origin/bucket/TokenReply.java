@@ -4,18 +4,12 @@ import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.MissingNode;
-import com.google.common.base.Ascii;
 import java.io.IOException;
 import java.util.Optional;
-import java.util.regex.Pattern;
+import ringpull.origin.url.StoreError;
 
 /** The JSON that a token server has sent. No message quotes a token. */
 public final class TokenReply {
-    private static final int REASON_CHARS_MAX = 300;
-
-    /** A JWT, a token of Google's, or the beginning of one. */
-    private static final Pattern TOKEN = Pattern.compile("(?:eyJ|ya29\\.)[\\w.=-]+");
-
     private final String server;
     private final JsonNode json;
 
@@ -28,7 +22,8 @@ public final class TokenReply {
     /** Throws if the server has refused. */
     public static TokenReply of(String server, CloudHttp.Reply reply) throws IOException {
         if (reply.status() >= 500) {
-            throw new IOException(server + " has failed (" + withoutTokens(reply.status() + " " + reply.text()) + ")");
+            throw new IOException(
+                    server + " has failed (" + StoreError.quote(reply.status() + " " + reply.text()) + ")");
         }
         if (reply.status() != 200) {
             throw refusal(
@@ -40,13 +35,7 @@ public final class TokenReply {
     }
 
     public static BucketSession.Refused refusal(String server, String reason) {
-        return new BucketSession.Refused(server + " issues no credentials (" + withoutTokens(reason) + ")");
-    }
-
-    /** Shortens a server's or a library's message, which may quote the request. */
-    public static String withoutTokens(String message) {
-        return Ascii.truncate(
-                TOKEN.matcher(message).replaceAll("***").replaceAll("\\s+", " ").strip(), REASON_CHARS_MAX, "…");
+        return new BucketSession.Refused(server + " issues no credentials (" + StoreError.quote(reason) + ")");
     }
 
     static JsonNode parse(String text) {

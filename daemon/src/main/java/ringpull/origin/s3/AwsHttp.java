@@ -2,6 +2,7 @@ package ringpull.origin.s3;
 
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.util.HashMap;
 import java.util.Locale;
 import java.util.Map;
@@ -10,6 +11,7 @@ import java.util.Set;
 import ringpull.origin.bucket.CloudHttp;
 import ringpull.origin.http.HttpBody;
 import ringpull.origin.http.HttpEnvironment;
+import ringpull.origin.url.StoreError;
 import software.amazon.awssdk.http.AbortableInputStream;
 import software.amazon.awssdk.http.ExecutableHttpRequest;
 import software.amazon.awssdk.http.HttpExecuteRequest;
@@ -79,7 +81,13 @@ final class AwsHttp implements SdkHttpClient {
                         .headers(reply.headers())
                         .build());
         if (!head.method().name().equals("HEAD")) {
-            response.responseBody(AbortableInputStream.create(new ByteArrayInputStream(reply.body())));
+            // The SDK parses an error, whose message may quote the request.
+            byte[] content = reply.status() < 400
+                    ? reply.body()
+                    : StoreError.withoutSecrets(
+                                    reply.text(), head.encodedQueryParameters().orElse(""), headers)
+                            .getBytes(StandardCharsets.UTF_8);
+            response.responseBody(AbortableInputStream.create(new ByteArrayInputStream(content)));
         }
         return response.build();
     }

@@ -137,7 +137,7 @@ final class AwsPodLogin {
         } catch (SdkException e) {
             throw S3Errors.isRefusal(e)
                     ? TokenReply.refusal("STS", S3Errors.describe(e))
-                    : new IOException("STS has failed: " + TokenReply.withoutTokens(S3Errors.describe(e))
+                    : new IOException("STS has failed: " + S3Errors.describe(e)
                             + ". Check identity.aws.region in Ringpull's Helm values");
         }
     }

@@ -5,13 +5,12 @@ import java.io.IOException;
 import java.util.Objects;
 import java.util.Set;
 import ringpull.origin.bucket.BucketSession;
+import ringpull.origin.url.StoreError;
 import software.amazon.awssdk.awscore.exception.AwsServiceException;
 import software.amazon.awssdk.core.exception.SdkException;
 
 /** Turns the failures of the SDK into messages that name the cause. */
 final class S3Errors {
-    private static final int MESSAGE_CHARS_MAX = 400;
-
     /** How CoreWeave, Alibaba, Tencent, Huawei and Volcengine refuse a bucket's name in the path. */
     private static final Set<String> VIRTUAL_HOSTS_ONLY = Set.of(
             "PathStyleRequestNotAllowed",
@@ -19,6 +18,9 @@ final class S3Errors {
             "PathStyleDomainForbidden",
             "VirtualHostDomainRequired",
             "InvalidPathAccess");
+
+    private static final Set<String> WRONG_REGION =
+            Set.of("AuthorizationHeaderMalformed", "IllegalLocationConstraintException", "InvalidRegionName");
 
     private S3Errors() {}
 
@@ -38,18 +40,20 @@ final class S3Errors {
         return VIRTUAL_HOSTS_ONLY.contains(code(e));
     }
 
+    private static StoreError error(AwsServiceException e) {
+        String message =
+                e.awsErrorDetails() == null ? null : e.awsErrorDetails().errorMessage();
+        return new StoreError(e.statusCode(), code(e), Objects.requireNonNullElse(message, ""));
+    }
+
     /** What the service answered, or else the SDK's message. */
     static String describe(RuntimeException e) {
-        String text = String.valueOf(e instanceof SdkException sdk ? sdk.rawMessage() : e.getMessage());
         if (e instanceof AwsServiceException refusal) {
-            String message = refusal.awsErrorDetails() == null
-                    ? null
-                    : refusal.awsErrorDetails().errorMessage();
-            text = (refusal.statusCode() + " " + code(e)).strip()
-                    + (message == null || message.equals(code(e)) ? "" : ": " + message);
+            return error(refusal).describe();
         }
-        text = text.replaceFirst("^Unable to execute HTTP request: ", "").replaceFirst("\\.$", "");
-        return text.length() > MESSAGE_CHARS_MAX ? text.substring(0, MESSAGE_CHARS_MAX) + "…" : text;
+        String text = String.valueOf(e instanceof SdkException sdk ? sdk.rawMessage() : e.getMessage());
+        return StoreError.quote(
+                text.replaceFirst("^Unable to execute HTTP request: ", "").replaceFirst("\\.$", ""));
     }
 
     static boolean isRefusal(SdkException e) {
@@ -67,7 +71,7 @@ final class S3Errors {
         if (status(e) == 404) {
             return new FileNotFoundException("there is no " + name);
         }
-        if (status(e) == 0) {
+        if (!(e instanceof AwsServiceException answer) || status(e) == 0) {
             return new IOException(
                     name + ": " + describe(e) + ". Check " + endpoint
                             + (isOfPod
@@ -75,40 +79,47 @@ final class S3Errors {
                                     : ", HTTPS_PROXY, and the network"),
                     e);
         }
-        String message = name + " is refused (" + describe(e) + "): " + remedy(e, session.login(), isOfPod);
-        return isRefusal(e) ? new BucketSession.Refused(message) : new IOException(message, e);
+        StoreError error = error(answer);
+        String message = name + " is refused" + error.with(remedy(error, session.login(), isOfPod));
+        return error.status() >= 400 && !isTemporary(error)
+                ? new BucketSession.Refused(message, error.describe())
+                : new IOException(message, e);
     }
 
-    private static String remedy(SdkException e, AwsLogin login, boolean isOfPod) {
-        if (needsVirtualHost(e)) {
+    private static boolean isTemporary(StoreError error) {
+        return error.status() == 429 || error.status() >= 500;
+    }
+
+    private static String remedy(StoreError error, AwsLogin login, boolean isOfPod) {
+        if (VIRTUAL_HOSTS_ONLY.contains(error.code())) {
             return "the store needs the bucket in the host name. Set addressing_style = virtual under s3 in the"
                     + " profile";
         }
-        if (status(e) == 429 || status(e) >= 500) {
+        if (isTemporary(error)) {
             return "try again later";
         }
-        if (!isRefusal(e)) {
+        if (error.status() < 400
+                || WRONG_REGION.contains(error.code())
+                || (error.status() > 403 && error.code().isEmpty())) {
             return isOfPod ? "check the attributes region and endpoint" : "check AWS_REGION and AWS_ENDPOINT_URL";
+        }
+        if (error.status() > 403) {
+            return "";
         }
         if (!login.problem().isEmpty()) {
             return login.problem();
         }
-        if (login.isAnonymous()) {
+        if (login.isAnonymous() && !error.code().equals("InvalidObjectState")) {
             return isOfPod
                     ? "the volume has no credentials. Set its attribute identity, or name a Secret with"
                             + " AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY in its nodePublishSecretRef"
                     : "no credentials were found. Set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or AWS_PROFILE; sudo"
                             + " drops them without -E";
         }
-        return switch (code(e)) {
-            case "RequestTimeTooSkewed" -> "set this node's clock";
-            case "ExpiredToken" -> "renew the credentials";
-            case "InvalidObjectState" -> "restore the object from its archive first";
-            case String _ when isOfPod -> "check that the credentials allow s3:ListBucket and s3:GetObject";
-            case "AccessDenied" ->
-                "check the credentials and their permissions. If the requester pays for this bucket, use a"
-                        + " command with --request-payer requester";
-            default -> "check the credentials, their permissions, and AWS_REGION";
-        };
+        return error.remedy(
+                isOfPod
+                        ? "check that the credentials allow s3:ListBucket and s3:GetObject"
+                        : "check the credentials and their permissions. If the requester pays for this bucket, use a"
+                                + " command with --request-payer requester");
     }
 }

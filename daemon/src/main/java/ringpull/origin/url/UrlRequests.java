@@ -5,12 +5,9 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Predicate;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import ringpull.origin.OriginException;
 import ringpull.origin.http.EndpointAnswer;
 import ringpull.origin.http.Failover;
@@ -25,12 +22,6 @@ import ringpull.origin.http.HttpUrl;
 final class UrlRequests {
     private static final int ERROR_BYTES_MAX = 16 << 10;
 
-    /** The name of the error in the XML of S3, Google and Azure. The rest may quote the signature. */
-    private static final Pattern CODE = Pattern.compile("<Code>([A-Za-z.]{1,64})</Code>");
-
-    /** S3 sends these with the status 400. */
-    private static final Set<String> EXPIRED = Set.of("ExpiredToken", "InvalidToken", "TokenRefreshRequired");
-
     private final HttpEndpoint endpoint;
     private final Failover<HttpEndpoint> site;
     private final HttpEnvironment httpEnvironment;
@@ -44,7 +35,13 @@ final class UrlRequests {
     private volatile boolean isWorthWaiting;
 
     /** @param mayExpire false for a new signature until it has worked: if that is refused, another would be refused too */
-    private record Signed(HttpUrl url, Map<String, String> headers, AtomicBoolean mayExpire) {}
+    private record Signed(HttpUrl url, Map<String, String> headers, AtomicBoolean mayExpire) {
+        Map<String, String> allHeaders() {
+            Map<String, String> all = new LinkedHashMap<>(headers);
+            url.basic().ifPresent(login -> all.put("Authorization", login));
+            return all;
+        }
+    }
 
     interface Call<T> {
         T run() throws OriginException, InterruptedException;
@@ -104,7 +101,7 @@ final class UrlRequests {
             if (!method.equals("GET")) {
                 return reached;
             }
-            OriginException failure = failure(reached);
+            OriginException failure = failure(reached, used);
             if (!(failure instanceof OriginException.Denied) || !renew(used)) {
                 throw failure;
             }
@@ -120,33 +117,42 @@ final class UrlRequests {
             Signed signed, String suffix, String method, Map<String, String> headers, Purpose purpose)
             throws OriginException, InterruptedException {
         Map<String, String> all = new LinkedHashMap<>(headers);
-        all.putAll(signed.headers);
+        all.putAll(signed.allHeaders());
         HttpUrl url = signed.url;
-        url.basic().ifPresent(login -> all.put("Authorization", login));
         EndpointAnswer reached = endpoint.send(method, url.path().substring(1) + suffix + url.query(), all, purpose);
         // Messages omit the query, because it may contain a signature.
         return new EndpointAnswer(reached.answer(), endpoint, url.path(), reached.home(), reached.authentic());
     }
 
-    private OriginException failure(EndpointAnswer reached) throws InterruptedException {
+    private OriginException failure(EndpointAnswer reached, Signed sent) throws InterruptedException {
         try (reached) {
-            String code = code(reached.answer());
-            OriginException failure =
-                    reached.answer().failure(reached.path() + (code.isEmpty() ? "" : " (" + code + ")"));
-            if (code.equals("SlowDown") || code.equals("ServerBusy") || failure instanceof OriginException.Busy) {
+            StoreError error = error(reached.answer(), sent);
+            String remedy = error.remedy(
+                    error.code().isEmpty() ? StoreError.CHECK_CREDENTIALS : "check the credentials' permissions");
+            OriginException failure = reached.answer()
+                    .failure(reached.path()
+                            + (error.reason().isEmpty() ? "" : " (" + error.reason() + ")")
+                            + (remedy.isEmpty() ? "" : ": " + remedy));
+            if (error.code().equals("SlowDown")
+                    || error.code().equals("ServerBusy")
+                    || failure instanceof OriginException.Busy) {
                 isWorthWaiting = true;
             }
-            return EXPIRED.contains(code) ? new OriginException.Denied(String.valueOf(failure.getMessage())) : failure;
+            return error.hasExpired() ? new OriginException.Denied(String.valueOf(failure.getMessage())) : failure;
         }
     }
 
-    private static String code(HttpAnswer answer) throws InterruptedException {
+    private static StoreError error(HttpAnswer answer, Signed sent) throws InterruptedException {
+        String body;
         try {
-            Matcher code = CODE.matcher(new String(answer.body(ERROR_BYTES_MAX), StandardCharsets.ISO_8859_1));
-            return code.find() ? code.group(1) : "";
+            body = new String(answer.body(ERROR_BYTES_MAX), StandardCharsets.UTF_8);
         } catch (OriginException e) {
-            return "";
+            body = "";
         }
+        return StoreError.parse(
+                answer.status(),
+                answer.header("x-ms-error-code").orElse(""),
+                StoreError.withoutSecrets(body, sent.url.query(), sent.allHeaders()));
     }
 
     /** Returns whether there is a newer URL than this one. */
