@@ -85,6 +85,16 @@ class CsiBucketsTest extends CsiFixture {
     }
 
     @Test
+    void aVolumeHasTheEmptyFolders() throws Exception {
+        store.objects.put("m/ensemble/1/", new byte[0]);
+        allow("s3://models/*");
+
+        publish(Code.OK, volume("a"));
+
+        assertThat(kubelet.target("a").resolve("ensemble/1")).isEmptyDirectory();
+    }
+
+    @Test
     void aVolumeDemandsTheVersionThatIsListed() throws Exception {
         LocalNode node = allow("s3://models/*");
         publish(Code.OK, volume("a"));

@@ -753,4 +753,44 @@ class ObjectStoresTest extends LocalRingFixture {
         store.rule = request -> "403 AccessDenied no " + (request.key().isEmpty() ? "listing" : "object");
         assertThatThrownBy(() -> list("s3://models/m", Map.of())).hasMessageContainingAll("no listing", "no object");
     }
+
+    @Test
+    void anEmptyObjectIsAFileOnlyIfAListingShowsThatItMarksNoFolder() throws Exception {
+        store.objects.putAll(Map.of("m", new byte[0], "done", new byte[0]));
+        assertThat(list("s3://models/done", Map.of())).hasSize(1);
+
+        store.rule = request -> request.key().isEmpty() ? "403 AccessDenied" : "";
+
+        assertThat(pull(node("64 MiB"), 1, "s3://models/m").err()).contains("may mark a folder", "403 AccessDenied");
+        assertThat(to).doesNotExist();
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"--json", "--atomic"})
+    void emptyFoldersAreCreatedButLeaveTheVersionAsItIs(String option) throws Exception {
+        store.objects.put("m/full/b", utf8("b"));
+        LocalNode node = node("64 MiB");
+        pull(node, 0, option, FOLDER);
+        String version = pinnedVersion(node);
+        Stream.of("", "/", "./", "full/", "ensemble/", "ensemble//1/", "skipped/", "a/", "a/below/")
+                .forEach(key -> store.objects.put("m/" + key, new byte[0]));
+
+        pull(node, 0, option, "--exclude=skipped", FOLDER);
+
+        assertThat(to.toFile().list()).containsExactlyInAnyOrder("a", "full", "ensemble");
+        assertThat(to.resolve("ensemble/1")).isEmptyDirectory();
+        assertThat(to.resolve("a")).hasContent("a");
+        assertThat(pinnedVersion(node)).hasSize(64).isEqualTo(version);
+
+        store.objects.put("m/../out/", new byte[0]);
+        pull(node, 1, option, FOLDER);
+        assertThat(to.toRealPath().resolveSibling("out")).doesNotExist();
+    }
+
+    private static String pinnedVersion(LocalNode node) {
+        return node.ringpull("pin", "--json", FOLDER)
+                .json()
+                .at("/entries/0/version")
+                .asText();
+    }
 }

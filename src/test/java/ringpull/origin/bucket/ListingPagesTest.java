@@ -24,7 +24,8 @@ class ListingPagesTest {
                                 "\ufeff<EnumerationResults><Blobs><Blob><Name>m/d</Name><Properties><ResourceType>directory</ResourceType></Properties></Blob><Blob><Name"
                                     + " Encoded='true'>m/a+%01</Name><Properties><Etag>0x1</Etag><Content-Length>3</Content-Length></Properties></Blob></Blobs><NextMarker>2!a&amp;</NextMarker></EnumerationResults>"));
 
-        assertThat(page.entries()).containsExactly(new BucketStore.Entry("m/a+\1", 3, "\"0x1\""));
+        assertThat(page.entries())
+                .containsExactly(new BucketStore.Entry("m/d/", 0, ""), new BucketStore.Entry("m/a+\1", 3, "\"0x1\""));
         assertThat(new AzureStorage().listingQuery("m/", page.next())).endsWith("&prefix=m%2F&marker=2%21a%26");
     }
 

@@ -1,6 +1,7 @@
 package ringpull.origin.bucket;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.io.IOException;
@@ -68,5 +69,32 @@ class RestSessionTest {
                 .isInstanceOf(BucketSession.Refused.class)
                 .hasMessage("https://team.blob.core.windows.net/models/m is refused"
                         + " (412 PreconditionFailed: *** needs more)");
+    }
+
+    private static BucketFiles listBlobs(String... blobs) throws IOException, InterruptedException {
+        String page = "<EnumerationResults><Blobs>" + String.join("", blobs) + "</Blobs></EnumerationResults>";
+        return list("m/", (_, out) -> HostileServer.send(out, 200, page.getBytes(UTF_8)));
+    }
+
+    private static String blob(String key, String properties, String metadata) {
+        return "<Blob><Name>m/%s</Name><Properties><Etag>1</Etag><Content-Length>0</Content-Length>%s</Properties>%s</Blob>"
+                .formatted(key, properties, metadata);
+    }
+
+    @Test
+    void directoriesAndMarkersBecomeEmptyFoldersOfTheSameVersion() throws Exception {
+        BucketFiles listed = listBlobs(
+                blob("file", "", ""),
+                blob("directory", "<ResourceType>directory</ResourceType>", ""),
+                blob("marked", "", "<Metadata><hdi_isfolder>true</hdi_isfolder></Metadata>"),
+                blob("parent", "", ""),
+                blob("parent/1/", "", ""));
+
+        assertThat(listed.files()).extracting(BucketObject::fileName).containsExactly("file");
+        assertThat(listed.emptyFolders()).containsExactly("directory", "marked", "parent/1");
+        assertThat(listed.version())
+                .as("0.6.0 took the markers without a slash for files")
+                .isEqualTo(listBlobs(blob("file", "", ""), blob("marked", "", ""), blob("parent", "", ""))
+                        .version());
     }
 }

@@ -25,6 +25,7 @@ import ringpull.core.limits.Timeouts;
 import ringpull.origin.OriginContract;
 import ringpull.origin.OriginException;
 import ringpull.origin.OriginStream;
+import ringpull.origin.http.HostileServer;
 import ringpull.origin.http.HttpEnvironment;
 import ringpull.origin.http.HttpPools;
 import ringpull.origin.http.HttpUrl;
@@ -121,6 +122,28 @@ class UrlOriginTest {
                 .isInstanceOf(OriginException.NotFound.class)
                 .hasMessageContaining("data.bin.missing")
                 .hasMessageNotContaining("abc");
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "x-ms-resource-type: directory, is a directory",
+        "x-ms-meta-hdi_isfolder: true, is a directory",
+        "x-goog-stored-content-encoding: gzip|Content-Encoding: gzip, is compressed",
+        "x-goog-stored-content-encoding: gzip,",
+        "Content-Encoding: gzip,"
+    })
+    void aDirectoryOrACompressedUploadIsNotTakenForTheFile(String headers, @Nullable String refusal) throws Exception {
+        try (HostileServer store =
+                HostileServer.plain((_, out) -> HostileServer.send(out, 200, headers.split("\\|", -1)))) {
+            WebFile file = file("http://127.0.0.1:" + store.port() + "/models/m?sig=a");
+            if (refusal == null) {
+                assertThat(file.version().sizeBytes()).isZero();
+                return;
+            }
+            assertThatThrownBy(file::version).hasMessageContainingAll("/models/m, ", refusal);
+            assertThatThrownBy(() -> origin.open(file.name(), ContentKind.BLOB, DIGEST, 0))
+                    .isInstanceOf(OriginException.Malformed.class);
+        }
     }
 
     @Test

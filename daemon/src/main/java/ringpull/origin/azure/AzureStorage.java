@@ -49,7 +49,7 @@ public final class AzureStorage implements RestSession.Api {
 
     @Override
     public String listingQuery(String prefix, String token) {
-        return "restype=container&comp=list&maxresults=1000"
+        return "restype=container&comp=list&include=metadata&maxresults=1000"
                 + (prefix.isEmpty() ? "" : "&prefix=" + CloudHttp.escape(prefix))
                 + (token.isEmpty() ? "" : "&marker=" + CloudHttp.escape(token));
     }
@@ -58,25 +58,25 @@ public final class AzureStorage implements RestSession.Api {
     public BucketStore.Page page(byte[] listing) {
         XmlElement page = XmlElement.parse(listing, "EnumerationResults");
         return new BucketStore.Page(
-                page.child("Blobs")
-                        .children("Blob")
-                        .filter(blob ->
-                                !blob.child("Properties").text("ResourceType").equals("directory"))
-                        .map(AzureStorage::entry)
-                        .toList(),
-                page.text("NextMarker"),
-                false);
+                page.child("Blobs").children("Blob").map(AzureStorage::entry).toList(), page.text("NextMarker"), false);
     }
 
     private static BucketStore.Entry entry(XmlElement blob) {
         String name = blob.text("Name");
         // XML cannot carry every character of a name.
         boolean isEncoded = blob.child("Name").element().getAttribute("Encoded").equals("true");
+        String key = isEncoded ? URLDecoder.decode(name.replace("+", "%2B"), StandardCharsets.UTF_8) : name;
         XmlElement properties = blob.child("Properties");
-        return new BucketStore.Entry(
-                isEncoded ? URLDecoder.decode(name.replace("+", "%2B"), StandardCharsets.UTF_8) : name,
-                RestSession.size(properties.text("Content-Length")),
-                properties.text("Etag"));
+        if (properties.text("ResourceType").equals("directory")) {
+            return new BucketStore.Entry(key + "/", 0, "");
+        }
+        BucketStore.Entry entry = new BucketStore.Entry(
+                key, RestSession.size(properties.text("Content-Length")), properties.text("Etag"));
+        // An account without a hierarchical namespace has only this attribute, which file system drivers set.
+        boolean isMarker = blob.children("Metadata")
+                .anyMatch(data -> Boolean.parseBoolean(data.text("hdi_isfolder"))
+                        || Boolean.parseBoolean(data.text("Hdi_isfolder")));
+        return isMarker ? entry.asMarker() : entry;
     }
 
     @Override

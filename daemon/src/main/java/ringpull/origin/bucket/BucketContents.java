@@ -10,6 +10,7 @@ import java.util.NavigableSet;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import ringpull.core.blob.Reference;
 
@@ -17,8 +18,10 @@ import ringpull.core.blob.Reference;
  * One object, or all below a folder.
  *
  * @param name that of a folder has its final slash
+ * @param objects those that count for the version. They include the markers of empty folders whose keys have no final slash
+ * @param emptyFolders relative to the name
  */
-record BucketContents(Reference.Bucket name, List<BucketObject> objects) {
+record BucketContents(Reference.Bucket name, List<BucketObject> objects, List<String> emptyFolders) {
     private static final int OBJECTS_MAX = 250_000;
     private static final int PAGES_MAX = 10_000;
 
@@ -45,11 +48,15 @@ record BucketContents(Reference.Bucket name, List<BucketObject> objects) {
                         : new BucketSession.Refused(refusal.getMessage() + ". The object " + e.getMessage());
             }
         }
-        BucketContents single = new BucketContents(name.canonical(), List.of(new BucketObject(store, name, object)));
+        BucketContents single =
+                new BucketContents(name.canonical(), List.of(new BucketObject(store, name, object)), List.of());
         try {
             return object.version().sizeBytes() > 0 ? single : folder(name.asFolder(), store);
-        } catch (FileNotFoundException | BucketSession.Refused e) {
+        } catch (FileNotFoundException e) {
             return single;
+        } catch (BucketSession.Refused e) {
+            throw new BucketSession.Refused(
+                    name.text() + " is an empty object, which may mark a folder, and " + e.getMessage());
         }
     }
 
@@ -58,28 +65,34 @@ record BucketContents(Reference.Bucket name, List<BucketObject> objects) {
             throws IOException, InterruptedException {
         String prefix = name.key();
         Map<String, BucketStore.Entry> files = new LinkedHashMap<>();
+        NavigableSet<String> folders = new TreeSet<>();
         Set<String> tokens = new HashSet<>();
         String token = "";
         while (tokens.size() < PAGES_MAX) {
             BucketStore.Page page = store.page(prefix, token);
-            page.entries().stream()
-                    .filter(entry ->
-                            entry.key().startsWith(prefix) && !entry.key().endsWith("/"))
-                    .forEach(entry -> files.put(entry.key(), entry));
-            if (files.size() > OBJECTS_MAX) {
-                throw new IOException(
-                        name.text() + " has more than " + OBJECTS_MAX + " files: pull its subfolders separately");
+            for (BucketStore.Entry entry : page.entries()) {
+                if (entry.key().startsWith(prefix) && entry.key().endsWith("/")) {
+                    folders.add(entry.key());
+                } else if (entry.key().startsWith(prefix)) {
+                    files.put(entry.key(), entry);
+                }
+            }
+            if (files.size() > OBJECTS_MAX || folders.size() > OBJECTS_MAX) {
+                throw new IOException(name.text() + " has more than " + OBJECTS_MAX
+                        + (files.size() > OBJECTS_MAX ? " files" : " folders") + ": pull its subfolders separately");
             }
             token = page.next();
             if (token.isEmpty() && !page.isTruncated()) {
-                if (files.isEmpty()) {
+                List<BucketObject> objects = withoutParents(files, folders)
+                        .map(entry -> new BucketObject(store, name, entry))
+                        .toList();
+                if (objects.stream().allMatch(BucketObject::isMarker)) {
                     throw new FileNotFoundException("there is no file below " + name.text());
                 }
                 return new BucketContents(
                         name,
-                        withoutFolderMarkers(files)
-                                .map(entry -> new BucketObject(store, name, entry))
-                                .toList());
+                        objects,
+                        emptyFolders(objects, folders.stream().map(key -> key.substring(prefix.length()))));
             }
             if (token.isEmpty() || !tokens.add(token)) {
                 throw new IOException("the listing of " + name.text()
@@ -91,11 +104,43 @@ record BucketContents(Reference.Bucket name, List<BucketObject> objects) {
                 + " pages: pull its subfolders separately");
     }
 
-    /** Some tools mark a folder with an empty object whose key lacks the final slash. */
-    private static Stream<BucketStore.Entry> withoutFolderMarkers(Map<String, BucketStore.Entry> files) {
+    /** Some tools mark a folder with an empty object whose key lacks the final slash. It is dropped if the folder has files. */
+    private static Stream<BucketStore.Entry> withoutParents(
+            Map<String, BucketStore.Entry> files, NavigableSet<String> folders) {
         NavigableSet<String> keys = new TreeSet<>(files.keySet());
         return files.values().stream()
-                .filter(file -> file.version().sizeBytes() > 0
-                        || !Objects.toString(keys.ceiling(file.key() + "/"), "").startsWith(file.key() + "/"));
+                .filter(file -> file.version().sizeBytes() > 0 || !hasBelow(keys, file.key()))
+                .map(file -> file.version().sizeBytes() == 0 && hasBelow(folders, file.key()) ? file.asMarker() : file);
+    }
+
+    /** A bucket may have a file and a folder of one name. The file wins then. */
+    private static List<String> emptyFolders(List<BucketObject> objects, Stream<String> withSlash) {
+        NavigableSet<String> files = new TreeSet<>();
+        NavigableSet<String> folders = new TreeSet<>();
+        objects.forEach(object -> (object.isMarker() ? folders : files).add(normalized(object.fileName())));
+        withSlash.map(BucketContents::normalized).forEach(folders::add);
+        return folders.stream()
+                .filter(folder -> !folder.isEmpty() && !hasBelow(files, folder) && !hasBelow(folders, folder))
+                .filter(folder -> !isAtOrBelowAny(files, folder))
+                .toList();
+    }
+
+    private static String normalized(String path) {
+        return Stream.of(path.split("/", -1))
+                .filter(part -> !part.isEmpty() && !part.equals("."))
+                .collect(Collectors.joining("/"));
+    }
+
+    private static boolean hasBelow(NavigableSet<String> paths, String folder) {
+        return Objects.toString(paths.ceiling(folder + "/"), "").startsWith(folder + "/");
+    }
+
+    private static boolean isAtOrBelowAny(Set<String> files, String path) {
+        for (int end = path.length(); end > 0; end = path.lastIndexOf('/', end - 1)) {
+            if (files.contains(path.substring(0, end))) {
+                return true;
+            }
+        }
+        return false;
     }
 }

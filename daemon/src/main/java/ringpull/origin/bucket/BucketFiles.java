@@ -12,10 +12,17 @@ import ringpull.core.files.PathFilter;
  * One version of the objects of a name that a filter selects.
  *
  * @param name that of a folder has its final slash
+ * @param emptyFolders relative to the name. They do not count for the version, unless an empty object without a final slash marks them
  * @param wholeVersion the version without the filter
  */
 public record BucketFiles(
-        String name, PathFilter filter, BucketStore store, List<BucketObject> files, String wholeVersion) {
+        String name,
+        PathFilter filter,
+        BucketStore store,
+        List<BucketObject> files,
+        List<String> emptyFolders,
+        String version,
+        String wholeVersion) {
     /**
      * The filter may select no file.
      *
@@ -24,26 +31,25 @@ public record BucketFiles(
     public static BucketFiles of(Reference.Bucket name, PathFilter filter, BucketStore store)
             throws IOException, InterruptedException {
         BucketContents all = BucketContents.of(name, store);
+        List<BucketObject> selected = all.objects().stream()
+                .filter(file -> filter.selects(file.fileName()))
+                .toList();
         return new BucketFiles(
                 all.name().text(),
                 filter,
                 store,
-                all.objects().stream()
-                        .filter(file -> filter.selects(file.fileName()))
-                        .toList(),
-                version(all.objects()));
+                selected.stream().filter(file -> !file.isMarker()).toList(),
+                all.emptyFolders().stream().filter(filter::selectsEmpty).toList(),
+                versionOf(selected),
+                versionOf(all.objects()));
     }
 
     public boolean isFolder() {
         return name.endsWith("/");
     }
 
-    public String version() {
-        return version(files);
-    }
-
     /** The version of a folder with these files. It is no digest of a blob. */
-    private static String version(List<BucketObject> files) {
+    private static String versionOf(List<BucketObject> files) {
         String text = files.stream()
                 .map(file -> file.fileName() + "\0" + file.sizeBytes() + " " + file.validator() + "\0")
                 .sorted()

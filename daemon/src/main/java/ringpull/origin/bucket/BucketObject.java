@@ -36,6 +36,11 @@ public final class BucketObject {
         return entry.key().substring(listed.key().lastIndexOf('/') + 1).replaceFirst("^/+", "");
     }
 
+    /** See {@link BucketStore.Entry}. */
+    boolean isMarker() {
+        return entry.isMarker();
+    }
+
     public long sizeBytes() {
         return entry.version().sizeBytes();
     }

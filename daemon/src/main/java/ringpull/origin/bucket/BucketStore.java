@@ -14,10 +14,16 @@ public interface BucketStore {
      *
      * @param digest the SHA-256 that the store verified at the upload
      * @param mayHaveDigest whether {@link #head} is worth a request to find it
+     * @param isMarker whether it is an empty object that stands for a folder, although its key has no final slash
      */
-    record Entry(String key, RemoteFile.Version version, Optional<Digest> digest, boolean mayHaveDigest) {
+    record Entry(
+            String key, RemoteFile.Version version, Optional<Digest> digest, boolean mayHaveDigest, boolean isMarker) {
         public Entry(String key, long sizeBytes, String etag) {
-            this(key, new RemoteFile.Version(sizeBytes, quoted(etag)), Optional.empty(), false);
+            this(key, new RemoteFile.Version(sizeBytes, quoted(etag)), Optional.empty(), false, false);
+        }
+
+        public Entry asMarker() {
+            return new Entry(key, version, digest, mayHaveDigest, true);
         }
 
         /** An ETag in the form of a download's header; empty if there is none. */

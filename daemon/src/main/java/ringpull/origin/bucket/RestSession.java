@@ -12,6 +12,7 @@ import ringpull.core.blob.Reference;
 import ringpull.origin.http.HttpUrl;
 import ringpull.origin.url.FileLink;
 import ringpull.origin.url.StoreError;
+import ringpull.origin.url.StoredForm;
 
 /** The buckets of a provider whose requests need only a token or a ready signature. Thread-safe. */
 public final class RestSession implements BucketSession {
@@ -145,8 +146,7 @@ public final class RestSession implements BucketSession {
                 isPublic = without.status() == 200;
                 reply = isPublic ? without : reply;
             }
-            if (reply.header("x-ms-resource-type").equals("directory")
-                    || Boolean.parseBoolean(reply.header("x-ms-meta-hdi_isfolder"))) {
+            if (StoredForm.isDirectory(reply::header)) {
                 throw new FileNotFoundException(subject + " is a directory, in which no file was found");
             }
             if (reply.status() != 200) {

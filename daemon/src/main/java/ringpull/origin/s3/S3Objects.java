@@ -81,7 +81,7 @@ final class S3Objects implements BucketStore {
         Optional<Digest> digest = Optional.ofNullable(head.checksumSHA256())
                 .filter(_ -> head.checksumType() != ChecksumType.COMPOSITE)
                 .flatMap(StatedDigest::ofS3);
-        return new Entry(key, version(head.contentLength(), head.eTag(), head.lastModified()), digest, false);
+        return new Entry(key, version(head.contentLength(), head.eTag(), head.lastModified()), digest, false, false);
     }
 
     @Override
@@ -106,7 +106,7 @@ final class S3Objects implements BucketStore {
                 ? version.sizeBytes() >= LARGE_BYTES
                 : object.checksumAlgorithm().contains(ChecksumAlgorithm.SHA256)
                         && object.checksumType() != ChecksumType.COMPOSITE;
-        return new Entry(object.key(), version, Optional.empty(), mayHaveDigest);
+        return new Entry(object.key(), version, Optional.empty(), mayHaveDigest, false);
     }
 
     /** It is valid for 12 hours, or until the credentials expire. */

@@ -96,6 +96,7 @@ final class UrlRequests {
             if (status < 400 || status == 416) {
                 used.mayExpire.set(true);
                 isWorthWaiting = true;
+                StoredForm.requireFile(reached);
                 return reached;
             }
             if (!method.equals("GET")) {

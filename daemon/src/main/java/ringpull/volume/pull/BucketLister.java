@@ -3,6 +3,7 @@ package ringpull.volume.pull;
 import java.io.FileNotFoundException;
 import java.io.IOException;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import ringpull.api.client.CommandFailed;
@@ -67,7 +68,7 @@ public final class BucketLister implements AutoCloseable {
                         .map(ListedObject::new)
                         .map(PullTarget::of)
                         .toList(),
-                LinksAndFolders.NONE,
+                new LinksAndFolders(List.of(), listed.emptyFolders()),
                 Optional.of(listed),
                 () -> {
                     if (send(listed::hasChanged)) {
