@@ -641,6 +641,21 @@ class ObjectStoresTest extends LocalRingFixture {
         assertThatThrownBy(() -> list(FOLDER, proxy)).hasMessageContaining("addressing_style = virtual");
     }
 
+    /** Opening a bucket and making a link send no request. */
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void usEast1IsReachedUnderTheRegionsOwnName(boolean isAnonymous) throws Exception {
+        System.clearProperty("aws.endpointUrlS3");
+        System.clearProperty("aws.endpointUrl");
+        if (isAnonymous) {
+            Files.delete(temp.resolve("credentials"));
+        }
+        try (S3Session session = new S3Session(Map.of("HTTPS_PROXY", store.host()), false)) {
+            assertThat(session.open(new Reference.Bucket(FOLDER)).link("a").file().url())
+                    .startsWith("https://models.s3.us-east-1.amazonaws.com/a");
+        }
+    }
+
     @Test
     void aStoreWithTlsIsReachedThroughHttpsProxy() throws Exception {
         System.setProperty("aws.endpointUrlS3", "https://store.test");

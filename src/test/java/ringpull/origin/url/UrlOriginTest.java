@@ -20,6 +20,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import ringpull.core.blob.ByteRange;
 import ringpull.core.blob.ContentKind;
 import ringpull.core.blob.Digest;
+import ringpull.core.blob.ImageName;
 import ringpull.core.blob.Source;
 import ringpull.core.limits.Timeouts;
 import ringpull.origin.OriginContract;
@@ -174,6 +175,31 @@ class UrlOriginTest {
         assertThat(Stream.of(file, file + "?versionId=1", file + "?versionId=2", file + "?se=2")
                         .map(UrlNames::latest))
                 .doesNotHaveDuplicates();
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "models.s3.us-east-1.amazonaws.com/a, models.s3.amazonaws.com/a",
+        "s3.us-east-1.amazonaws.com/my.models/a, s3.amazonaws.com/my.models/a",
+        "s3.us-east-1.amazonaws.com/models/a.bin, s3.us-east-1.amazonaws.com/models/a.bin",
+        "models.s3.us-east-2.amazonaws.com/a, models.s3.us-east-2.amazonaws.com/a",
+        "a.s3.us-east-1.amazonaws.com.example/a, a.s3.us-east-1.amazonaws.com.example/a"
+    })
+    void anObjectKeepsTheNameThatEarlierReleasesHaveRecorded(String address, String earlier) {
+        String signed = "https://" + address + "?X-Amz-Signature=1";
+
+        assertThat(UrlNames.of(signed, 1, "tag"))
+                .isEqualTo(nameInDaemon(signed, Optional.of(Optional::empty)))
+                .isEqualTo(nameInDaemon("https://" + earlier, Optional.empty()));
+        assertThat(nameInDaemon(signed, Optional.empty()).equals(UrlNames.of(signed, 1, "tag")))
+                .as("a typed URL keeps its own host")
+                .isEqualTo(address.equals(earlier));
+    }
+
+    /** Sends no request. Only the URL of a bucket's object has a renewal. */
+    private ImageName nameInDaemon(String text, Optional<WebFile.Renewal> renewal) {
+        return new UrlRequests(new FileLink(text), pools.named(), HttpEnvironment.real(), renewal, _ -> true)
+                .nameOf(new RemoteFile.Version(1, "tag"));
     }
 
     @ParameterizedTest

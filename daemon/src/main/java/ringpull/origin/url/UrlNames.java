@@ -23,6 +23,13 @@ public final class UrlNames {
     private static final Pattern AZURE =
             Pattern.compile("(?:sig|s[eiprstv]|sip|spr|srt|sk[estv]|sk[ot]id|sdd|ses|scid|s[au]oid)=.*");
 
+    /**
+     * An address that the SDK chooses in us-east-1. It puts the bucket in the path if that is no valid label of a host name, and otherwise
+     * only for a configured endpoint.
+     */
+    private static final Pattern US_EAST_1 = Pattern.compile(
+            "^(https://(?:[^/]+\\.|(?=[^/]*/[a-z0-9-]*[^a-z0-9/-]))s3)\\.us-east-1(?=\\.amazonaws\\.com:443/)");
+
     private UrlNames() {}
 
     /**
@@ -41,12 +48,17 @@ public final class UrlNames {
 
     /** The name of the version that a listing shows. */
     public static ImageName of(String url, long sizeBytes, String validator) {
-        return of(HttpUrl.typed(url), new RemoteFile.Version(sizeBytes, validator));
+        return of(HttpUrl.typed(url), true, new RemoteFile.Version(sizeBytes, validator));
     }
 
-    /** The name of one version of the file. */
-    static ImageName of(HttpUrl url, RemoteFile.Version version) {
-        return new ImageName(source(unsigned(url)), hash(version.sizeBytes() + " " + version.validator()));
+    /**
+     * The name of one version of the file. The objects of us-east-1 are recorded under S3's global host, where earlier releases read them.
+     *
+     * @param isOfBucket whether the URL was made for a bucket's name, and not typed by the user
+     */
+    static ImageName of(HttpUrl url, boolean isOfBucket, RemoteFile.Version version) {
+        String recorded = isOfBucket ? US_EAST_1.matcher(unsigned(url)).replaceFirst("$1") : unsigned(url);
+        return new ImageName(source(recorded), hash(version.sizeBytes() + " " + version.validator()));
     }
 
     private static String unsigned(HttpUrl url) {

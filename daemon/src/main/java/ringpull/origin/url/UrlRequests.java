@@ -8,6 +8,7 @@ import java.util.Optional;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Predicate;
+import ringpull.core.blob.ImageName;
 import ringpull.origin.OriginException;
 import ringpull.origin.http.EndpointAnswer;
 import ringpull.origin.http.Failover;
@@ -27,6 +28,7 @@ final class UrlRequests {
     private final HttpEnvironment httpEnvironment;
     private final Optional<WebFile.Renewal> renewal;
     private final Predicate<FileLink> mayReplace;
+    private final boolean isOfBucket;
     private final ReentrantLock renewing = new ReentrantLock();
 
     private volatile Signed current;
@@ -59,13 +61,17 @@ final class UrlRequests {
         this.site = new Failover<>(List.of(endpoint), httpEnvironment);
         this.httpEnvironment = httpEnvironment;
         this.renewal = renewal;
-        boolean isOfBucket = renewal.isPresent() || link.isPrivate();
+        this.isOfBucket = renewal.isPresent() || link.isPrivate();
         this.current = new Signed(url, isOfBucket ? link.headers() : Map.of(), new AtomicBoolean(true));
     }
 
     /** Whether the URL has a query or a token, which are meant for this file alone. */
     boolean isSigned() {
         return !url().query().isEmpty() || current.headers.containsKey("Authorization");
+    }
+
+    ImageName nameOf(RemoteFile.Version version) {
+        return UrlNames.of(url(), isOfBucket, version);
     }
 
     HttpUrl url() {

@@ -95,7 +95,7 @@ public final class WebFile implements RemoteFile {
     /** The name under which the ring records the digest of that version. It does not depend on the URL's signature. */
     @Override
     public ImageName versionName() throws OriginException, InterruptedException {
-        ImageName name = UrlNames.of(requests.url(), version());
+        ImageName name = requests.nameOf(version());
         return isPrivate ? PrivateNames.privateVersion(name) : name;
     }
 
