@@ -9,6 +9,10 @@ has csi.enabled=true,csi.persistentVolumes=true,identity.aws.enabled=true,identi
   --aws-region=eu-west-1 '!AWS_' '!serviceAccountName'
 [[ $(sed -n 's/.*{audience: "\([a-z]*\).*/\1/p' "$work/rendered" | xargs) = 'sts pods sts pods' ]] || fail "the drivers do not request Amazon's two tokens"
 has csi.enabled=true,identity.google.cluster=$gke --gke-cluster=$gke '{audience: "shop.svc.id.goog",' '!sts.amazonaws' 'dnsPolicy: Default'
+provider=projects/123/locations/global/workloadIdentityPools/clusters/providers/gpus
+has csi.enabled=true,identity.google.provider=$provider,identity.prefetch.google=pod --google-provider=$provider '!--gke-cluster' '!identitynamespace' \
+  "- {audience: \"https://iam.googleapis.com/$provider\"," "{path: google, audience: \"https://iam.googleapis.com/$provider\"," \
+  "\"audience\":\"//iam.googleapis.com/$provider\""
 has csi.enabled=true,identity.azure.tenant=corp --azure-tenant=corp '{audience: "api://AzureADTokenExchange",'
 
 has identity.prefetch.aws=$role 'kind: ServiceAccount' 'serviceAccountName: ringpull' '!rbac' 'mountPath: /etc/ringpull/identity,' \
@@ -36,6 +40,7 @@ has "csi.enabled=true,csi.allow.team=$buckets,config.prefetch.models=$buckets,co
 [[ $("$helm" template ringpull packaging/chart --set 'csi.enabled=true,csi.allow.team={az://models/*}' 2>&1) = *'names no storage account'* ]] ||
   fail "csi.allow accepts a container of any account"
 
-for wrong in prefetch.{google=pod,azure=$client,aws=reader} google.cluster=gpus tokenServers.{gcp=https://a.example,aws=a.example,google=http://a.example}; do
+for wrong in prefetch.{google=pod,azure=$client,aws=reader} google.{cluster,provider}=gpus "google.cluster=$gke,identity.google.provider=$provider" \
+  tokenServers.{gcp=https://a.example,aws=a.example,google=http://a.example}; do
   ! "$helm" template ringpull packaging/chart --set "identity.$wrong" > "$work/rendered" 2>&1 || fail "identity.$wrong is accepted"
 done

@@ -81,8 +81,10 @@ identity:
     # The cluster's region.
     region: ""
   google:
-    # projects/PROJECT_ID/locations/LOCATION/clusters/NAME
+    # On GKE: projects/PROJECT_ID/locations/LOCATION/clusters/NAME
     cluster: ""
+    # In any other cluster: projects/NUMBER/locations/global/workloadIdentityPools/POOL/providers/PROVIDER
+    provider: ""
   azure:
     tenant: ""
   # URLs that replace the clouds' own token servers. The keys are aws, eks, google, google-iam and azure.

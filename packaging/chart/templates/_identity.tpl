@@ -1,15 +1,19 @@
-{{/* The audience of a ServiceAccount's token for each kind of token server. Google's is empty without a cluster. */}}
+{{/* The audience of a ServiceAccount's token for each kind of token server. Google's is empty without a cluster or a provider. */}}
 {{- define "ringpull.audiences" -}}
+{{- $google := (.Values.identity).google | default dict }}
+{{- if and $google.cluster $google.provider }}
+{{- fail "set only one of identity.google.cluster, for GKE, and identity.google.provider, for any other cluster" }}
+{{- end }}
 aws: sts.amazonaws.com
 eks: pods.eks.amazonaws.com
-google: {{ with ((.Values.identity).google).cluster }}{{ index (splitList "/" .) 1 }}.svc.id.goog{{ end }}
+google: {{ with $google.cluster }}{{ index (splitList "/" .) 1 }}.svc.id.goog{{ end }}{{ with $google.provider }}https://iam.googleapis.com/{{ . }}{{ end }}
 azure: api://AzureADTokenExchange
 {{- end }}
 
 {{/* A list of the tokens of a Pod that kubelet passes to the CSI driver. */}}
 {{- define "ringpull.tokenRequests" -}}
 {{- $identity := .Values.identity | default dict }}
-{{- $wanted := dict "aws" ($identity.aws).enabled "eks" ($identity.aws).enabled "google" ($identity.google).cluster "azure" ($identity.azure).tenant }}
+{{- $wanted := dict "aws" ($identity.aws).enabled "eks" ($identity.aws).enabled "google" (or ($identity.google).cluster ($identity.google).provider) "azure" ($identity.azure).tenant }}
 {{- range $kind, $audience := include "ringpull.audiences" . | fromYaml }}
 {{- if get $wanted $kind }}
 - {audience: {{ quote $audience }}, expirationSeconds: 3600}
@@ -20,7 +24,7 @@ azure: api://AzureADTokenExchange
 {{/* A list of the CSI driver's options for the exchange of those tokens. */}}
 {{- define "ringpull.identityArgs" -}}
 {{- $identity := .Values.identity | default dict }}
-{{- range $option, $value := dict "aws-region" ($identity.aws).region "gke-cluster" ($identity.google).cluster "azure-tenant" ($identity.azure).tenant }}
+{{- range $option, $value := dict "aws-region" ($identity.aws).region "gke-cluster" ($identity.google).cluster "google-provider" ($identity.google).provider "azure-tenant" ($identity.azure).tenant }}
 {{- if $value }}
 - {{ printf "--%s=%s" $option $value | quote }}
 {{- end }}
@@ -62,10 +66,14 @@ AZURE_AUTHORITY_HOST: {{ quote $servers.azure }}
 {{/* The file that tells Google's library how to exchange the daemon's token, or empty. It contains no secret. */}}
 {{- define "ringpull.googleAccount" -}}
 {{- with ((.Values.identity).prefetch).google }}
-{{- $cluster := ($.Values.identity.google).cluster | required "identity.prefetch.google needs identity.google.cluster" }}
+{{- $provider := ($.Values.identity.google).provider }}
+{{- $cluster := or ($.Values.identity.google).cluster $provider | required "identity.prefetch.google needs identity.google.cluster or identity.google.provider" }}
 {{- $servers := $.Values.identity.tokenServers | default dict }}
 {{- $account := dict "type" "external_account" "subject_token_type" "urn:ietf:params:oauth:token-type:jwt" }}
 {{- $_ := set $account "audience" (printf "identitynamespace:%s:https://container.googleapis.com/v1/%s" (include "ringpull.audiences" $ | fromYaml).google $cluster) }}
+{{- if $provider }}
+{{- $_ = set $account "audience" (printf "//iam.googleapis.com/%s" $provider) }}
+{{- end }}
 {{- $_ = set $account "token_url" ($servers.google | default "https://sts.googleapis.com/v1/token" | trimSuffix "/") }}
 {{- $_ = set $account "credential_source" (dict "file" "/etc/ringpull/identity/google") }}
 {{- if ne . "pod" }}

@@ -24,6 +24,8 @@ import ringpull.origin.http.HostileServer;
 /** The cluster's issuer, and the token servers of Google and Azure. They trust only the ServiceAccount {@code reader}. */
 final class CloudTokens implements HostileServer.Handler {
     static final String CLUSTER = "projects/p/locations/l/clusters/c";
+    static final String PROVIDER = "projects/1/locations/global/workloadIdentityPools/p/providers/c";
+    static final String PROVIDER_AUDIENCE = "https://iam.googleapis.com/" + PROVIDER;
     static final String GOOGLE_ACCOUNT = "reader@p.iam.gserviceaccount.com";
     static final String AZURE_CLIENT = "11111111-2222-3333-4444-555555555555";
     static final String AZURE_AUDIENCE = "api://AzureADTokenExchange";
@@ -125,13 +127,12 @@ final class CloudTokens implements HostileServer.Handler {
                         this::forGoogle);
             case "sts.googleapis.com/v1/token" ->
                 oauth(
-                        form.containsAll(List.of(
-                                "grant_type=urn:ietf:params:oauth:grant-type:token-exchange",
-                                "subject_token=" + ofPod("reader", "p.svc.id.goog"),
-                                "subject_token_type=urn:ietf:params:oauth:token-type:jwt",
-                                "scope=https://www.googleapis.com/auth/cloud-platform",
-                                "audience=identitynamespace:p.svc.id.goog:https://container.googleapis.com/v1/"
-                                        + CLUSTER)),
+                        isExchange(
+                                        form,
+                                        "p.svc.id.goog",
+                                        "identitynamespace:p.svc.id.goog:https://container.googleapis.com/v1/"
+                                                + CLUSTER)
+                                || isExchange(form, PROVIDER_AUDIENCE, "//iam.googleapis.com/" + PROVIDER),
                         this::forGoogle);
             case "iamcredentials.googleapis.com/v1/projects/-/serviceAccounts/" + GOOGLE_ACCOUNT
                     + ":generateAccessToken" ->
@@ -150,6 +151,15 @@ final class CloudTokens implements HostileServer.Handler {
                         this::forAzure);
             default -> Optional.empty();
         };
+    }
+
+    private boolean isExchange(List<String> form, String ofToken, String audience) {
+        return form.containsAll(List.of(
+                "grant_type=urn:ietf:params:oauth:grant-type:token-exchange",
+                "subject_token=" + ofPod("reader", ofToken),
+                "subject_token_type=urn:ietf:params:oauth:token-type:jwt",
+                "scope=https://www.googleapis.com/auth/cloud-platform",
+                "audience=" + audience));
     }
 
     private static Optional<String> oauth(boolean isTrusted, Supplier<String> token) {

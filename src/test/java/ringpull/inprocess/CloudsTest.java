@@ -69,7 +69,11 @@ class CloudsTest extends CsiFixture {
     private NodePublishVolumeRequest.Builder volume(String pod, String source, String identity, String account)
             throws IOException {
         String tokens = Stream.of(
-                        "sts.amazonaws.com", "pods.eks.amazonaws.com", "p.svc.id.goog", CloudTokens.AZURE_AUDIENCE)
+                        "sts.amazonaws.com",
+                        "pods.eks.amazonaws.com",
+                        "p.svc.id.goog",
+                        CloudTokens.PROVIDER_AUDIENCE,
+                        CloudTokens.AZURE_AUDIENCE)
                 .map(audience ->
                         "\"%s\": {\"token\": \"%s\"}".formatted(audience, clouds.tokens.ofPod(account, audience)))
                 .collect(Collectors.joining(",", "{", "}"));
@@ -131,6 +135,20 @@ class CloudsTest extends CsiFixture {
         assertThat(succeeds("grep", "-rqE", "-Dskip", "eyJhbGci|ya29[.][0-9a-f]{8}", temp.toString()))
                 .as("a token is on disk")
                 .isFalse();
+    }
+
+    @Test
+    void aClusterOutsideOfGoogleLogsInThroughItsProvider() throws Exception {
+        LocalNode node = nodes(1).getFirst();
+        kubelet.servers = new TokenServers("", CloudTokens.PROVIDER, "", Map.of());
+        drive(node, "team-a=*");
+
+        publish(Code.OK, volume("a", GOOGLE, "pod", "reader"));
+        publish(Code.OK, volume("b", GOOGLE, CloudTokens.GOOGLE_ACCOUNT, "reader"));
+
+        assertComplete(kubelet.target("a"));
+        assertThat(publish(Code.FAILED_PRECONDITION, volume("c", GOOGLE, "pod", "default")))
+                .contains("check identity.google.provider");
     }
 
     @Test

@@ -93,11 +93,13 @@ public final class CsiCommand implements Callable<Integer> {
     private String awsRegion = "";
 
     @Option(
-            names = "--gke-cluster",
+            names = {"--gke-cluster", "--google-provider"},
             paramLabel = "NAME",
             description =
-                    "The cluster, as projects/PROJECT/locations/LOCATION/clusters/NAME, for identities at Google.")
-    private String gkeCluster = "";
+                    "For identities at Google: the GKE cluster, as projects/PROJECT/locations/LOCATION/clusters/NAME."
+                        + " For any other cluster, the full name of its workload identity provider, which begins with"
+                        + " projects/NUMBER.")
+    private String googleIssuer = "";
 
     @Option(names = "--azure-tenant", paramLabel = "ID", description = "The tenant, for identities in Azure.")
     private String azureTenant = "";
@@ -147,7 +149,7 @@ public final class CsiCommand implements Callable<Integer> {
         NamespaceLimits limits = limits();
         try {
             allowList = AllowList.parse(allowed);
-            servers = new TokenServers(awsRegion, gkeCluster, azureTenant, tokenServers);
+            servers = new TokenServers(awsRegion, googleIssuer, azureTenant, tokenServers);
         } catch (IllegalArgumentException e) {
             throw new CommandFailed(ExitCode.WRONG_USAGE, String.valueOf(e.getMessage()));
         }

@@ -28,7 +28,6 @@ import ringpull.origin.bucket.TokenServers;
 record GoogleLogin(CloudHttp http) {
     private static final String READ_ONLY = "https://www.googleapis.com/auth/devstorage.read_only";
     private static final String PLATFORM = "https://www.googleapis.com/auth/cloud-platform";
-    private static final String VALUE = "identity.google.cluster";
     private static final int FILE_BYTES_MAX = 1 << 20;
 
     /** The library's own search keeps its first result for the life of the process, and probes for a metadata server on every host. */
@@ -81,18 +80,25 @@ record GoogleLogin(CloudHttp http) {
     Renewing.Issued<BucketLogin> ofPod(TokenServers servers, PodCredentials pod) throws IOException {
         String identity = pod.identity(
                 PodCredentials.OWN + "|[\\w.-]+@[\\w.-]+", "pod, or the address of a Google service account");
-        if (servers.gkeCluster().isEmpty()) {
-            throw PodCredentials.notConfigured("the driver does not know its cluster", VALUE);
+        String issuer = servers.googleIssuer();
+        if (issuer.isEmpty()) {
+            throw PodCredentials.notConfigured(
+                    "the driver does not know its cluster", "identity.google.cluster or identity.google.provider");
         }
-        String pool = servers.gkeCluster().split("/", -1)[1] + ".svc.id.goog";
+        boolean isFederated = servers.hasGoogleProvider();
+        String value = isFederated ? "identity.google.provider" : "identity.google.cluster";
+        String ofToken =
+                isFederated ? "https://iam.googleapis.com/" + issuer : issuer.split("/", -1)[1] + ".svc.id.goog";
+        String ofExchange = isFederated
+                ? "//iam.googleapis.com/" + issuer
+                : "identitynamespace:" + ofToken + ":https://container.googleapis.com/v1/" + issuer;
         IdentityPoolCredentials.Builder exchange = IdentityPoolCredentials.newBuilder()
                 .setHttpTransportFactory(() -> new GoogleHttp(http))
                 .setTokenUrl(servers.url("google").orElse("https://sts.googleapis.com/v1/token"))
-                .setAudience(
-                        "identitynamespace:" + pool + ":https://container.googleapis.com/v1/" + servers.gkeCluster())
+                .setAudience(ofExchange)
                 .setSubjectTokenType("urn:ietf:params:oauth:token-type:jwt")
                 .setScopes(List.of(PLATFORM));
-        String remedy = "check " + VALUE + " in Ringpull's Helm values";
+        String remedy = "check " + value + " in Ringpull's Helm values";
         if (!identity.equals(PodCredentials.OWN)) {
             exchange.setServiceAccountImpersonationUrl(
                     servers.url("google-iam").orElse("https://iamcredentials.googleapis.com")
@@ -101,8 +107,8 @@ record GoogleLogin(CloudHttp http) {
             remedy = "give the ServiceAccount roles/iam.workloadIdentityUser for that identity";
         }
         return pod.exchange(
-                pool,
-                VALUE,
+                ofToken,
+                value,
                 remedy,
                 token -> token(exchange.setSubjectTokenSupplier(_ -> token).build()));
     }
