@@ -145,6 +145,25 @@ class CsiBucketsTest extends CsiFixture {
     }
 
     @Test
+    void aSecretThatWouldBeIgnoredIsAnError() throws Exception {
+        kubelet.environment = Map.of("HTTPS_PROXY", store.host());
+        allow("*");
+
+        for (NodePublishVolumeRequest.Builder volume : List.of(
+                volume("a").putSecrets("accessKey", "value"),
+                volume("b").putSecrets("AWS_ACCESS_KEY_ID", "value").putVolumeContext("identity", "pod"),
+                kubelet.volume("c", "gs://models/m/").putSecrets("key.json", "value"),
+                kubelet.volume("d", "az://models/m")
+                        .putSecrets("AZURE_STORAGE_ACCOUNT_NAME", "team")
+                        .putSecrets("AZURE_STORAGE_ACCOUNT_KEY", "value"))) {
+            assertThat(publish(Code.FAILED_PRECONDITION, volume)).contains("nodePublishSecretRef cannot be used");
+        }
+
+        assertThat(store.requests).isEmpty();
+        publish(Code.OK, volume("e").putSecrets("AWS_ACCESS_KEY_ID", "\n"));
+    }
+
+    @Test
     void aRenewedSecretTakesOver() throws Exception {
         allow("s3://models/*");
         CountDownLatch renewed = new CountDownLatch(1);

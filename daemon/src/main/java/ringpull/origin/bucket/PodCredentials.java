@@ -1,6 +1,7 @@
 package ringpull.origin.bucket;
 
 import java.io.IOException;
+import java.util.List;
 import java.util.Map;
 
 /**
@@ -17,6 +18,33 @@ public record PodCredentials(String account, String identity, String tokens, Map
     /** A value of the Secret, without the newline that {@code echo} adds; may be empty. */
     public String secret(String key) {
         return secrets.getOrDefault(key, "").strip();
+    }
+
+    /**
+     * Fails if the Secret has values, and the login would use none of them.
+     *
+     * @param keys those with which the provider logs in
+     */
+    public void requireUsableSecret(List<String> keys) throws IOException {
+        boolean isIgnored =
+                !identity.isEmpty() || keys.stream().allMatch(key -> secret(key).isEmpty());
+        // kubelet may add the Pod's tokens, and an account's name is part of the source.
+        if (isIgnored
+                && secrets.keySet().stream()
+                        .filter(key ->
+                                !key.startsWith("csi.storage.k8s.io/") && !key.equals("AZURE_STORAGE_ACCOUNT_NAME"))
+                        .anyMatch(key -> !secret(key).isEmpty())) {
+            throw new IOException("the Secret in nodePublishSecretRef cannot be used: " + remedy(keys));
+        }
+    }
+
+    private String remedy(List<String> keys) {
+        if (!identity.isEmpty()) {
+            return "the volume logs in with its attribute identity, so remove the Secret";
+        }
+        return keys.isEmpty()
+                ? "this cloud takes none. Remove it, and set the attribute identity unless the bucket is public"
+                : "give it a value for " + String.join(" and ", keys) + ", or remove it if the bucket is public";
     }
 
     /** @throws IllegalArgumentException if the attribute has another form */

@@ -1,6 +1,7 @@
 package ringpull.origin.cloud;
 
 import java.io.IOException;
+import java.util.List;
 import java.util.Map;
 import java.util.function.Supplier;
 import ringpull.core.blob.Reference;
@@ -36,7 +37,15 @@ public final class BucketProviders {
             Map<String, String> variables,
             S3Session.Account attributes,
             TokenServers servers,
-            Supplier<PodCredentials> pod) {
+            Supplier<PodCredentials> pod)
+            throws IOException {
+        pod.get()
+                .requireUsableSecret(
+                        switch (provider) {
+                            case S3 -> List.of("AWS_ACCESS_KEY_ID", "AWS_SECRET_ACCESS_KEY");
+                            case GOOGLE -> List.of();
+                            case AZURE -> List.of("AZURE_STORAGE_SAS_TOKEN");
+                        });
         return switch (provider) {
             case S3 -> new S3Session(variables, attributes, servers, pod);
             case GOOGLE -> GoogleStorage.ofPod(variables, servers, pod);
