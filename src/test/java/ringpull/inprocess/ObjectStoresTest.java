@@ -100,6 +100,20 @@ class ObjectStoresTest extends LocalRingFixture {
         assertThat(store.requests).noneMatch(request -> request.key().equals("m/large"));
     }
 
+    @Test
+    void patternsAreRefusedForAPublishedNameAlsoBesideAFolder() throws Exception {
+        LocalNode node = members(false, "").getFirst();
+        node.ringpull(
+                "add",
+                "--name=policy",
+                Files.writeString(temp.resolve("step"), "step").toString());
+
+        for (String command : List.of("pull", "pin", "pull --everywhere", "pull --to=" + to)) {
+            Ran ran = node.run((command + " --include=a " + FOLDER + " ring://policy").split(" ", -1));
+            NamesTest.assertEnds(ran, 2, "do not apply to ring://policy");
+        }
+    }
+
     private Ran pull(LocalNode node, int exit, String... arguments) {
         Ran ran = Ran.pull(
                 node.socket(),
@@ -651,7 +665,10 @@ class ObjectStoresTest extends LocalRingFixture {
             Files.delete(temp.resolve("credentials"));
         }
         try (S3Session session = new S3Session(Map.of("HTTPS_PROXY", store.host()), false)) {
-            assertThat(session.open(new Reference.Bucket(FOLDER)).link("a").file().url())
+            assertThat(session.open(new Reference.Bucket(FOLDER))
+                            .link("a")
+                            .file()
+                            .url())
                     .startsWith("https://models.s3.us-east-1.amazonaws.com/a");
         }
     }

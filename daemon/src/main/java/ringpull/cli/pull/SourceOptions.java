@@ -82,6 +82,12 @@ final class SourceOptions {
                 throw new CommandFailed(
                         ExitCode.WRONG_USAGE, "each pattern needs its own --include or --exclude: " + name);
             }
+            if (reference instanceof Reference.Published) {
+                throw new CommandFailed(
+                        ExitCode.WRONG_USAGE,
+                        "--include and --exclude do not apply to " + name
+                                + ", which is always pulled whole: name it in a command without them");
+            }
             applies |= reference instanceof Reference.Model
                     || reference instanceof Reference.Bucket
                     || reference instanceof Reference.Shared;
