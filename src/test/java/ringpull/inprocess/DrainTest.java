@@ -222,6 +222,45 @@ class DrainTest extends LocalRingFixture {
         assertThat(staying.getLast().storedFile(shared.digest())).exists();
     }
 
+    /** No member has the name, and the second one lacks a file, so the first one must confirm the large blob. */
+    @Test
+    void aCachedCopyOfAnAddedFileIsNotEvictedForTheRestOfTheHandover() throws Exception {
+        List<LocalNode> staying = ring.grow(2, config -> config.quota("3 MiB")).stream()
+                .sorted(Comparator.comparing(node -> node.ring().self().id()))
+                .toList();
+        LocalNode first = staying.getFirst();
+        LocalNode second = staying.getLast();
+        LocalNode leaving = ring.grow(1).getFirst();
+        KnownBlob large = ring.blob(2 * MIB);
+        KnownBlob small = ring.blob(MIB / 4);
+        Path folder = Files.createDirectory(temp.resolve("added"));
+        Files.write(folder.resolve("large"), large.bytes());
+        Files.write(folder.resolve("small"), small.bytes());
+        ring.awaitHolder(first, first.pull(large));
+        ring.awaitHolder(first, first.pull(small));
+        ring.awaitHolder(second, second.pull(large));
+        String root = leaving.ringpull("add", "--json", folder.toString())
+                .json()
+                .path("root")
+                .asText();
+        KnownBlob list = KnownBlob.blob(
+                Files.readAllBytes(leaving.storedFile(Digest.tryParse(root).orElseThrow())));
+        ring.awaitHolder(leaving, list);
+        ring.awaitHolder(second, second.pull(list));
+        KnownBlob config = KnownBlob.blob(new byte[] {'{', '}'});
+        ring.awaitHolder(leaving, config);
+        ring.awaitHolder(first, first.pull(config));
+        KnownBlob cached = leaving.pull(ring.blob(2 * MIB));
+        ring.awaitHolder(leaving, cached);
+        second.ringpull("pause");
+
+        assertEnds(leaving.run("drain"), 0, "of the cache stay behind");
+
+        assertThat(names(first)).as("no record protects the blob").isEmpty();
+        assertThat(first.storedFile(large.digest())).exists();
+        assertThat(first.storedFile(cached.digest())).doesNotExist();
+    }
+
     @Test
     void aTimeoutDuringTheCacheDoesNotFailTheDrain() throws Exception {
         LocalNode leaving = ring.grow(1).getFirst();

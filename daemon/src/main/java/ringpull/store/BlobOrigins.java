@@ -1,5 +1,7 @@
 package ringpull.store;
 
+import java.util.Set;
+import ringpull.core.blob.Digest;
 import ringpull.core.blob.Repository;
 import ringpull.core.blob.Source;
 
@@ -11,9 +13,13 @@ public final class BlobOrigins {
 
     /** Whether the blob came from an origin. Getting it again may need a client's credentials, or a URL. */
     public static boolean hasOrigin(StoredBlob blob) {
-        return !blob.sources().contains(StoredBlob.ADDED)
-                && (blob.digest().isPrivate()
-                        || blob.sources().size() > (blob.sources().contains(RING_ONLY) ? 1 : 0));
+        return hasOrigin(blob.digest(), blob.sources());
+    }
+
+    /** The same for a blob of another member. */
+    public static boolean hasOrigin(Digest digest, Set<String> sources) {
+        return !sources.contains(StoredBlob.ADDED)
+                && (digest.isPrivate() || sources.size() > (sources.contains(RING_ONLY) ? 1 : 0));
     }
 
     /**

@@ -26,6 +26,7 @@ import ringpull.core.blob.Reference;
 import ringpull.core.blob.Source;
 import ringpull.core.manifest.ContentPart;
 import ringpull.core.text.Quantities;
+import ringpull.store.BlobOrigins;
 import ringpull.store.FileBlobStore;
 import ringpull.store.ImportedBlobs;
 import ringpull.store.NamedContent;
@@ -128,6 +129,11 @@ public final class Intake {
             blobs.forEach((blob, sources) -> noteOrigins(blob.digest(), sources));
             store.sync(sizes.keySet());
             keep(request, content);
+            if (request.getCheckOnly()) {
+                space.confirmed(sizes.keySet());
+            } else if (!isKept) {
+                space.spare(irreplaceable(content, blobs));
+            }
         }
         if (!missing.isEmpty() || isKept) {
             log.info(
@@ -137,6 +143,18 @@ public final class Intake {
                     isKept ? ", pinned" : "",
                     caller);
         }
+    }
+
+    /** The blobs that the sender cannot do without, and that no record of added files protects here. */
+    private static List<Digest> irreplaceable(NamedContent content, Map<ContentPart, List<String>> blobs) {
+        boolean isImported = content.kind() != NamedContent.Kind.FILES
+                && blobs.values().stream().anyMatch(sources -> sources.contains(StoredBlob.ADDED));
+        return blobs.entrySet().stream()
+                .filter(blob -> content.name().isEmpty()
+                        ? !BlobOrigins.hasOrigin(blob.getKey().digest(), Set.copyOf(blob.getValue()))
+                        : isImported)
+                .map(blob -> blob.getKey().digest())
+                .toList();
     }
 
     /** A download outlives a cancelled call, and then ends without the sender's sources. */

@@ -4,6 +4,7 @@ import com.google.common.collect.Comparators;
 import com.google.common.collect.HashMultiset;
 import com.google.common.collect.Multiset;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
@@ -16,6 +17,7 @@ import ringpull.catalog.publish.PublishedNames;
 import ringpull.cluster.ring.MemberId;
 import ringpull.cluster.ring.wire.RingNode;
 import ringpull.core.blob.Digest;
+import ringpull.core.limits.Caches;
 import ringpull.core.manifest.ContentPart;
 import ringpull.store.BlobStore;
 import ringpull.store.BlobSummary;
@@ -33,6 +35,9 @@ final class IntakeSpace {
 
     /** The blobs that running calls will store. Guarded by the monitor. */
     private final Multiset<ContentPart> promised = HashMultiset.create();
+
+    /** See {@link #spare}. An entry expires in case its handover was cancelled. Guarded by the monitor. */
+    private final Set<Digest> spared = Caches.set(EVICTED_MAX, Duration.ofHours(1), System::nanoTime);
 
     private record Victim(BlobSummary blob, boolean isLastCopy) {}
 
@@ -80,6 +85,19 @@ final class IntakeSpace {
         parts.forEach(promised::remove);
     }
 
+    /**
+     * Keeps blobs that are cache here and irreplaceable for a sender, which relies on these copies. The rest of its handover would
+     * otherwise displace them.
+     */
+    synchronized void spare(List<Digest> blobs) {
+        blobs.stream().filter(store.evictions()::isReplaceable).forEach(spared::add);
+    }
+
+    /** Ends {@link #spare}, when the sender has delivered everything. */
+    synchronized void confirmed(Set<Digest> blobs) {
+        blobs.forEach(spared::remove);
+    }
+
     /** Copies come before last copies, and in each group the least recently used first. */
     private List<Victim> victims(boolean replacesCache) throws IOException {
         Set<Digest> added = blobsOfAddedFiles();
@@ -89,7 +107,7 @@ final class IntakeSpace {
                 // on this copy.
                 .filter(blob ->
                         store.isEvictable(blob.digest()) && store.evictions().isReplaceable(blob.digest()))
-                .filter(blob -> !added.contains(blob.digest()))
+                .filter(blob -> !added.contains(blob.digest()) && !spared.contains(blob.digest()))
                 .map(blob -> new Victim(
                         blob,
                         ring.confirmed(blob.digest()).stream()
