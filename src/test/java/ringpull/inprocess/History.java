@@ -35,6 +35,8 @@ final class History {
     private static final String PUBLISHED = "ring://policy";
     private static final String NO_SPACE = "not enough space|no space for|does not fit|do not fit|the store is full";
 
+    private static final int MANIFEST_BYTES_MAX = 4 << 10;
+
     final List<String> log = new ArrayList<>();
 
     private final HistorySite site;
@@ -285,7 +287,7 @@ final class History {
 
     private void awaitCurrent(LocalNode node, String name) throws IOException, InterruptedException {
         log.add("  " + node + ": a client looks at " + name);
-        boolean mayRefuse = lacksSpace(node);
+        boolean mayRefuse = mayRefuseName(node, name);
         Await.until(
                 "the current version",
                 () -> site.resolve(node, name)
@@ -294,18 +296,28 @@ final class History {
     }
 
     /** The origin has no TLS, so a blob or a manifest that does not fit is refused, also for the next 30 s. */
-    private static boolean lacksSpace(LocalNode node) throws IOException, InterruptedException {
+    private static boolean lacksSpace(LocalNode node, int bytes) throws IOException, InterruptedException {
         return node.metric("ringpull_store_limit_bytes", Map.of())
                         - node.metric("ringpull_store_pinned_bytes", Map.of())
-                < 2 * HistorySite.FILE_BYTES;
+                < bytes;
+    }
+
+    /** An image's name needs space only for its manifest, and a model's name needs none. */
+    private static boolean mayRefuseName(LocalNode node, String name) throws IOException, InterruptedException {
+        return name.startsWith(APP) && lacksSpace(node, MANIFEST_BYTES_MAX);
     }
 
     private void load(LocalNode node, Random random) throws IOException, InterruptedException {
         if (outageSteps == 0) {
             String name = pick(REMOTE, random);
             log.add("  " + node + ": a client loads " + name);
-            boolean mayRefuse = lacksSpace(node);
-            Await.until("the load", () -> site.loads(node, name) || mayRefuse);
+            boolean mayRefuseName = mayRefuseName(node, name);
+            boolean mayRefuseFile = lacksSpace(node, 2 * HistorySite.FILE_BYTES);
+            Await.until(
+                    "the load",
+                    () -> site.loads(node, name)
+                            || mayRefuseName
+                            || (mayRefuseFile && site.resolve(node, name).isPresent()));
             node.awaitIdle();
         }
     }
