@@ -22,6 +22,7 @@ import ringpull.cluster.ring.MemberVersion;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.Reference;
 import ringpull.core.limits.Wait;
+import ringpull.core.text.SafeText;
 import ringpull.v1.MemberAdminGrpc;
 import ringpull.v1.NodeRemoval;
 import ringpull.v1.RemoveReply;
@@ -154,7 +155,7 @@ final class RingRemoval {
     private static List<String> cut(List<String> lines) {
         return lines.stream()
                 .limit(LINES_MAX)
-                .map(line -> line.substring(0, Math.min(line.length(), LINE_CHARS_MAX)))
+                .map(line -> SafeText.shorten(line, LINE_CHARS_MAX, ""))
                 .toList();
     }
 }

@@ -4,7 +4,6 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import com.google.common.base.Ascii;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -12,6 +11,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import ringpull.core.limits.Subprocess;
+import ringpull.core.text.SafeText;
 
 /**
  * The program {@code docker-credential-NAME}. Only commands run it, as their user.
@@ -62,7 +62,7 @@ record CredentialHelper(String name, String server) {
                 .replaceAll("\\s+", " ")
                 .strip();
         throw new IOException("exit code " + result.exitCode()
-                + (said.isEmpty() ? "" : ": " + Ascii.truncate(said, QUOTED_CHARS_MAX, "...")));
+                + (said.isEmpty() ? "" : ": " + SafeText.shorten(said, QUOTED_CHARS_MAX, "...")));
     }
 
     private static Optional<ObjectNode> parse(String output) throws IOException {

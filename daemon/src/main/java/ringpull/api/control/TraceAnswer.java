@@ -15,6 +15,7 @@ import ringpull.core.blob.Digest;
 import ringpull.core.blob.ImageName;
 import ringpull.core.blob.NameMark;
 import ringpull.core.manifest.ContentPart;
+import ringpull.core.text.SafeText;
 import ringpull.core.trace.Journal;
 import ringpull.v1.TraceReply;
 
@@ -112,7 +113,7 @@ final class TraceAnswer {
                 .setEvent(entry.event())
                 .setSource(entry.source())
                 .setBytes(entry.bytes())
-                .setDetail(detail.length() <= DETAIL_CHARS_MAX ? detail : detail.substring(0, DETAIL_CHARS_MAX) + "…")
+                .setDetail(SafeText.shorten(detail, DETAIL_CHARS_MAX + 1, "…"))
                 .build();
     }
 }

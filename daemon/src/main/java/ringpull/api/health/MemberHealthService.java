@@ -11,6 +11,7 @@ import ringpull.cluster.ring.wire.ControlPort;
 import ringpull.cluster.rpc.Answers;
 import ringpull.core.metrics.ProblemList;
 import ringpull.core.text.ProblemType;
+import ringpull.core.text.SafeText;
 import ringpull.v1.MemberHealthGrpc;
 import ringpull.v1.MemberProblemsReply;
 import ringpull.v1.MemberProblemsRequest;
@@ -65,6 +66,6 @@ public final class MemberHealthService extends MemberHealthGrpc.MemberHealthImpl
     }
 
     static String cut(String text, int charsMax) {
-        return text.length() <= charsMax ? text : text.substring(0, charsMax - 1) + "…";
+        return SafeText.shorten(text, charsMax, "…");
     }
 }

@@ -28,6 +28,7 @@ import ringpull.core.limits.Periodic;
 import ringpull.core.limits.Tasks;
 import ringpull.core.limits.Timeouts;
 import ringpull.core.limits.Wait;
+import ringpull.core.text.SafeText;
 import ringpull.v1.LabelsRequest;
 import ringpull.v1.MemberAdminGrpc;
 import ringpull.v1.MissedNode;
@@ -339,7 +340,7 @@ public final class OtherMembers {
         return MissedNode.newBuilder()
                 .setNode(node)
                 .setReason(reason.toString())
-                .setDetail(detail.substring(0, Math.min(detail.length(), DETAIL_CHARS_MAX)))
+                .setDetail(SafeText.shorten(detail, DETAIL_CHARS_MAX, ""))
                 .build();
     }
 }

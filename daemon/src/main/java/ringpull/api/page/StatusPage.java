@@ -22,6 +22,7 @@ import ringpull.core.config.PageNames;
 import ringpull.core.metrics.Meters;
 import ringpull.core.metrics.MetricsPage;
 import ringpull.core.text.Quantities;
+import ringpull.core.text.SafeText;
 import ringpull.fetch.RunningDownload;
 import ringpull.store.BlobStore;
 import ringpull.v1.VolumeReport;
@@ -69,7 +70,7 @@ public final class StatusPage implements MetricsPage.StatusView {
     @Override
     public String html(String search, String progress, boolean isLocal) throws IOException, InterruptedException {
         boolean showsNames = names.areVisible(isLocal);
-        String wanted = search.substring(0, Math.min(search.length(), SEARCH_CHARS_MAX));
+        String wanted = SafeText.shorten(search, SEARCH_CHARS_MAX, "");
         String style = resource("page.css");
         String script = resource("page.js");
         String node = sources.membership.self().name();

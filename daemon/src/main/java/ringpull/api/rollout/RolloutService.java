@@ -1,6 +1,5 @@
 package ringpull.api.rollout;
 
-import com.google.common.base.Ascii;
 import io.grpc.stub.StreamObserver;
 import java.io.IOException;
 import java.time.Duration;
@@ -16,6 +15,7 @@ import ringpull.catalog.resolve.Caller;
 import ringpull.cluster.rpc.Answers;
 import ringpull.cluster.rpc.CallFailures;
 import ringpull.core.blob.Reason;
+import ringpull.core.text.SafeText;
 import ringpull.v1.RolloutEvent;
 import ringpull.v1.RolloutRequest;
 import ringpull.v1.RolloutsGrpc;
@@ -111,7 +111,7 @@ public final class RolloutService extends RolloutsGrpc.RolloutsImplBase {
                 failed.add(RolloutEvent.Failure.newBuilder()
                         .setName(name.getName())
                         .setReason(e.reason().toString())
-                        .setDetail(Ascii.truncate(e.messageFor(name.getName()), DETAIL_CHARS_MAX, "..."))
+                        .setDetail(SafeText.shorten(e.messageFor(name.getName()), DETAIL_CHARS_MAX, "..."))
                         .build());
             }
         }

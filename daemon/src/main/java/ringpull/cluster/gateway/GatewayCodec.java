@@ -2,6 +2,7 @@ package ringpull.cluster.gateway;
 
 import java.time.Duration;
 import ringpull.cluster.ring.Member;
+import ringpull.core.text.SafeText;
 import ringpull.origin.OriginException;
 import ringpull.origin.OriginException.Extent;
 import ringpull.v1.GatewayReply;
@@ -50,6 +51,6 @@ final class GatewayCodec {
 
     /** Limits the length of a text from another member. */
     static String text(String text) {
-        return text.length() <= TEXT_CHARS_MAX ? text : text.substring(0, TEXT_CHARS_MAX);
+        return SafeText.shorten(text, TEXT_CHARS_MAX, "");
     }
 }

@@ -1,6 +1,5 @@
 package ringpull.cluster.rpc;
 
-import com.google.common.base.Ascii;
 import io.grpc.Metadata;
 import io.grpc.Status;
 import io.grpc.Status.Code;
@@ -15,6 +14,7 @@ import org.slf4j.LoggerFactory;
 import ringpull.core.blob.ContentFailure;
 import ringpull.core.blob.Reason;
 import ringpull.core.files.FileProblem;
+import ringpull.core.text.SafeText;
 import ringpull.store.StoreFull;
 
 /**
@@ -54,7 +54,7 @@ public enum CallFailures {
 
     public StatusRuntimeException of(Exception failure) {
         Status status = status(failure);
-        String description = Ascii.truncate(String.valueOf(status.getDescription()), DESCRIPTION_CHARS_MAX, "…");
+        String description = SafeText.shorten(String.valueOf(status.getDescription()), DESCRIPTION_CHARS_MAX, "…");
         Metadata trailers = new Metadata();
         if (this == CONTROL) {
             reason(failure).ifPresent(reason -> trailers.put(REASON, reason.toString()));

@@ -5,6 +5,7 @@ import java.util.OptionalInt;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
+import ringpull.core.text.SafeText;
 
 /**
  * An image's platform, as defined by the OCI image specification.
@@ -51,7 +52,7 @@ public record Platform(String os, String architecture, String variant) {
             wellFormed &= PART.matcher(part).matches();
         }
         if (!wellFormed) {
-            String brief = text.length() <= 100 ? text : text.substring(0, 100) + "…";
+            String brief = SafeText.shorten(text, 101, "…");
             throw new IllegalArgumentException(
                     "not a platform of the form os/arch[/variant], as in linux/arm64: " + brief);
         }

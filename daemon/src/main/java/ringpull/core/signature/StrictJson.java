@@ -7,6 +7,7 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.json.JsonMapper;
 import java.io.IOException;
 import java.util.Base64;
+import ringpull.core.text.SafeText;
 
 /** Parses JSON from outside. It rejects documents that two parsers could read differently. */
 public final class StrictJson {
@@ -55,6 +56,6 @@ public final class StrictJson {
     /** Shortens a value for a message. */
     static String brief(JsonNode value) {
         String text = value.asText();
-        return text.isEmpty() ? "(none)" : text.length() <= 200 ? text : text.substring(0, 200) + "…";
+        return text.isEmpty() ? "(none)" : SafeText.shorten(text, 201, "…");
     }
 }

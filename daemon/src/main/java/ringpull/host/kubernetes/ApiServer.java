@@ -29,6 +29,7 @@ import javax.net.ssl.SSLContext;
 import javax.net.ssl.TrustManagerFactory;
 import org.jspecify.annotations.Nullable;
 import ringpull.core.limits.Tasks;
+import ringpull.core.text.SafeText;
 import ringpull.core.tls.Pem;
 
 /**
@@ -70,7 +71,7 @@ public final class ApiServer implements AutoCloseable {
         }
 
         private static String cut(String message) {
-            return message.substring(0, Math.min(message.length(), MESSAGE_CHARS_MAX));
+            return SafeText.shorten(message, MESSAGE_CHARS_MAX, "");
         }
     }
 

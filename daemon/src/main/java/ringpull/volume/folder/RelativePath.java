@@ -4,6 +4,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import ringpull.core.text.SafeText;
 
 /**
  * A path that cannot leave its folder. The names come from an artifact, so they are not trusted.
@@ -55,7 +56,7 @@ record RelativePath(List<String> names) {
 
     /** Shortens a name for a message. */
     static String brief(String name) {
-        return name.length() <= CHARS_PRINTED ? name : name.substring(0, CHARS_PRINTED) + "…";
+        return SafeText.shorten(name, CHARS_PRINTED + 1, "…");
     }
 
     private static int bytes(String text) {
