@@ -20,6 +20,7 @@ import ringpull.core.blob.ImageName;
 import ringpull.core.blob.Reason;
 import ringpull.core.blob.Repository;
 import ringpull.core.blob.Source;
+import ringpull.core.text.SafeText;
 import ringpull.fetch.BlobRequest;
 import ringpull.origin.RegistrySettings;
 
@@ -234,7 +235,7 @@ record ApiRequest(Target target, boolean head, RequestedRange range, Optional<St
     }
 
     private static String brief(String text) {
-        return text.length() <= 100 ? text : text.substring(0, 100) + "…";
+        return SafeText.shorten(text, 101, "…");
     }
 
     /** The workarounds that Ollama needs in addition to the registry API. */
