@@ -85,6 +85,16 @@ class CsiBucketsTest extends CsiFixture {
     }
 
     @Test
+    void aVolumeHasTheEmptyFolders() throws Exception {
+        store.objects.put("m/ensemble/1/", new byte[0]);
+        allow("s3://models/*");
+
+        publish(Code.OK, volume("a"));
+
+        assertThat(kubelet.target("a").resolve("ensemble/1")).isEmptyDirectory();
+    }
+
+    @Test
     void aVolumeDemandsTheVersionThatIsListed() throws Exception {
         LocalNode node = allow("s3://models/*");
         publish(Code.OK, volume("a"));
@@ -132,6 +142,25 @@ class CsiBucketsTest extends CsiFixture {
                 Files.createDirectories(temp.resolve("k/pods/" + pod + "/plugins/ringpull"))
                         .resolve("model"),
                 "team-a\n" + version + "\n");
+    }
+
+    @Test
+    void aSecretThatWouldBeIgnoredIsAnError() throws Exception {
+        kubelet.environment = Map.of("HTTPS_PROXY", store.host());
+        allow("*");
+
+        for (NodePublishVolumeRequest.Builder volume : List.of(
+                volume("a").putSecrets("accessKey", "value"),
+                volume("b").putSecrets("AWS_ACCESS_KEY_ID", "value").putVolumeContext("identity", "pod"),
+                kubelet.volume("c", "gs://models/m/").putSecrets("key.json", "value"),
+                kubelet.volume("d", "az://models/m")
+                        .putSecrets("AZURE_STORAGE_ACCOUNT_NAME", "team")
+                        .putSecrets("AZURE_STORAGE_ACCOUNT_KEY", "value"))) {
+            assertThat(publish(Code.FAILED_PRECONDITION, volume)).contains("nodePublishSecretRef cannot be used");
+        }
+
+        assertThat(store.requests).isEmpty();
+        publish(Code.OK, volume("e").putSecrets("AWS_ACCESS_KEY_ID", "\n"));
     }
 
     @Test

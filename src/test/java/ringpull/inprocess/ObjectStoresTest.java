@@ -15,6 +15,7 @@ import java.nio.charset.Charset;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -97,6 +98,20 @@ class ObjectStoresTest extends LocalRingFixture {
         assertThat(ran.exitCode()).isEqualTo(1);
         assertThat(ran.json().at("/entries/0/size_bytes").asInt()).isEqualTo(1);
         assertThat(store.requests).noneMatch(request -> request.key().equals("m/large"));
+    }
+
+    @Test
+    void patternsAreRefusedForAPublishedNameAlsoBesideAFolder() throws Exception {
+        LocalNode node = members(false, "").getFirst();
+        node.ringpull(
+                "add",
+                "--name=policy",
+                Files.writeString(temp.resolve("step"), "step").toString());
+
+        for (String command : List.of("pull", "pin", "pull --everywhere", "pull --to=" + to)) {
+            Ran ran = node.run((command + " --include=a " + FOLDER + " ring://policy").split(" ", -1));
+            NamesTest.assertEnds(ran, 2, "do not apply to ring://policy");
+        }
     }
 
     private Ran pull(LocalNode node, int exit, String... arguments) {
@@ -640,6 +655,24 @@ class ObjectStoresTest extends LocalRingFixture {
         assertThatThrownBy(() -> list(FOLDER, proxy)).hasMessageContaining("addressing_style = virtual");
     }
 
+    /** Opening a bucket and making a link send no request. */
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void usEast1IsReachedUnderTheRegionsOwnName(boolean isAnonymous) throws Exception {
+        System.clearProperty("aws.endpointUrlS3");
+        System.clearProperty("aws.endpointUrl");
+        if (isAnonymous) {
+            Files.delete(temp.resolve("credentials"));
+        }
+        try (S3Session session = new S3Session(Map.of("HTTPS_PROXY", store.host()), false)) {
+            assertThat(session.open(new Reference.Bucket(FOLDER))
+                            .link("a")
+                            .file()
+                            .url())
+                    .startsWith("https://models.s3.us-east-1.amazonaws.com/a");
+        }
+    }
+
     @Test
     void aStoreWithTlsIsReachedThroughHttpsProxy() throws Exception {
         System.setProperty("aws.endpointUrlS3", "https://store.test");
@@ -726,5 +759,70 @@ class ObjectStoresTest extends LocalRingFixture {
         assertThat(list(FOLDER, Map.of()))
                 .extracting(BucketObject::fileName)
                 .containsExactlyInAnyOrder("a", "a/b", "u.txt", "u/v/w");
+    }
+
+    /** The command, the daemon's request for the first byte and its download can each meet the refusal. */
+    @ParameterizedTest
+    @CsvSource({"a, false", "'', false", "'', true"})
+    void aRefusalHasTheStoresReasonAndNoOtherAdvice(String file, boolean isOnlyOfDownload) throws Exception {
+        String token = "session/token+0123456789==";
+        Files.writeString(temp.resolve("credentials"), "aws_session_token = " + token, StandardOpenOption.APPEND);
+        store.rule = request -> request.key().equals("m/a") && (request.isDownload() || !isOnlyOfDownload)
+                ? "403 AccessDenied " + token + " lacks kms:Decrypt."
+                : "";
+
+        assertThat(pull(node("64 MiB"), 1, FOLDER + file).err())
+                .contains("AccessDenied: *** lacks kms:Decrypt)")
+                .doesNotContainIgnoringCase("check")
+                .doesNotContain("0123456789");
+    }
+
+    @Test
+    void anyRefusalOfTheBareNameLeadsToTheFolder() throws Exception {
+        store.rule = request -> request.key().equals("m") ? "412 PreconditionFailed no object" : "";
+        assertThat(list("s3://models/m", Map.of())).hasSize(1);
+
+        store.rule = request -> "403 AccessDenied no " + (request.key().isEmpty() ? "listing" : "object");
+        assertThatThrownBy(() -> list("s3://models/m", Map.of())).hasMessageContainingAll("no listing", "no object");
+    }
+
+    @Test
+    void anEmptyObjectIsAFileOnlyIfAListingShowsThatItMarksNoFolder() throws Exception {
+        store.objects.putAll(Map.of("m", new byte[0], "done", new byte[0]));
+        assertThat(list("s3://models/done", Map.of())).hasSize(1);
+
+        store.rule = request -> request.key().isEmpty() ? "403 AccessDenied" : "";
+
+        assertThat(pull(node("64 MiB"), 1, "s3://models/m").err()).contains("may mark a folder", "403 AccessDenied");
+        assertThat(to).doesNotExist();
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"--json", "--atomic"})
+    void emptyFoldersAreCreatedButLeaveTheVersionAsItIs(String option) throws Exception {
+        store.objects.put("m/full/b", utf8("b"));
+        LocalNode node = node("64 MiB");
+        pull(node, 0, option, FOLDER);
+        String version = pinnedVersion(node);
+        Stream.of("", "/", "./", "full/", "ensemble/", "ensemble//1/", "skipped/", "a/", "a/below/")
+                .forEach(key -> store.objects.put("m/" + key, new byte[0]));
+
+        pull(node, 0, option, "--exclude=skipped", FOLDER);
+
+        assertThat(to.toFile().list()).containsExactlyInAnyOrder("a", "full", "ensemble");
+        assertThat(to.resolve("ensemble/1")).isEmptyDirectory();
+        assertThat(to.resolve("a")).hasContent("a");
+        assertThat(pinnedVersion(node)).hasSize(64).isEqualTo(version);
+
+        store.objects.put("m/../out/", new byte[0]);
+        pull(node, 1, option, FOLDER);
+        assertThat(to.toRealPath().resolveSibling("out")).doesNotExist();
+    }
+
+    private static String pinnedVersion(LocalNode node) {
+        return node.ringpull("pin", "--json", FOLDER)
+                .json()
+                .at("/entries/0/version")
+                .asText();
     }
 }

@@ -20,11 +20,13 @@ import org.junit.jupiter.params.provider.CsvSource;
 import ringpull.core.blob.ByteRange;
 import ringpull.core.blob.ContentKind;
 import ringpull.core.blob.Digest;
+import ringpull.core.blob.ImageName;
 import ringpull.core.blob.Source;
 import ringpull.core.limits.Timeouts;
 import ringpull.origin.OriginContract;
 import ringpull.origin.OriginException;
 import ringpull.origin.OriginStream;
+import ringpull.origin.http.HostileServer;
 import ringpull.origin.http.HttpEnvironment;
 import ringpull.origin.http.HttpPools;
 import ringpull.origin.http.HttpUrl;
@@ -123,6 +125,28 @@ class UrlOriginTest {
                 .hasMessageNotContaining("abc");
     }
 
+    @ParameterizedTest
+    @CsvSource({
+        "x-ms-resource-type: directory, is a directory",
+        "x-ms-meta-hdi_isfolder: true, is a directory",
+        "x-goog-stored-content-encoding: gzip|Content-Encoding: gzip, is compressed",
+        "x-goog-stored-content-encoding: gzip,",
+        "Content-Encoding: gzip,"
+    })
+    void aDirectoryOrACompressedUploadIsNotTakenForTheFile(String headers, @Nullable String refusal) throws Exception {
+        try (HostileServer store =
+                HostileServer.plain((_, out) -> HostileServer.send(out, 200, headers.split("\\|", -1)))) {
+            WebFile file = file("http://127.0.0.1:" + store.port() + "/models/m?sig=a");
+            if (refusal == null) {
+                assertThat(file.version().sizeBytes()).isZero();
+                return;
+            }
+            assertThatThrownBy(file::version).hasMessageContainingAll("/models/m, ", refusal);
+            assertThatThrownBy(() -> origin.open(file.name(), ContentKind.BLOB, DIGEST, 0))
+                    .isInstanceOf(OriginException.Malformed.class);
+        }
+    }
+
     @Test
     void nobodyElseDecidesWhatIsAsked() throws IOException {
         try (OciOrigin none = new OciOrigin(List.of());
@@ -151,6 +175,31 @@ class UrlOriginTest {
         assertThat(Stream.of(file, file + "?versionId=1", file + "?versionId=2", file + "?se=2")
                         .map(UrlNames::latest))
                 .doesNotHaveDuplicates();
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "models.s3.us-east-1.amazonaws.com/a, models.s3.amazonaws.com/a",
+        "s3.us-east-1.amazonaws.com/my.models/a, s3.amazonaws.com/my.models/a",
+        "s3.us-east-1.amazonaws.com/models/a.bin, s3.us-east-1.amazonaws.com/models/a.bin",
+        "models.s3.us-east-2.amazonaws.com/a, models.s3.us-east-2.amazonaws.com/a",
+        "a.s3.us-east-1.amazonaws.com.example/a, a.s3.us-east-1.amazonaws.com.example/a"
+    })
+    void anObjectKeepsTheNameThatEarlierReleasesHaveRecorded(String address, String earlier) {
+        String signed = "https://" + address + "?X-Amz-Signature=1";
+
+        assertThat(UrlNames.of(signed, 1, "tag"))
+                .isEqualTo(nameInDaemon(signed, Optional.of(Optional::empty)))
+                .isEqualTo(nameInDaemon("https://" + earlier, Optional.empty()));
+        assertThat(nameInDaemon(signed, Optional.empty()).equals(UrlNames.of(signed, 1, "tag")))
+                .as("a typed URL keeps its own host")
+                .isEqualTo(address.equals(earlier));
+    }
+
+    /** Sends no request. Only the URL of a bucket's object has a renewal. */
+    private ImageName nameInDaemon(String text, Optional<WebFile.Renewal> renewal) {
+        return new UrlRequests(new FileLink(text), pools.named(), HttpEnvironment.real(), renewal, _ -> true)
+                .nameOf(new RemoteFile.Version(1, "tag"));
     }
 
     @ParameterizedTest
