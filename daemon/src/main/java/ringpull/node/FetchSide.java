@@ -194,6 +194,7 @@ final class FetchSide {
         live.follow(
                 LiveConfig.Part.HUB, parts, next -> models.prepare(next.hub().endpoints()));
         meters.problems().watch(Kind.ORIGIN, origin::problems);
+        meters.problems().watch(Kind.ORIGIN, http.waiting()::problems);
         meters.problems().watch(Kind.ORIGIN, pins::problems);
         meters.problems().watch(Kind.STORE, wrongHandoffs::problems);
     }

@@ -29,6 +29,9 @@ class TimeoutsTest {
         HUB_BODY                   | HUB                   | a slow body is not an outage
         REREAD_TURN                | REREAD                | the holder responds before the call fails
         DISK_COPY                  | DISK_LEASE            | the holder responds before the call fails
+        ORIGIN_REPEAT              | TAG                   | a lost request is repeated before the tag fails
+        ORIGIN_ANSWER              | ORIGIN_OVERDUE        | a request that fails by itself is not reported as waiting
+        ORIGIN_CONTENT_REPEAT      | ORIGIN_OVERDUE        | one lost request is not reported
         ORIGIN_STALL               | GATEWAY_STALL         | the gateway reports the cause first
         ORIGIN_ANSWER              | GATEWAY_ANSWER        | the gateway reports the cause first
         ORIGIN_CONTENT             | GATEWAY_CONTENT       | the gateway reports the cause first

@@ -194,6 +194,12 @@ public enum Wait {
     ORIGIN_ANSWER(ofSeconds(30)),
     /** Replaces {@link #ORIGIN_ANSWER} while another endpoint is left to try. */
     ORIGIN_EARLY(ofSeconds(4)),
+    /** The response headers or the next byte of a small body, before the request is sent again in parallel. */
+    ORIGIN_REPEAT(ofSeconds(5)),
+    /** The same for the first byte of a blob. */
+    ORIGIN_CONTENT_REPEAT(ofSeconds(20)),
+    /** The first byte of a blob, before {@code status} and a volume's Event report the wait. */
+    ORIGIN_OVERDUE(ofMinutes(1)),
     /** The first byte of a blob. A cache may download all of it first. */
     ORIGIN_CONTENT(ofMinutes(15)),
     /** All of a small blob, before its bytes are passed on as they arrive. It must be well below {@link #LEASE_STALL}. */

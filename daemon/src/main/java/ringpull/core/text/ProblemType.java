@@ -83,6 +83,7 @@ public enum ProblemType {
     VERSION_IGNORED(Text.PRIVATE, "a published version is ignored"),
 
     ORIGIN_FAILING(Text.PRIVATE, "pulls from a registry or hub fail, or bypass Ringpull"),
+    ORIGIN_STALLED(Text.PRIVATE, "an origin has not answered a request, and pulls wait for it"),
     PINNED_VERSION_USED(Text.PRIVATE, "a name resolves to its pinned version, because its origin is down"),
     ORIGIN_LOGIN(Text.PRIVATE, "private images of a registry bypass Ringpull"),
 

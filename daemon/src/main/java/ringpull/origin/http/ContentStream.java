@@ -147,7 +147,7 @@ final class ContentStream implements OriginStream {
         long start = System.nanoTime();
         waitingSince = begun ? start | 1 : 0;
         int length;
-        try {
+        try (var _ = begun ? null : reached.answer().watchBody()) {
             length = body.read(bytes, offset, wanted);
         } catch (IOException e) {
             if (isSilent() || e instanceof InterruptedIOException) {

@@ -1,6 +1,7 @@
 package ringpull.origin.http;
 
 import java.io.ByteArrayInputStream;
+import java.io.FilterInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.SequenceInputStream;
@@ -13,6 +14,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ScheduledFuture;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -41,14 +43,17 @@ public final class HttpAnswer implements AutoCloseable {
             Pattern.compile("[A-Za-z0-9][A-Za-z0-9!#$&^_.+-]{0,126}/[A-Za-z0-9][A-Za-z0-9!#$&^_.+-]{0,126}");
 
     private final HttpPool pool;
+    private final HttpRequestSpec question;
     private final HttpUrl url;
     private final HttpUriRequestBase request;
     private final ClassicHttpResponse response;
+    private final AtomicLong receivedBytes = new AtomicLong();
     private boolean finished;
 
-    HttpAnswer(HttpPool pool, HttpUrl url, HttpUriRequestBase request, ClassicHttpResponse response) {
+    HttpAnswer(HttpPool pool, HttpRequestSpec question, HttpUriRequestBase request, ClassicHttpResponse response) {
         this.pool = pool;
-        this.url = url;
+        this.question = question;
+        this.url = question.url();
         this.request = request;
         this.response = response;
         this.finished = response.getEntity() == null;
@@ -130,7 +135,7 @@ public final class HttpAnswer implements AutoCloseable {
             return Optional.empty();
         }
         ScheduledFuture<?> deadline = pool.deadline(request, pool.timeouts().of(Wait.ORIGIN_ANSWER));
-        try {
+        try (var _ = watchBody()) {
             byte[] bytes = stream().readNBytes(Math.min(maxBytes, UNCOUNTED_BYTES_MAX) + 1);
             if (bytes.length > UNCOUNTED_BYTES_MAX) {
                 // readNBytes collects pieces and then copies them.
@@ -187,7 +192,19 @@ public final class HttpAnswer implements AutoCloseable {
     /** The raw body; an empty stream if there is none. */
     InputStream stream() throws IOException {
         @Nullable HttpEntity entity = response.getEntity();
-        return entity == null ? InputStream.nullInputStream() : entity.getContent();
+        return new FilterInputStream(entity == null ? InputStream.nullInputStream() : entity.getContent()) {
+            @Override
+            public int read(byte[] bytes, int offset, int wanted) throws IOException {
+                int length = in.read(bytes, offset, wanted);
+                receivedBytes.addAndGet(Math.max(0, length));
+                return length;
+            }
+        };
+    }
+
+    /** Call this around reads of a small body, or of the beginning of a large one. See {@link HttpPool#watchBody}. */
+    HttpPool.BodyWatch watchBody() {
+        return pool.watchBody(question, status(), receivedBytes::get, request::cancel);
     }
 
     /** Returns the connection to the pool, after the body was read to its end. */

@@ -74,7 +74,9 @@ public final class HttpContent {
             if (!isWhole(answer)) {
                 throw reached.failure();
             }
-            return whole(get, reached, offset, end, known);
+            try (var _ = answer.watchBody()) {
+                return whole(get, reached, offset, end, known);
+            }
         } catch (OriginException e) {
             answer.discard();
             throw e;

@@ -22,6 +22,7 @@ import ringpull.core.text.Remedy;
  * @param publicAddress the addresses that are allowed for hosts that are not configured
  * @param authorities this host's CAs, for servers without a configured CA
  * @param proxies this host's proxies, for servers without a configured proxy
+ * @param waiting the open requests of all pools that use this environment
  */
 public record HttpEnvironment(
         InstantSource clock,
@@ -30,7 +31,19 @@ public record HttpEnvironment(
         Predicate<InetAddress> publicAddress,
         Authorities authorities,
         Proxies proxies,
-        Timeouts timeouts) {
+        Timeouts timeouts,
+        WaitingRequests waiting) {
+
+    public HttpEnvironment(
+            InstantSource clock,
+            Retry.Sleep pause,
+            NameLookup names,
+            Predicate<InetAddress> publicAddress,
+            Authorities authorities,
+            Proxies proxies,
+            Timeouts timeouts) {
+        this(clock, pause, names, publicAddress, authorities, proxies, timeouts, new WaitingRequests(timeouts));
+    }
     /** @throws IllegalArgumentException if the environment names a proxy that cannot be used */
     public static HttpEnvironment real() {
         return real(System.getenv(), Remedy.REMOVE_VARIABLE.toString());

@@ -1,5 +1,6 @@
 package ringpull.origin.http;
 
+import com.google.common.io.ByteStreams;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.net.ConnectException;
@@ -11,11 +12,14 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.Optional;
+import java.util.Queue;
 import java.util.concurrent.CancellationException;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledFuture;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
 import javax.net.ssl.SSLException;
 import org.apache.hc.client5.http.ClientProtocolException;
 import org.apache.hc.client5.http.classic.methods.HttpUriRequestBase;
@@ -33,6 +37,7 @@ import org.apache.hc.core5.io.CloseMode;
 import org.apache.hc.core5.net.URIAuthority;
 import org.apache.hc.core5.util.TimeValue;
 import org.apache.hc.core5.util.Timeout;
+import ringpull.core.limits.Hedge;
 import ringpull.core.limits.Job;
 import ringpull.core.limits.RunningTime;
 import ringpull.core.limits.Timeouts;
@@ -42,8 +47,8 @@ import ringpull.origin.OriginException;
 
 /**
  * Connections that share one {@link Egress}, so that its rules also hold for reused connections. Sends single requests, without
- * redirects, retries, cookies, decompression or authentication. Calls block; interrupting a virtual thread aborts its request.
- * Thread-safe.
+ * redirects, cookies, decompression or authentication. It repeats a request that seems lost, as {@link WaitingRequests} allows, but
+ * none that has failed. Calls block; an interrupt aborts the request. Thread-safe.
  */
 public final class HttpPool {
     private static final URI ANY = URI.create("/");
@@ -56,6 +61,7 @@ public final class HttpPool {
     private final Timeouts timeouts;
     private final ScheduledThreadPoolExecutor deadlines;
     private final SilentSites silentSites;
+    private final WaitingRequests waitingRequests;
     private final PoolingHttpClientConnectionManager connections;
     private final CloseableHttpClient client;
     private volatile boolean isClosed;
@@ -80,6 +86,7 @@ public final class HttpPool {
         this.timeouts = httpEnvironment.timeouts();
         this.deadlines = deadlines;
         this.silentSites = new SilentSites(clock);
+        this.waitingRequests = httpEnvironment.waiting();
         this.connections = Connections.manager(egress, trust, timeouts, connectionsPerHost);
         this.client = HttpClients.custom()
                 .setConnectionManager(connections)
@@ -107,15 +114,94 @@ public final class HttpPool {
         Instant asked = clock.instant();
         RunningTime.Stopwatch watch = timeouts.clock().start();
         try {
-            return exchange(question);
+            return question.isRepeatable(timeouts) ? firstAnswer(question) : exchange(question);
         } catch (OriginException | InterruptedException e) {
-            // A blob may legitimately take long to start.
-            if (question.maxWait().compareTo(timeouts.of(Wait.ORIGIN_ANSWER)) <= 0 && !watch.wasDelayed()) {
+            if (!question.mayStartLate(timeouts) && !watch.wasDelayed()) {
                 silentSites.silent(url.site(), asked);
             }
             throw e;
         } catch (RejectedExecutionException e) {
             throw new OriginException.Unreachable("the daemon is stopping", e);
+        }
+    }
+
+    /** Returns the first response to a request or its repetitions. Only the request's own failure ends the wait. */
+    private HttpAnswer firstAnswer(HttpRequestSpec question) throws OriginException, InterruptedException {
+        try (WaitingRequests.Waiting waiting = waitingRequests.begin(question);
+                var hedge = new Hedge<HttpAnswer, OriginException>(OriginException.class, HttpAnswer::close, timeouts)) {
+            hedge.add(Hedge.Attempt.silentIf(() -> waiting.claimRepeat(0), () -> Optional.of(exchange(question))));
+            for (int i = 0; i < WaitingRequests.REPEATS_MAX; i++) {
+                hedge.add(Hedge.Attempt.silentIf(() -> true, () -> {
+                    Optional<HttpAnswer> answer = repeat(question);
+                    answer.ifPresent(_ -> waiting.overtaken());
+                    return answer;
+                }));
+            }
+            return hedge.take().orElseThrow();
+        }
+    }
+
+    /** Returns empty after a temporary failure, which a cache may report because it is still working on the first request. */
+    private Optional<HttpAnswer> repeat(HttpRequestSpec question) throws InterruptedException {
+        try {
+            closeIdle(); // a gateway that has dropped one connection may have dropped the idle ones too
+            HttpAnswer answer = exchange(question);
+            if (answer.status() != 429 && answer.status() < 500) {
+                return Optional.of(answer);
+            }
+            answer.close();
+        } catch (OriginException | RejectedExecutionException e) {
+            // The first request continues.
+        }
+        return Optional.empty();
+    }
+
+    /** Ends a {@link #watchBody}. */
+    interface BodyWatch extends AutoCloseable {
+        @Override
+        void close();
+    }
+
+    /**
+     * Repeats a request whose body has stalled near its beginning. If the repetition gets further, the stalled request is aborted, so
+     * that its caller retries. The two bodies are never combined, because they may be of different versions.
+     */
+    BodyWatch watchBody(HttpRequestSpec question, int status, LongSupplier receivedBytes, Runnable abort) {
+        if (!question.isRepeatable(timeouts)) {
+            return () -> {};
+        }
+        WaitingRequests.Waiting waiting = waitingRequests.begin(question);
+        Queue<Thread> repeats = new ConcurrentLinkedQueue<>();
+        Runnable poll = () -> {
+            long offset = receivedBytes.getAsLong();
+            if (waiting.claimRepeat(offset)) {
+                repeats.add(Thread.ofVirtual().name("origin-repeat").start(() -> {
+                    if (delivers(question, status, offset + 1)
+                            && receivedBytes.getAsLong() == offset
+                            && waiting.overtaken()) {
+                        abort.run();
+                    }
+                }));
+            }
+        };
+        ScheduledFuture<?> polls = watch(poll, timeouts.of(Wait.ORIGIN_REPEAT).dividedBy(20));
+        return () -> {
+            polls.cancel(false);
+            waiting.close();
+            repeats.forEach(Thread::interrupt);
+        };
+    }
+
+    /** Whether a repetition of the request gets this status, and at least so many bytes. */
+    private boolean delivers(HttpRequestSpec question, int status, long bytes) {
+        try (HttpAnswer answer = repeat(question).orElse(null)) {
+            if (answer == null || answer.status() != status) {
+                return false;
+            }
+            ByteStreams.skipFully(answer.stream(), bytes);
+            return true;
+        } catch (IOException | InterruptedException e) {
+            return false;
         }
     }
 
@@ -145,7 +231,7 @@ public final class HttpPool {
                 throw new OriginException.Unreachable(
                         url + " is unreachable: the proxy answered " + response.getCode());
             }
-            return new HttpAnswer(this, url, request, response);
+            return new HttpAnswer(this, question, request, response);
         } catch (IOException e) {
             if (isLostConnection(e)
                     && !request.isCancelled()

@@ -3,6 +3,8 @@ package ringpull.origin.http;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
+import ringpull.core.limits.Timeouts;
+import ringpull.core.limits.Wait;
 
 /**
  * One request.
@@ -18,6 +20,16 @@ public record HttpRequestSpec(
     /** The same request for another URL. */
     public HttpRequestSpec at(HttpUrl elsewhere) {
         return new HttpRequestSpec(method, elsewhere, headers, body, maxWait);
+    }
+
+    /** Whether the server may take long to respond, as a cache does for a blob that it lacks. */
+    boolean mayStartLate(Timeouts timeouts) {
+        return maxWait.compareTo(timeouts.of(Wait.ORIGIN_ANSWER)) > 0;
+    }
+
+    /** False for a client's write, which is the only request that has a body and may start late. Other bodies are queries or logins. */
+    boolean isRepeatable(Timeouts timeouts) {
+        return body.isEmpty() || !mayStartLate(timeouts);
     }
 
     @Override
