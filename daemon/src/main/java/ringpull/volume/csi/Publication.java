@@ -3,8 +3,6 @@ package ringpull.volume.csi;
 import io.grpc.Status;
 import io.grpc.StatusException;
 import java.time.Duration;
-import java.util.HashMap;
-import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
@@ -12,7 +10,7 @@ import java.util.function.BooleanSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import ringpull.core.limits.Tasks;
-import ringpull.core.text.Quantities;
+import ringpull.core.limits.Timeouts;
 import ringpull.core.text.SafeText;
 import ringpull.origin.bucket.PodCredentials;
 import ringpull.v1.ImagePullEvent;
@@ -36,11 +34,9 @@ final class Publication implements CsiVolumes.Steps {
     private final CompletableFuture<Status> result = new CompletableFuture<>();
     private final long beganNanos = System.nanoTime();
 
-    /** The last event of each blob. This and the following are guarded by the monitor. */
-    private final Map<String, ImagePullEvent.Blob> blobs = new HashMap<>();
+    private final VolumeProgress progress = new VolumeProgress(Timeouts.STANDARD);
 
-    private String phase = "asking the origin";
-    private long listedBytes;
+    /** This and the following are guarded by the monitor. */
     private int openCalls;
     private long lastCallNanos = beganNanos;
     private boolean isCancelled;
@@ -78,8 +74,8 @@ final class Publication implements CsiVolumes.Steps {
     }
 
     @Override
-    public synchronized void listed(long totalBytes) {
-        listedBytes = totalBytes;
+    public void listed(long totalBytes) {
+        progress.listed(totalBytes);
     }
 
     boolean isDownloading() {
@@ -127,30 +123,19 @@ final class Publication implements CsiVolumes.Steps {
     public void beforeDownload() throws InterruptedException {
         if (leader.isPresent()) {
             leader.get().downloaded.await();
+            progress.advanced();
         }
     }
 
     @Override
-    public synchronized void accept(ImagePullEvent event) {
-        if (event.hasBlob()) {
-            blobs.put(event.getBlob().getDigest(), event.getBlob());
-            if (!event.getBlob().getDigest().isEmpty()) {
-                blobs.remove(""); // a file whose digest was unknown
-            }
-            phase = "downloading";
-        } else if (event.hasQueued()) {
-            phase = event.getQueued().getReader().isEmpty()
-                    ? "waiting for other downloads on this node"
-                    : "waiting for " + event.getQueued().getReader() + ", which downloads it first";
-        } else if (event.hasResult() && listedBytes == 0) {
-            phase = "linking and unpacking the files";
-        }
+    public void accept(ImagePullEvent event) {
+        progress.accept(event);
     }
 
     @Override
     public synchronized void beforeMount() throws InterruptedException {
         downloaded.countDown();
-        phase = "mounting";
+        progress.mounting();
         while (openCalls == 0 && !isCancelled) {
             wait();
         }
@@ -221,22 +206,7 @@ final class Publication implements CsiVolumes.Steps {
 
     /** For an event of the Pod. */
     String progress() {
-        return leader.filter(Publication::isDownloading).orElse(this).ownProgress();
-    }
-
-    private synchronized String ownProgress() {
-        long totalBytes = 0;
-        long hereBytes = 0;
-        for (ImagePullEvent.Blob blob : blobs.values()) {
-            boolean isHere =
-                    blob.getState() == ImagePullEvent.State.HERE || blob.getState() == ImagePullEvent.State.DONE;
-            totalBytes += blob.getSizeBytes();
-            hereBytes += isHere ? blob.getSizeBytes() : blob.getReceivedBytes();
-        }
-        totalBytes = Math.max(totalBytes, listedBytes);
-        String figures =
-                totalBytes == 0 ? "" : ", " + Quantities.bytes(hereBytes) + " of " + Quantities.bytes(totalBytes);
-        return phase + figures + " after " + Quantities.age(age())
-                + ". This is not a failure: the Pod starts when all files are verified";
+        Publication active = leader.filter(Publication::isDownloading).orElse(this);
+        return active.progress.describe(active.age());
     }
 }
