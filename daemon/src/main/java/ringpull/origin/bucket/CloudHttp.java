@@ -49,9 +49,13 @@ public final class CloudHttp implements AutoCloseable {
         }
     }
 
-    private static final class Overloaded extends IOException {
-        Overloaded(String message) {
-            super(message);
+    /** A 429 or a server error. */
+    private static final class TemporaryFailure extends IOException {
+        private final transient Reply reply;
+
+        TemporaryFailure(String url, Reply reply) {
+            super(HttpUrl.parse(url).hostAndPort() + " answered " + reply.status + ": try again later");
+            this.reply = reply;
         }
     }
 
@@ -110,32 +114,47 @@ public final class CloudHttp implements AutoCloseable {
     /** Retries briefly after a fault, and for longer while the server is overloaded. */
     public Reply send(String method, String url, Map<String, String> headers, Optional<HttpBody> body)
             throws IOException {
-        Retry.Call<Reply, IOException> attempt = () -> {
-            Reply reply = sendOnce(method, url, headers, body);
-            if (reply.status != 429 && reply.status < 500) {
-                return reply;
-            }
-            String message = HttpUrl.parse(url).hostAndPort() + " answered " + reply.status + ": try again later";
-            throw reply.status == 429 || reply.status == 503 ? new Overloaded(message) : new IOException(message);
-        };
         try {
             return httpEnvironment.retry(
                     UrlOrigin.OVERLOAD,
                     () -> httpEnvironment.retry(
                             FAULTS,
-                            attempt,
-                            failure -> retryIf(failure instanceof IOException && !(failure instanceof Overloaded))),
-                    failure -> retryIf(failure instanceof Overloaded));
+                            () -> attempt(method, url, headers, body),
+                            failure -> retryIf(failure instanceof IOException && !isOverload(failure))),
+                    failure -> retryIf(isOverload(failure)));
         } catch (InterruptedException e) {
             throw cancelled();
         }
     }
 
-    /** Asks a credential service of this node, which no proxy can reach. The body of a server error has its cause. */
+    /**
+     * Asks a credential service of this node, which no proxy can reach. Retries briefly, and then returns a server error, whose body has
+     * its cause.
+     */
     public Reply getDirectly(String url, Map<String, String> headers) throws IOException {
         try (CloudHttp direct = new CloudHttp(httpEnvironment, Proxies.NONE)) {
-            return direct.sendOnce("GET", url, headers, Optional.empty());
+            return httpEnvironment.retry(
+                    FAULTS,
+                    () -> direct.attempt("GET", url, headers, Optional.empty()),
+                    failure -> retryIf(failure instanceof IOException));
+        } catch (TemporaryFailure e) {
+            return e.reply;
+        } catch (InterruptedException e) {
+            throw cancelled();
         }
+    }
+
+    private Reply attempt(String method, String url, Map<String, String> headers, Optional<HttpBody> body)
+            throws IOException {
+        Reply reply = sendOnce(method, url, headers, body);
+        if (reply.status == 429 || reply.status >= 500) {
+            throw new TemporaryFailure(url, reply);
+        }
+        return reply;
+    }
+
+    private static boolean isOverload(Exception failure) {
+        return failure instanceof TemporaryFailure e && (e.reply.status == 429 || e.reply.status == 503);
     }
 
     private static Optional<Duration> retryIf(boolean mayHelp) {
