@@ -24,6 +24,10 @@ public final class Failover<E extends HttpEndpoint> {
     private static final Retry RETRY =
             new Retry(3, Duration.ofSeconds(10), Duration.ofMillis(200), 4, Duration.ofMillis(800));
 
+    /** The same, but its window outlasts a stalled body. */
+    private static final Retry RETRY_STALLED =
+            new Retry(3, Duration.ofSeconds(30), Duration.ofMillis(200), 4, Duration.ofMillis(800));
+
     /** The longest Retry-After that is waited for: clients have limits too. */
     private static final Duration RETRY_AFTER_MAX = Duration.ofSeconds(5);
 
@@ -45,8 +49,18 @@ public final class Failover<E extends HttpEndpoint> {
 
     /** @param isSuspect which endpoints are asked only after all others */
     public <T> T ask(Predicate<E> isSuspect, EndpointCall<E, T> attempt) throws OriginException, InterruptedException {
+        return ask(RETRY, isSuspect, attempt);
+    }
+
+    /** Like {@link #ask}, for an attempt that reads a whole file in the background. */
+    public <T> T download(EndpointCall<E, T> attempt) throws OriginException, InterruptedException {
+        return ask(RETRY_STALLED, _ -> false, attempt);
+    }
+
+    private <T> T ask(Retry policy, Predicate<E> isSuspect, EndpointCall<E, T> attempt)
+            throws OriginException, InterruptedException {
         return httpEnvironment.retry(
-                RETRY,
+                policy,
                 () -> once(isSuspect, attempt),
                 e -> retryAfter(e).filter(pause -> pause.compareTo(RETRY_AFTER_MAX) <= 0));
     }

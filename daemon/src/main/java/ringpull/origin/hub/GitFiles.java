@@ -27,7 +27,9 @@ import ringpull.core.limits.Wait;
 import ringpull.origin.OriginException;
 import ringpull.origin.OriginStream;
 import ringpull.origin.StreamThreads;
+import ringpull.origin.http.Failover;
 import ringpull.origin.http.HttpContent;
+import ringpull.origin.http.HttpEnvironment;
 import ringpull.origin.hub.HubAnswer.HubFile;
 
 /**
@@ -41,6 +43,7 @@ final class GitFiles implements AutoCloseable {
     private static final int DOWNLOADS_MAX = 32;
 
     private final HubOrigin.Keeper keeper;
+    private final HttpEnvironment httpEnvironment;
     private final Timeouts timeouts;
     private final BiConsumer<HubPath, HubAnswer> finished;
     private final Map<Version, CompletableFuture<HubAnswer>> running = new ConcurrentHashMap<>();
@@ -50,8 +53,9 @@ final class GitFiles implements AutoCloseable {
     private record Version(HubPath path, Optional<String> etag) {}
 
     /** @param finished receives the answer for each file that was downloaded */
-    GitFiles(HubOrigin.Keeper keeper, BiConsumer<HubPath, HubAnswer> finished, Timeouts timeouts) {
-        this.timeouts = timeouts;
+    GitFiles(HubOrigin.Keeper keeper, BiConsumer<HubPath, HubAnswer> finished, HttpEnvironment httpEnvironment) {
+        this.httpEnvironment = httpEnvironment;
+        this.timeouts = httpEnvironment.timeouts();
         this.keeper = keeper;
         this.finished = finished;
     }
@@ -81,7 +85,8 @@ final class GitFiles implements AutoCloseable {
             HubAnswer answer = HubAnswer.HASHING;
             if (slots.tryAcquire(timeouts.nanos(Wait.HUB_BODY), TimeUnit.NANOSECONDS)) {
                 try {
-                    answer = download(version.path, head, Map.of(), keeper);
+                    answer = new Failover<>(List.of(head.endpoint()), httpEnvironment)
+                            .download(_ -> download(version.path, head, Map.of(), keeper));
                     finished.accept(version.path, answer);
                 } finally {
                     slots.release();

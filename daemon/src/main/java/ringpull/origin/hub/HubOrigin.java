@@ -82,7 +82,7 @@ public final class HubOrigin implements Origin {
                     hashedNanos.put(digest, System.nanoTime());
                 },
                 recent::keep,
-                httpEnvironment.timeouts());
+                httpEnvironment);
         this.access = access;
         this.httpEnvironment = httpEnvironment;
         pools = new HttpPools("[hub]", httpEnvironment);
