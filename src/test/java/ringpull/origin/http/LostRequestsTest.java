@@ -94,8 +94,8 @@ class LostRequestsTest extends HttpFixture {
     @Test
     void aBodyThatNeverBeginsFailsWhenARepetitionGetsOne() throws Exception {
         timeouts = timeouts.with(Wait.ORIGIN_REPEAT, Duration.ofSeconds(1)); // sets the poll interval
-        Future<byte[]> download = download(
-                origin("HTTP/1.1 200 OK\r\nContent-Length: 9\r\n\r\n", (_, out) -> HostileServer.send(out, 200, BYTES)));
+        Future<byte[]> download = download(origin(
+                "HTTP/1.1 200 OK\r\nContent-Length: 9\r\n\r\n", (_, out) -> HostileServer.send(out, 200, BYTES)));
 
         advanceUntil(Wait.ORIGIN_CONTENT_REPEAT, download::isDone);
 

@@ -128,7 +128,8 @@ public final class HttpPool {
     /** Returns the first response to a request or its repetitions. Only the request's own failure ends the wait. */
     private HttpAnswer firstAnswer(HttpRequestSpec question) throws OriginException, InterruptedException {
         try (WaitingRequests.Waiting waiting = waitingRequests.begin(question);
-                var hedge = new Hedge<HttpAnswer, OriginException>(OriginException.class, HttpAnswer::close, timeouts)) {
+                var hedge =
+                        new Hedge<HttpAnswer, OriginException>(OriginException.class, HttpAnswer::close, timeouts)) {
             hedge.add(Hedge.Attempt.silentIf(() -> waiting.claimRepeat(0), () -> Optional.of(exchange(question))));
             for (int i = 0; i < WaitingRequests.REPEATS_MAX; i++) {
                 hedge.add(Hedge.Attempt.silentIf(() -> true, () -> {
@@ -184,12 +185,17 @@ public final class HttpPool {
                 }));
             }
         };
-        ScheduledFuture<?> polls = watch(poll, timeouts.of(Wait.ORIGIN_REPEAT).dividedBy(20));
-        return () -> {
-            polls.cancel(false);
-            waiting.close();
-            repeats.forEach(Thread::interrupt);
-        };
+        try {
+            ScheduledFuture<?> polls =
+                    watch(poll, timeouts.of(Wait.ORIGIN_REPEAT).dividedBy(20));
+            return () -> {
+                polls.cancel(false);
+                waiting.close();
+                repeats.forEach(Thread::interrupt);
+            };
+        } catch (RejectedExecutionException e) {
+            return waiting::close; // the pool is closed, so the read fails
+        }
     }
 
     /** Whether a repetition of the request gets this status, and at least so many bytes. */

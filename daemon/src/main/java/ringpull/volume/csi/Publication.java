@@ -38,6 +38,7 @@ final class Publication implements CsiVolumes.Steps {
 
     /** This and the following are guarded by the monitor. */
     private int openCalls;
+
     private long lastCallNanos = beganNanos;
     private boolean isCancelled;
     private boolean isMounting;
