@@ -115,7 +115,11 @@ public final class HostileServer implements AutoCloseable {
             Request request = read(in);
             if (request != null) {
                 requests.add(request);
-                handler.answer(request, socket.getOutputStream());
+                try {
+                    handler.answer(request, socket.getOutputStream());
+                } catch (Reset e) {
+                    socket.setSoLinger(true, 0);
+                }
                 socket.getOutputStream().flush();
             }
         } catch (IOException e) {
@@ -154,6 +158,11 @@ public final class HostileServer implements AutoCloseable {
         for (Socket socket : sockets) {
             socket.close();
         }
+    }
+
+    /** A handler throws this to reset its connection. */
+    public static final class Reset extends IOException {
+        private static final long serialVersionUID = 1;
     }
 
     /** Writes an answer; the connection ends when it returns. */
