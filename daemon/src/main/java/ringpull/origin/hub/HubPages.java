@@ -9,6 +9,7 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import ringpull.core.text.SafeText;
 import ringpull.origin.OriginException;
 import ringpull.origin.http.EndpointAnswer;
 import ringpull.origin.http.HttpAnswer;
@@ -41,7 +42,7 @@ final class HubPages {
     }
 
     static String printable(String text) {
-        return text.substring(0, Math.min(text.length(), MESSAGE_CHARS_MAX)).replaceAll("[^ -~]", "?");
+        return SafeText.shorten(text, MESSAGE_CHARS_MAX, "").replaceAll("[^ -~]", "?");
     }
 
     private static Optional<HubPath> next(EndpointAnswer reached) throws OriginException {

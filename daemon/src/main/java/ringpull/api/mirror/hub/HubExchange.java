@@ -1,6 +1,5 @@
 package ringpull.api.mirror.hub;
 
-import ringpull.core.limits.FoldedLog;
 import io.netty.handler.codec.http.HttpHeaderNames;
 import io.netty.handler.codec.http.HttpHeaders;
 import io.netty.handler.codec.http.HttpVersion;
@@ -26,6 +25,7 @@ import ringpull.core.blob.Digest;
 import ringpull.core.blob.Grant;
 import ringpull.core.blob.Reason;
 import ringpull.core.config.Config;
+import ringpull.core.limits.FoldedLog;
 import ringpull.core.limits.Tasks;
 import ringpull.core.limits.Timeouts;
 import ringpull.core.limits.Wait;
@@ -179,7 +179,9 @@ record HubExchange(
     /** The client is about to download from the hub's storage. */
     private void allowBypass() throws Refusal {
         if (mustBeVerified()) {
-            log.warn("refused a download from the hub's Xet storage, which cannot be verified: {}", request.path().folder());
+            log.warn(
+                    "refused a download from the hub's Xet storage, which cannot be verified: {}",
+                    request.path().folder());
             throw HubRefusals.unverifiable();
         }
         String repository =

@@ -71,9 +71,9 @@ final class HubRefusals {
                 HttpResponseStatus.FORBIDDEN,
                 "DENIED",
                 Reason.FORBIDDEN,
-                "this download would use the hub's Xet storage, which [handoff] mode = \"verified\" or a signature policy"
-                        + " forbids. For an ordinary model, set HF_HUB_DISABLE_XET=1. For a bucket or a file without"
-                        + " SHA-256, unset HF_ENDPOINT");
+                "this download would use the hub's Xet storage, which [handoff] mode = \"verified\" or a signature"
+                        + " policy forbids. For an ordinary model, set HF_HUB_DISABLE_XET=1. For a bucket or a file"
+                        + " without SHA-256, unset HF_ENDPOINT");
     }
 
     /** A Xet client's URL or token is not valid. For a URL, the client requests a new one. */
