@@ -63,7 +63,7 @@ class HubRecoveryTest extends HubRingFixture {
         LocalNode node = grow(1).getFirst();
         AtomicInteger requests = new AtomicInteger();
         hub.filter(Filter.beforeHandler("refuses three resumes", exchange -> {
-            if (exchange.getRequestURI().getPath().startsWith("/weights")) {
+            if (exchange.getRequestURI().getPath().startsWith("/" + ModelHub.COMMIT + "/weights")) {
                 int earlier = requests.getAndIncrement();
                 hub.throttleStorage(earlier >= 1 && earlier <= 3 ? status : 0);
             }
