@@ -3,7 +3,6 @@ package ringpull.inprocess;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
-import java.net.InetSocketAddress;
 import java.net.URI;
 import java.net.http.HttpResponse;
 import java.nio.file.Files;
@@ -28,45 +27,49 @@ class MovingBranchTest extends HubRingFixture {
     private static final String LARGE = "weights/model.safetensors";
     private static final String[] LOADER = {"User-Agent", "hf_hub/2.9.0", "Authorization", ModelHub.TOKEN};
 
+    private final AtomicInteger pushes = new AtomicInteger();
+
     /** A TLS proxy. Under /silent, it does not state the scheme and the host, and changes the path. */
-    private static final String NGINX = """
-        daemon off;
-        master_process off;
-        pid nginx.pid;
-        events {}
-        http {
-            access_log off;
-            client_body_temp_path .;
-            proxy_buffering off;
-            ssl_certificate %s;
-            ssl_certificate_key %s;
-            server {
-                listen 127.0.0.1:%d ssl;
-                location / {
-                    proxy_set_header X-Forwarded-Proto $scheme;
-                    proxy_set_header X-Forwarded-Host $http_host;
-                    proxy_pass %4$s;
+    private static String nginx(TestCertificates.Issued issued, int port, URI node) {
+        return """
+            daemon off;
+            master_process off;
+            pid nginx.pid;
+            events {}
+            http {
+                access_log off;
+                client_body_temp_path .;
+                proxy_buffering off;
+                ssl_certificate %s;
+                ssl_certificate_key %s;
+                server {
+                    listen 127.0.0.1:%d ssl;
+                    location / {
+                        proxy_set_header X-Forwarded-Proto $scheme;
+                        proxy_set_header X-Forwarded-Host $http_host;
+                        proxy_pass %4$s;
+                    }
+                    location /silent/ { proxy_pass %4$s/; }
                 }
-                location /silent/ { proxy_pass %4$s/; }
             }
-        }
-        """;
+            """.formatted(issued.certificate(), issued.key(), port, node);
+    }
 
     /** Prints for each endpoint whether the file is that of its HEAD, although a push precedes the GET. */
-    private static final String LOADS = """
-        import hashlib, huggingface_hub.file_download as module, os, tempfile, urllib.request
-        get, results = module.http_get, []
-        def get_after_push(*arguments, **named):
-            urllib.request.urlopen('%s/push').read()
-            get(*arguments, **named)
-        module.http_get = get_after_push
-        for endpoint in '%s'.split():
-            path = hf_hub_download('%s', '%s', endpoint=endpoint, cache_dir=tempfile.mkdtemp(dir=os.environ['HOME']))
-            results.append(hashlib.sha256(open(path, 'rb').read()).hexdigest() == os.path.basename(os.path.realpath(path)))
-        print(*results)
-        """;
-
-    private final AtomicInteger pushes = new AtomicInteger();
+    private String loads(String endpoints) {
+        return """
+            import hashlib, huggingface_hub.file_download as module, os, tempfile, urllib.request
+            get, results = module.http_get, []
+            def get_after_push(*arguments, **named):
+                urllib.request.urlopen('%s/push').read()
+                get(*arguments, **named)
+            module.http_get = get_after_push
+            for endpoint in '%s'.split():
+                path = hf_hub_download('%s', '%s', endpoint=endpoint, cache_dir=tempfile.mkdtemp(dir=os.environ['HOME']))
+                results.append(hashlib.sha256(open(path, 'rb').read()).hexdigest() == os.path.basename(os.path.realpath(path)))
+            print(*results)
+            """.formatted(hub.url(), endpoints, ModelHub.MODEL, LARGE);
+    }
 
     /** Changes a file, and waits until the node resolves the branch to the new commit. */
     private void push(LocalNode node, String file) throws IOException, InterruptedException {
@@ -135,13 +138,12 @@ class MovingBranchTest extends HubRingFixture {
                     throw new IOException(e);
                 }
             });
-            Path config = Files.writeString(
-                    home.resolve("nginx.conf"),
-                    NGINX.formatted(issued.certificate(), issued.key(), proxyPort.number(), node.mirror()));
+            Path config =
+                    Files.writeString(home.resolve("nginx.conf"), nginx(issued, proxyPort.number(), node.mirror()));
             Process nginx = new ProcessBuilder(
                             "nginx", "-p", home.toString(), "-e", "error.log", "-c", config.toString())
                     .start();
-            try (Relay service = Relay.open(new InetSocketAddress("127.0.0.1", hubPort.number()))) {
+            try (Relay service = Relay.open(hubPort.address())) {
                 Await.until("nginx listens", () -> Files.exists(home.resolve("nginx.pid")));
                 String proxy = "https://127.0.0.1:" + proxyPort.number();
                 String endpoints = "%1$s %1$s/hf http://127.0.0.1:%2$d http://127.0.0.1:%2$d/hf %3$s %4$s %4$s/silent"
@@ -151,7 +153,7 @@ class MovingBranchTest extends HubRingFixture {
                         installation,
                         home,
                         node.mirror(),
-                        LOADS.formatted(hub.url(), endpoints, ModelHub.MODEL, LARGE),
+                        loads(endpoints),
                         "HF_HUB_DISABLE_XET=1",
                         "HF_TOKEN=hf_good",
                         "SSL_CERT_FILE=" + certificates.ca(),

@@ -815,7 +815,7 @@ class ObjectStoresTest extends LocalRingFixture {
         assertThat(pinnedVersion(node)).hasSize(64).isEqualTo(version);
 
         store.objects.put("m/../out/", new byte[0]);
-        pull(node, 1, option, FOLDER);
+        pull(node, 0, option, FOLDER);
         assertThat(to.toRealPath().resolveSibling("out")).doesNotExist();
     }
 

@@ -67,12 +67,13 @@ class SpoiledRequestsTest {
         List<Row> silences =
                 rows.stream().filter(row -> row.fault() == Fault.NO_ANSWER).toList();
 
-        check(
-                source,
-                SHORT,
-                Stream.of(silences, rows)
-                        .map(some -> some.get(random.nextInt(some.size())))
-                        .toList());
+        List<Row> sample = Stream.of(silences, rows)
+                .map(some -> some.get(random.nextInt(some.size())))
+                .toList();
+
+        assertThat(check(source, SHORT, sample))
+                .as("rows whose request was sent")
+                .isPositive();
     }
 
     @LongRun

@@ -30,8 +30,9 @@ class UnsharedFilesTest extends HubRingFixture {
         hub.rule(exchange -> {
             String path = exchange.getRequestURI().getPath();
             if (path.contains("/tree/")) {
-                String list = "[{\"type\":\"file\",\"path\":\"weights\",\"size\":%d,\"xetHash\":\"%s\"}]";
-                ModelHub.send(exchange, 200, list.formatted(WEIGHTS.length, XET).getBytes(UTF_8));
+                String list = "[{\"type\":\"file\",\"path\":\"weights\",\"size\":%d,\"xetHash\":\"%s\"}]"
+                        .formatted(WEIGHTS.length, XET);
+                ModelHub.send(exchange, 200, list.getBytes(UTF_8));
             } else if (path.endsWith("/weights")) {
                 Headers headers = exchange.getResponseHeaders();
                 headers.set("X-Repo-Commit", ModelHub.COMMIT);

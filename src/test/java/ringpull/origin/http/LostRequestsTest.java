@@ -15,6 +15,8 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import ringpull.core.limits.Tasks;
 import ringpull.core.limits.TestClock;
 import ringpull.core.limits.Timeouts;
@@ -80,9 +82,10 @@ class LostRequestsTest extends HttpFixture {
         assertThat(download.get()).isEqualTo(BYTES);
     }
 
-    @Test
-    void aCacheThatRefusesRepetitionsKeepsItsFirstRequest() throws Exception {
-        Future<byte[]> download = download(origin("", (_, out) -> HostileServer.send(out, 503)));
+    @ParameterizedTest
+    @ValueSource(ints = {403, 409, 429, 503})
+    void aCacheThatRefusesRepetitionsKeepsItsFirstRequest(int status) throws Exception {
+        Future<byte[]> download = download(origin("", (_, out) -> HostileServer.send(out, status)));
 
         advanceUntil(Wait.ORIGIN_CONTENT_REPEAT, () -> asked.get() > WaitingRequests.REPEATS_MAX);
         loaded.countDown();

@@ -176,9 +176,17 @@ public final class RestSession implements BucketSession {
         /** The response to HEAD has no body, so the reason for its refusal takes another request. */
         private StoreError error(String method, FileLink link, CloudHttp.Reply reply, String subject)
                 throws IOException {
-            CloudHttp.Reply explained = method.equals("HEAD") && reply.status() != 404
-                    ? send("GET", link, Map.of("Range", "bytes=0-0"), subject)
-                    : reply;
+            CloudHttp.Reply explained = reply;
+            try {
+                if (method.equals("HEAD") && reply.status() != 404) {
+                    explained = send("GET", link, Map.of("Range", "bytes=0-0"), subject);
+                }
+            } catch (IOException e) {
+                if (Thread.currentThread().isInterrupted()) {
+                    throw e;
+                }
+                // The refusal stands without its reason.
+            }
             String body = explained.status() == reply.status() ? explained.text() : "";
             return StoreError.parse(
                     reply.status(),
@@ -191,7 +199,7 @@ public final class RestSession implements BucketSession {
             if (error.status() == 404 && !(used.isAnonymous() && error.code().equals("ResourceNotFound"))) {
                 return new FileNotFoundException("there is no " + subject + error.with(""));
             }
-            if (error.status() < 400) {
+            if (error.status() < 400 || error.status() == 408) {
                 return new IOException(subject + " cannot be read" + error.with(""));
             }
             return new Refused(subject + " is refused" + error.with(remedy(error, used)), error.describe());

@@ -13,12 +13,15 @@ import java.time.Instant;
 import java.time.InstantSource;
 import java.util.Optional;
 import java.util.Queue;
+import java.util.Set;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledFuture;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongSupplier;
 import javax.net.ssl.SSLException;
 import org.apache.hc.client5.http.ClientProtocolException;
@@ -52,6 +55,7 @@ import ringpull.origin.OriginException;
  */
 public final class HttpPool {
     private static final URI ANY = URI.create("/");
+    private static final Set<Integer> BUSY = Set.of(408, 409, 423, 425, 429);
 
     private final Egress egress;
     private final ProxyRoutes routes;
@@ -142,12 +146,17 @@ public final class HttpPool {
         }
     }
 
-    /** Returns empty after a temporary failure, which a cache may report because it is still working on the first request. */
+    /**
+     * Returns empty after a failure that the first request may have caused: a cache is still working on it, or it has used up a blob's
+     * signed URL.
+     */
     private Optional<HttpAnswer> repeat(HttpRequestSpec question) throws InterruptedException {
         try {
             closeIdle(); // a gateway that has dropped one connection may have dropped the idle ones too
             HttpAnswer answer = exchange(question);
-            if (answer.status() != 429 && answer.status() < 500) {
+            int status = answer.status();
+            boolean isUsedUp = question.mayStartLate(timeouts) && (status == 403 || status == 410);
+            if (status < 500 && !BUSY.contains(status) && !isUsedUp) {
                 return Optional.of(answer);
             }
             answer.close();
@@ -173,14 +182,20 @@ public final class HttpPool {
         }
         WaitingRequests.Waiting waiting = waitingRequests.begin(question);
         Queue<Thread> repeats = new ConcurrentLinkedQueue<>();
+        AtomicLong overtakenAt = new AtomicLong(-1);
+        AtomicInteger pollsSince = new AtomicInteger();
         Runnable poll = () -> {
             long offset = receivedBytes.getAsLong();
-            if (waiting.claimRepeat(offset)) {
+            if (overtakenAt.get() == offset) {
+                // A cache releases all waiting bodies at once, so this one gets a whole interval to begin too.
+                if (pollsSince.incrementAndGet() == 2 && waiting.overtaken()) {
+                    abort.run();
+                }
+            } else if (waiting.claimRepeat(offset)) {
                 repeats.add(Thread.ofVirtual().name("origin-repeat").start(() -> {
-                    if (delivers(question, status, offset + 1)
-                            && receivedBytes.getAsLong() == offset
-                            && waiting.overtaken()) {
-                        abort.run();
+                    if (delivers(question, status, offset + 1)) {
+                        pollsSince.set(0);
+                        overtakenAt.set(offset);
                     }
                 }));
             }

@@ -87,7 +87,10 @@ final class S3Errors {
     }
 
     private static boolean isTemporary(StoreError error) {
-        return error.status() == 429 || error.status() >= 500;
+        return error.status() == 408
+                || error.status() == 429
+                || error.status() >= 500
+                || error.code().equals("RequestTimeout");
     }
 
     private static String remedy(StoreError error, AwsLogin login, boolean isOfPod) {

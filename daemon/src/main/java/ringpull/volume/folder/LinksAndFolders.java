@@ -16,6 +16,20 @@ import ringpull.host.os.Descriptor;
 public record LinksAndFolders(List<Map.Entry<String, Path>> links, List<String> folders) {
     public static final LinksAndFolders NONE = new LinksAndFolders(List.of(), List.of());
 
+    /** The empty folders of a bucket. A key may have any text, so markers whose names no folder can have are left out. */
+    public static LinksAndFolders ofMarkers(List<String> folders) {
+        return new LinksAndFolders(
+                List.of(), folders.stream().filter(LinksAndFolders::isValid).toList());
+    }
+
+    private static boolean isValid(String folder) {
+        try {
+            return !RelativePath.parse(folder).names().isEmpty();
+        } catch (IllegalArgumentException e) {
+            return false;
+        }
+    }
+
     public LinksAndFolders {
         links = links.stream().sorted(Map.Entry.comparingByKey()).toList();
         folders = folders.stream().sorted().toList();

@@ -3,7 +3,6 @@ package ringpull.volume.pull;
 import java.io.FileNotFoundException;
 import java.io.IOException;
 import java.util.HashMap;
-import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import ringpull.api.client.CommandFailed;
@@ -68,7 +67,7 @@ public final class BucketLister implements AutoCloseable {
                         .map(ListedObject::new)
                         .map(PullTarget::of)
                         .toList(),
-                new LinksAndFolders(List.of(), listed.emptyFolders()),
+                LinksAndFolders.ofMarkers(listed.emptyFolders()),
                 Optional.of(listed),
                 () -> {
                     if (send(listed::hasChanged)) {
