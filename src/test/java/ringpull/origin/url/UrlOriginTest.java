@@ -147,6 +147,26 @@ class UrlOriginTest {
         }
     }
 
+    @ParameterizedTest
+    @CsvSource({
+        "x-goog-stored-content-encoding: gzip, 1500000, stored with Content-Encoding",
+        "Server: any, 900000, without its size"
+    })
+    void aLongerBodyIsNotCutToTheSizeThatHeadStates(String header, int statedBytes, String refusal) throws Exception {
+        try (HostileServer store = HostileServer.plain((request, out) -> {
+            HostileServer.head(out, 200, header, "Connection: close");
+            boolean isHead = request.method().equals("HEAD");
+            out.write(((isHead ? "Content-Length: " + statedBytes + "\r\n" : "") + "\r\n")
+                    .getBytes(StandardCharsets.US_ASCII));
+            out.write(new byte[isHead ? 0 : 2 << 20]);
+            out.close();
+        })) {
+            WebFile file = file("http://127.0.0.1:" + store.port() + "/models/m?sig=a");
+
+            assertThatThrownBy(file::version).hasMessageContaining(refusal);
+        }
+    }
+
     @Test
     void nobodyElseDecidesWhatIsAsked() throws IOException {
         try (OciOrigin none = new OciOrigin(List.of());

@@ -117,10 +117,12 @@ public final class HttpContent {
         ahead.mark(AHEAD_BYTES + 1);
         int length = ahead.readNBytes(AHEAD_BYTES + 1).length;
         ahead.reset();
-        OptionalLong size = length > AHEAD_BYTES ? sizeAlone(get) : OptionalLong.of(length);
-        if (size.isEmpty()) {
-            boolean isTranscoded =
-                    reached.answer().header("x-goog-stored-content-encoding").equals(Optional.of("gzip"));
+        // Google decompresses such an object for a GET, but its HEAD may state the stored size.
+        boolean isTranscoded =
+                reached.answer().header("x-goog-stored-content-encoding").equals(Optional.of("gzip"));
+        OptionalLong size =
+                length <= AHEAD_BYTES ? OptionalLong.of(length) : isTranscoded ? OptionalLong.empty() : sizeAlone(get);
+        if (size.orElse(-1) < length) {
             throw reached.answer()
                     .malformed("a blob without its size"
                             + (isTranscoded
