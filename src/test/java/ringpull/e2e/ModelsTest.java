@@ -168,7 +168,10 @@ class ModelsTest extends ClusterFixture {
                 .containsEntry("x-repo-commit", List.of(ModelHub.COMMIT))
                 .containsEntry("etag", List.of('"' + Digest.of(WEIGHTS).hex() + '"'))
                 .containsEntry("content-length", List.of(String.valueOf(WEIGHTS.length)))
-                .doesNotContainKey("location");
+                .containsEntry(
+                        "location",
+                        List.of(head.uri().toString().replace("/main/", "/" + ModelHub.COMMIT + "/")
+                                + "?download=true"));
         assertThat(config.body()).isEqualTo(CONFIG);
         assertThat(strangers).allSatisfy(answer -> {
             assertThat(answer.statusCode()).isEqualTo(401);
