@@ -137,6 +137,11 @@ public final class FallbackTransport implements Transport {
         }
 
         @Override
+        public Priority priority() {
+            return sink.priority();
+        }
+
+        @Override
         public @Nullable ByteBuffer space() throws IOException {
             return sink.space();
         }

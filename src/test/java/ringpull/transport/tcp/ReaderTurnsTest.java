@@ -33,7 +33,7 @@ class ReaderTurnsTest {
 
     /** Asks for the next piece when it has one. */
     private void connection(String reader) {
-        turns.ask(reader, PIECE, () -> {
+        turns.ask(reader, PIECE, false, () -> {
             pieces.merge(reader, 1, Integer::sum);
             connection(reader);
         });
@@ -60,6 +60,26 @@ class ReaderTurnsTest {
         assertThat(pieces.get("another")).isBetween(TURNS / 3 - 1, TURNS / 3 + 1);
     }
 
+    private void connection(String reader, boolean isOfSmallBlob) {
+        turns.ask(reader, PIECE, isOfSmallBlob, () -> {
+            pieces.merge(isOfSmallBlob ? "small" : "large", 1, Integer::sum);
+            connection(reader, isOfSmallBlob);
+        });
+    }
+
+    @Test
+    void aSmallBlobOvertakesLargeOnesWithoutStarvingThem() {
+        for (int i = 0; i < 8; i++) {
+            connection("reader", false);
+        }
+        connection("reader", true);
+
+        pass(TURNS);
+
+        assertThat(pieces.get("small")).isGreaterThan(TURNS / 2);
+        assertThat(pieces.get("large")).isGreaterThan(TURNS / 4);
+    }
+
     @Test
     void whoeverIsAloneGetsAllThatPasses() {
         connection("alone");
@@ -76,7 +96,7 @@ class ReaderTurnsTest {
         List<Integer> order = new ArrayList<>();
         for (int i = 0; i < 5; i++) {
             int piece = i;
-            turns.ask("reader", PIECE, () -> order.add(piece));
+            turns.ask("reader", PIECE, false, () -> order.add(piece));
         }
 
         while (!later.isEmpty()) {
@@ -84,7 +104,7 @@ class ReaderTurnsTest {
         }
 
         assertThat(order).containsExactly(0, 1, 2, 3, 4);
-        turns.ask("reader", PIECE, () -> order.add(5));
+        turns.ask("reader", PIECE, false, () -> order.add(5));
         later.remove().run();
         assertThat(order).as("goes on after a rest").endsWith(5);
     }
@@ -97,7 +117,7 @@ class ReaderTurnsTest {
         List<Integer> passed = new ArrayList<>();
         for (int i = 0; i < 5; i++) {
             int piece = i;
-            free.ask("reader", Integer.MAX_VALUE, () -> passed.add(piece));
+            free.ask("reader", Integer.MAX_VALUE, false, () -> passed.add(piece));
         }
 
         assertThat(passed).hasSize(5);

@@ -6,25 +6,37 @@ import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
+import java.net.SocketAddress;
+import java.nio.ByteBuffer;
 import java.time.Duration;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import ringpull.core.blob.BlobFile;
 import ringpull.core.blob.ByteRange;
 import ringpull.core.blob.Digest;
 import ringpull.core.config.Config;
+import ringpull.core.limits.Tasks;
 import ringpull.core.limits.Timeouts;
 import ringpull.core.tls.PeerTls;
 import ringpull.transport.Await;
 import ringpull.transport.ChunkSource;
+import ringpull.transport.ReadSink;
+import ringpull.transport.ReadSink.Priority;
 import ringpull.transport.Relay;
 import ringpull.transport.TestBlobs;
+import ringpull.transport.TransferException;
 import ringpull.transport.Transport;
 import ringpull.transport.TransportContract;
 import ringpull.transport.session.Admission;
@@ -137,6 +149,85 @@ abstract class TcpContract extends TransportContract {
 
         assertThat(Digest.of(received.bytes())).isEqualTo(digest);
         assertThat(openers).isNotEmpty().allMatch(name -> name.startsWith("serve-disk-") != atHand);
+    }
+
+    private record Prioritized(ReadSink sink, Priority priority) implements ReadSink {
+        @Override
+        public void write(long offset, ByteBuffer bytes) throws IOException {
+            sink.write(offset, bytes);
+        }
+    }
+
+    @Test
+    void aSmallBlobDoesNotQueueBehindLargeReads() throws Exception {
+        AtomicLong held = new AtomicLong();
+        ChunkSource source = new ChunkSource() {
+            @Override
+            public Optional<BlobFile> open(Digest wanted) throws IOException {
+                return blobs.open(wanted);
+            }
+
+            @Override
+            public CompletableFuture<Optional<Serving>> serve(Digest wanted, ByteRange range, SocketAddress reader) {
+                if (range.length() < blob.length) {
+                    return ChunkSource.super.serve(wanted, range, reader);
+                }
+                held.incrementAndGet();
+                return new CompletableFuture<>();
+            }
+        };
+        TestBlobs.MemorySink received = new TestBlobs.MemorySink(0, 1_000);
+        try (ChunkServer other = bind(source);
+                ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
+            try {
+                for (int i = 0; i < ConnectionPool.PER_HOLDER_MAX + 2; i++) {
+                    var _ = threads.submit(() -> {
+                        transport.read(other.address(), digest, new ByteRange(0, blob.length), (_, _) -> {});
+                        return null;
+                    });
+                }
+                Await.until("all connections to be in use", () -> held.get() == ConnectionPool.PER_HOLDER_MAX);
+
+                transport.read(
+                        other.address(), digest, new ByteRange(0, 1_000), new Prioritized(received, Priority.HIGH));
+
+                assertThat(received.bytes()).isEqualTo(Arrays.copyOf(blob, 1_000));
+                assertThat(held).hasValue(ConnectionPool.PER_HOLDER_MAX);
+            } finally {
+                threads.shutdownNow();
+            }
+        }
+    }
+
+    /** Other reads of the same size mark the time in which the paused one would have ended. */
+    @Test
+    void aPausedConnectionStopsWithinABodyAndContinuesLater() throws Exception {
+        byte[] large = blobs.add(24 << 20, 3);
+        ByteRange all = new ByteRange(0, large.length);
+        TestBlobs.MemorySink received = new TestBlobs.MemorySink(0, large.length);
+        ConnectionPool pool = ((TcpTransport) transport).pool();
+        TcpConnection connection = pool.take(holder).connection();
+        RangeRequest request = new RangeRequest(
+                Digest.of(large),
+                all,
+                (offset, bytes) -> {
+                    if (offset == 0) {
+                        connection.gate().setPaused(true);
+                    }
+                    received.write(offset, bytes);
+                },
+                () -> {});
+        Future<Optional<TransferException>> paused = Tasks.start("paused", () -> connection.run(request));
+        Await.until("the first bytes", () -> request.rest().offset() > 0);
+
+        for (int i = 0; i < 2; i++) {
+            transport.read(holder, request.blob(), all, (_, bytes) -> bytes.position(bytes.limit()));
+        }
+        assertThat(request.rest().length()).isPositive();
+
+        connection.gate().setPaused(false);
+        assertThat(paused.get()).isEmpty();
+        assertThat(Digest.of(received.bytes())).isEqualTo(request.blob());
     }
 
     @AfterEach

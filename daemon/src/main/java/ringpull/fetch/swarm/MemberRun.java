@@ -14,6 +14,7 @@ import org.jspecify.annotations.Nullable;
 import ringpull.cluster.ring.Member;
 import ringpull.cluster.ring.MemberId;
 import ringpull.cluster.swarm.Statement;
+import ringpull.cluster.swarm.SwarmEffect;
 import ringpull.cluster.swarm.SwarmEvent;
 import ringpull.cluster.swarm.SwarmEvent.Outcome;
 import ringpull.core.blob.ByteRange;
@@ -79,16 +80,16 @@ final class MemberRun {
         try {
             return member.isEmpty()
                     ? SwarmRead.Ended.of(Outcome.CUT)
-                    : read(read, new ChunkClaim.Sender(member.get(), false), statements, 0);
+                    : read(read, new ChunkClaim.Sender(member.get(), false), statements, 0, true);
         } catch (TransferException e) {
             return ended(e);
         }
     }
 
-    SwarmRead.Ended fromHolder(SwarmRead read, Member holder, int parts) throws IOException, InterruptedException {
-
+    SwarmRead.Ended fromHolder(SwarmRead read, SwarmEffect.ReadHolder effect, Member holder)
+            throws IOException, InterruptedException {
         try {
-            return read(read, new ChunkClaim.Sender(holder, true), List.of(), parts);
+            return read(read, new ChunkClaim.Sender(holder, true), List.of(), effect.parts(), effect.isForOthers());
         } catch (TransferException e) {
             SwarmRead.Ended ended = ended(e);
             if (ended.outcome() == Outcome.NOT_HELD) {
@@ -101,8 +102,12 @@ final class MemberRun {
         }
     }
 
-    /** @param parts how many times each byte counts in {@link #holderBytes} */
-    private SwarmRead.Ended read(SwarmRead read, ChunkClaim.Sender from, List<Statement> statements, int parts)
+    /**
+     * @param parts how many times each byte counts in {@link #holderBytes}
+     * @param isForOthers whether other pullers may be waiting for these chunks
+     */
+    private SwarmRead.Ended read(
+            SwarmRead read, ChunkClaim.Sender from, List<Statement> statements, int parts, boolean isForOthers)
             throws TransferException, IOException, InterruptedException {
         PartialBlob partial = chunks.partial();
         long offset = (long) read.run().first() * Chunk.SIZE_BYTES;
@@ -129,13 +134,16 @@ final class MemberRun {
         };
         WriteBehind behind = new WriteBehind(writer, range, partial.buffers());
         ReadSink sink = partial.sizeBytes() < ChunkBuffers.BLOB_BYTES_MIN ? writer : behind;
+        ReadSink.Priority priority = partial.sizeBytes() <= ReadSink.SMALL_BLOB_BYTES
+                ? ReadSink.Priority.HIGH
+                : isForOthers ? ReadSink.Priority.NORMAL : ReadSink.Priority.LOW;
         try {
             engine.transport()
                     .read(
                             from.member().dataAddress(),
                             partial.digest(),
                             range,
-                            new Reported(sink, count, read, storeWait));
+                            new Reported(sink, priority, count, read, storeWait));
         } finally {
             long fromNanos = System.nanoTime();
             behind.finish();
@@ -145,7 +153,8 @@ final class MemberRun {
     }
 
     /** Counts bytes before they are written, since their chunk may end the download, and reports the progress of their read. */
-    private record Reported(ReadSink sink, IntConsumer count, SwarmRead read, StoreWait storeWait) implements ReadSink {
+    private record Reported(ReadSink sink, Priority priority, IntConsumer count, SwarmRead read, StoreWait storeWait)
+            implements ReadSink {
         @Override
         public @Nullable ByteBuffer space() throws IOException {
             long fromNanos = System.nanoTime();

@@ -318,7 +318,7 @@ public final class SwarmPull {
                 || arrival.wanted().isPresent()
                 || arrival.ladder().isEmpty();
         chunks.partial().bypassPageCache(!isReadAgain);
-        SwarmRead.Ended ended = members.fromHolder(read, holders.member(effect.from()), effect.parts());
+        SwarmRead.Ended ended = members.fromHolder(read, effect, holders.member(effect.from()));
         reportWanted();
         return ended;
     }

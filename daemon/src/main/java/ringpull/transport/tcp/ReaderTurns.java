@@ -10,7 +10,7 @@ import ringpull.core.limits.RateLimiter;
 
 /**
  * Shares a rate limit ({@link RateLimiter}) between readers, round-robin. Each waiting reader sends one piece per round,
- * however many connections it has. Thread-safe.
+ * however many connections it has. Its pieces of small blobs overtake its others, but each of those only a few times. Thread-safe.
  *
  * <p>A piece waits for its turn before it acquires a buffer. Otherwise the waiting pieces of one reader could hold all
  * buffers and starve the other readers.
@@ -18,6 +18,9 @@ import ringpull.core.limits.RateLimiter;
 final class ReaderTurns {
     /** The number of turns in the quarter-second window of a {@link RateLimiter}. */
     private static final int TURNS_PER_SLICE = 64;
+
+    /** With eight connections for large blobs, these keep a third of their reader's turns. */
+    private static final int OVERTAKEN_MAX = 16;
 
     private final RateLimiter limiter;
     private final Timer timer;
@@ -28,7 +31,18 @@ final class ReaderTurns {
     /** Whether a thread or a scheduled task is granting turns. Only one does so at a time. */
     private boolean giving;
 
-    private record Piece(int bytes, Runnable turn) {}
+    private static final class Piece {
+        final int bytes;
+        final boolean isOfSmallBlob;
+        final Runnable turn;
+        int overtaken;
+
+        Piece(int bytes, boolean isOfSmallBlob, Runnable turn) {
+            this.bytes = bytes;
+            this.isOfSmallBlob = isOfSmallBlob;
+            this.turn = turn;
+        }
+    }
 
     /** Runs a task later. */
     @FunctionalInterface
@@ -57,13 +71,13 @@ final class ReaderTurns {
      *
      * @param turn run when the bytes may be sent, on a calling thread or the timer's thread; must not block or throw
      */
-    void ask(Object reader, int bytes, Runnable turn) {
+    void ask(Object reader, int bytes, boolean isOfSmallBlob, Runnable turn) {
         if (!limiter.isLimited()) {
             turn.run();
             return;
         }
         synchronized (this) {
-            waiting.computeIfAbsent(reader, r -> new ArrayDeque<>()).add(new Piece(bytes, turn));
+            waiting.computeIfAbsent(reader, r -> new ArrayDeque<>()).add(new Piece(bytes, isOfSmallBlob, turn));
             if (giving) {
                 return;
             }
@@ -98,10 +112,20 @@ final class ReaderTurns {
         Object reader = first.getKey();
         Deque<Piece> pieces = first.getValue();
         readers.remove();
-        Piece next = pieces.remove();
+        Piece next = take(pieces);
         if (!pieces.isEmpty()) {
             waiting.put(reader, pieces);
         }
+        return next;
+    }
+
+    private static Piece take(Deque<Piece> pieces) {
+        Piece next = pieces.stream()
+                .filter(piece -> piece.isOfSmallBlob || piece.overtaken >= OVERTAKEN_MAX)
+                .findFirst()
+                .orElseGet(pieces::getFirst);
+        pieces.stream().takeWhile(piece -> !piece.equals(next)).forEach(piece -> piece.overtaken++);
+        pieces.remove(next);
         return next;
     }
 }

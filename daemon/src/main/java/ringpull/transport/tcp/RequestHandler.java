@@ -35,6 +35,7 @@ import ringpull.core.blob.ByteRange;
 import ringpull.core.blob.Digest;
 import ringpull.core.limits.FoldedLog;
 import ringpull.transport.ChunkSource;
+import ringpull.transport.ReadSink;
 
 /**
  * Handles the requests on one connection sequentially: the next is not read until the previous one has been answered.
@@ -229,7 +230,8 @@ final class RequestHandler extends ChannelInboundHandlerAdapter {
         keepAlive(head, last);
         ChannelFuture headers = context.write(head);
         Object reader = ChunkSource.reader(context.channel().remoteAddress());
-        SentBuffers.Turns turns = (bytes, turn) -> server.turns().ask(reader, bytes, turn);
+        boolean isSmall = file.sizeBytes() <= ReadSink.SMALL_BLOB_BYTES;
+        SentBuffers.Turns turns = (bytes, turn) -> server.turns().ask(reader, bytes, isSmall, turn);
         RangeAnswer body = server.sendfile()
                 ? new SentFile(context, file, range)
                 : new SentBuffers(

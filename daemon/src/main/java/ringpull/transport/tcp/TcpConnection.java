@@ -51,6 +51,7 @@ final class TcpConnection extends SimpleChannelInboundHandler<HttpObject> {
     private final InetSocketAddress holder;
     private final LowWaterMark lowWater;
     private final SocketReads reads;
+    private final ReadGate gate;
     private final Channel channel;
 
     private final Timeouts timeouts;
@@ -89,6 +90,7 @@ final class TcpConnection extends SimpleChannelInboundHandler<HttpObject> {
         this.channel = channel;
         this.lowWater = new LowWaterMark(channel, isEncrypted);
         this.reads = new SocketReads(channel, isEncrypted);
+        this.gate = new ReadGate(channel);
         this.timeouts = timeouts;
         this.checkNanos = timeouts.fixed().nanos(Wait.PEER_STALL) / GATHER_ONE_IN;
         this.session = session;
@@ -102,6 +104,10 @@ final class TcpConnection extends SimpleChannelInboundHandler<HttpObject> {
 
     InetSocketAddress holder() {
         return holder;
+    }
+
+    ReadGate gate() {
+        return gate;
     }
 
     /** Whether the connection can carry another request. */
@@ -173,6 +179,9 @@ final class TcpConnection extends SimpleChannelInboundHandler<HttpObject> {
         RangeRequest running = request;
         if (running == null) {
             return;
+        }
+        if (!channel.config().isAutoRead()) {
+            progressed(); // this node has paused the read
         }
         long stallNanos = timeouts.nanos(Wait.PEER_STALL);
         long lateNanos = nanoTime.getAsLong() - movedAtNanos - stallNanos;

@@ -30,7 +30,6 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.RejectedExecutionException;
-import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.LongSupplier;
@@ -75,8 +74,7 @@ public final class TcpTransport implements Transport {
     private final ConnectionPool pool;
     private final SilentHolders silent;
 
-    /** Reads queue here in their order. In the pool, each free connection would wake all that wait. */
-    private final Map<InetSocketAddress, Semaphore> turns =
+    private final Map<InetSocketAddress, HolderQueue> queues =
             new MapMaker().weakValues().makeMap();
 
     /** Also stops while an event loop waits for the disk. */
@@ -85,6 +83,7 @@ public final class TcpTransport implements Transport {
     /**
      * Limits for connections to holders.
      *
+     * @param perHolder the connections to one holder, without those that only small blobs may use
      * @param idle how long an unused connection is kept open
      * @param delayedRetries how often a read is resumed after failures that this node's own delays explain
      */
@@ -130,7 +129,8 @@ public final class TcpTransport implements Transport {
         this.timeouts = timeouts;
         this.limits = limits;
         NettyIo netty = NettyIo.of(io);
-        this.pool = new ConnectionPool(this::connect, limits.perHolder(), limits.total());
+        this.pool = new ConnectionPool(
+                this::connect, limits.perHolder() + HolderQueue.CONNECTIONS_FOR_SMALL_BLOBS, limits.total());
         this.loops = netty.loops(Pools.eventLoops(), "receive");
         this.timers = loops.threads().next();
         this.runningTime = timeouts.clock().beatingOn(this::afterBeat);
@@ -146,9 +146,12 @@ public final class TcpTransport implements Transport {
     }
 
     private void afterBeat(Runnable task) {
+        later(RunningTime.BEAT.toNanos(), () -> loopChoice.afterTurns(task));
+    }
+
+    private void later(long nanos, Runnable task) {
         try {
-            var _ = timers.schedule(
-                    () -> loopChoice.afterTurns(task), RunningTime.BEAT.toNanos(), TimeUnit.NANOSECONDS);
+            var _ = timers.schedule(task, nanos, TimeUnit.NANOSECONDS);
         } catch (RejectedExecutionException e) {
             // The transport was closed.
         }
@@ -164,6 +167,7 @@ public final class TcpTransport implements Transport {
         ChannelPipeline pipeline = channel.pipeline();
         boolean isEncrypted = tls != null && session == null;
         TcpConnection connection = new TcpConnection(holder, channel, isEncrypted, timeouts, session, nanoTime);
+        pipeline.addLast(connection.gate());
         Future<?> handshake = channel.newSucceededFuture();
         if (tls != null && session == null) {
             SslHandler handler = tls.newHandler(channel.alloc());
@@ -198,22 +202,27 @@ public final class TcpTransport implements Transport {
     @Override
     public void read(InetSocketAddress holder, Digest blob, ByteRange range, ReadSink sink)
             throws TransferException, InterruptedException {
-        Semaphore turn = turns.computeIfAbsent(holder, _ -> new Semaphore(limits.perHolder(), true));
-        turn.acquire();
+        HolderQueue.Turn turn = queues.computeIfAbsent(
+                        holder, _ -> new HolderQueue(limits.perHolder(), nanoTime, this::later))
+                .awaitTurn(sink.priority(), range.length());
         SilentHolders.Reads reads = silent.begin(holder);
-        try {
+        Runnable onResponse = () -> {
+            reads.received();
+            turn.responded();
+        };
+        try (turn) {
             ByteRange rest = range;
             for (int retries = 0; rest.length() > 0; retries++) {
                 RunningTime.Stopwatch watch = runningTime.start();
-                RangeRequest request = new RangeRequest(blob, rest, sink, reads::received);
+                RangeRequest request = new RangeRequest(blob, rest, sink, onResponse);
                 try {
                     ConnectionPool.Lease lease = pool.take(holder);
-                    Optional<TransferException> failure = run(lease, request);
+                    Optional<TransferException> failure = run(lease, request, turn);
                     if (failure.isPresent()
                             && (!lease.fresh() || lease.connection().isSessionRefused())) {
                         // Retry once: the holder may close an idle connection or end the session at any time.
-                        request = new RangeRequest(blob, rest, sink, reads::received);
-                        failure = run(pool.takeFresh(holder), request);
+                        request = new RangeRequest(blob, rest, sink, onResponse);
+                        failure = run(pool.takeFresh(holder), request, turn);
                     }
                     if (failure.isPresent()) {
                         throw failure.get();
@@ -227,7 +236,6 @@ public final class TcpTransport implements Transport {
             }
         } finally {
             silent.end(reads);
-            turn.release();
         }
     }
 
@@ -236,11 +244,13 @@ public final class TcpTransport implements Transport {
         return silent.contains(holder);
     }
 
-    private Optional<TransferException> run(ConnectionPool.Lease lease, RangeRequest request)
+    private Optional<TransferException> run(ConnectionPool.Lease lease, RangeRequest request, HolderQueue.Turn turn)
             throws TransferException, InterruptedException {
         try {
+            turn.began(lease.connection().gate());
             return lease.connection().run(request);
         } finally {
+            turn.ended(lease.connection().gate());
             pool.giveBack(lease.connection(), nanoTime.getAsLong());
         }
     }
