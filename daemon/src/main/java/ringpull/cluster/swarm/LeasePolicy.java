@@ -146,9 +146,20 @@ final class LeasePolicy {
             int wanted = Math.max(puller.wantedStreams(), (int) book.count(RunLease.Kind.ORIGIN));
             sharers = Math.max(sharers, Math.min(wanted, book.chunks() / CHUNKS_PER_ADDED_STREAM));
         }
-        return Math.min(
-                Math.max(firstChunks(puller), 2 * puller.chunksDownloaded()),
-                length(book, demand, puller.report.usesHolders(), book.free(null), sharers));
+        int length = length(book, demand, puller.report.usesHolders(), book.free(null), sharers);
+        if (blob.pullers().size() == 1 && rackPuller == null && !puller.isRack() && !puller.report.usesHolders()) {
+            length = Math.max(length, leastOfLonePuller(book, demand));
+        }
+        return Math.min(Math.max(firstChunks(puller), 2 * puller.chunksDownloaded()), length);
+    }
+
+    /**
+     * No other puller waits for a lone one, so its last leases need not be short. A distant origin takes longer to answer a request
+     * than to send a few chunks. Only slow streams still gain by ending together.
+     */
+    private static int leastOfLonePuller(LeaseBook book, StreamDemand demand) {
+        long nanosPerChunk = demand.isForSeveral() ? demand.nanosPerChunk() : book.nanosPerChunk();
+        return Math.clamp(ORIGIN_LEASE_NANOS / 2 / Math.max(1, nanosPerChunk), 1, SwarmLimits.CHUNKS_OF_FIRST_LEASE);
     }
 
     /**
