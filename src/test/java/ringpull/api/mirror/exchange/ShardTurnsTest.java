@@ -21,11 +21,11 @@ import ringpull.core.blob.Source;
 import ringpull.fetch.BlobRequest;
 
 class ShardTurnsTest {
-    private static final int SIZE = 1 << 30;
-
     private final AtomicLong nanos = new AtomicLong();
     private final ShardTurns turns = new ShardTurns(nanos::get);
     private final Content content = Content.random(1, 10_000);
+
+    private int shardBytes = 1 << 30;
 
     private Optional<ShardTurns.Turn> join(String file) {
         return turns.join(
@@ -33,7 +33,7 @@ class ShardTurnsTest {
                         content.digest(),
                         ContentKind.BLOB,
                         Optional.of(new Source.Hub("team/model/resolve/main/" + file))),
-                SIZE);
+                shardBytes);
     }
 
     private ShardTurns.Turn shard(int number) {
@@ -56,6 +56,30 @@ class ShardTurnsTest {
                 fetch.release((int) fetch.receivedBytes() + Math.min(fileRate, linkRate / running.size()));
             }
             nanos.addAndGet(TimeUnit.SECONDS.toNanos(1));
+        }
+
+        assertThat(running).hasSize(expected);
+    }
+
+    /** Rates are in MiB for each tenth of a second. */
+    @ParameterizedTest
+    @CsvSource({"8, 2, 4", "2, 2, 2"})
+    void smallShardsStartWithinHalfASecondUnlessTheLinkIsFull(
+            int linkRate, int fileRate, int expected, @TempDir Path temp) throws Exception {
+        shardBytes = 8 << 20;
+        Content shard = Content.random(2, 12 << 20);
+        List<ShardTurns.Turn> shards =
+                IntStream.rangeClosed(1, 4).mapToObj(this::shard).toList();
+        List<ScriptedFetch> running = new ArrayList<>();
+        for (int tenth = 0; tenth < 5; tenth++) {
+            while (running.size() < 4 && shards.get(running.size()).await(Duration.ZERO)) {
+                running.add(new ScriptedFetch(temp, shard));
+                shards.get(running.size() - 1).started(running.getLast());
+            }
+            for (ScriptedFetch fetch : running) {
+                fetch.release((int) fetch.receivedBytes() + (Math.min(fileRate, linkRate / running.size()) << 20));
+            }
+            nanos.addAndGet(TimeUnit.MILLISECONDS.toNanos(100));
         }
 
         assertThat(running).hasSize(expected);

@@ -26,6 +26,11 @@ final class ShardTurns {
 
     private static final long SAMPLE_NANOS = TimeUnit.SECONDS.toNanos(1);
 
+    /** While the rate still rises, a sample ends with this part of a shard for each download, so that small shards need not wait. */
+    private static final int SAMPLE_ONE_IN = 8;
+
+    private static final long SAMPLE_MIN_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+
     /** Rates, relative to the best so far. */
     private static final double RISE = 1.4;
 
@@ -45,7 +50,8 @@ final class ShardTurns {
                 || !SHARD.matcher(path).find()) {
             return Optional.empty();
         }
-        Series series = all.computeIfAbsent(SHARD.matcher(path).replaceAll("-of-"), Series::new);
+        Series series =
+                all.computeIfAbsent(SHARD.matcher(path).replaceAll("-of-"), name -> new Series(name, sizeBytes));
         Turn turn = series.turns.computeIfAbsent(path, _ -> new Turn(series, path));
         turn.clients++;
         return Optional.of(turn);
@@ -54,14 +60,17 @@ final class ShardTurns {
     /** The requested shards of one model. */
     private final class Series {
         private final String name;
+        private final long shardBytes;
         private final SortedMap<String, Turn> turns = new TreeMap<>();
         private long limit = 1;
         private long sampleStartNanos = nanoTime.getAsLong();
         private long sampleBytes;
         private double bestRate;
         private boolean hasBegun;
+        private boolean isRising = true;
 
-        Series(String name) {
+        Series(String name, long shardBytes) {
+            this.shardBytes = shardBytes;
             this.name = name;
         }
 
@@ -71,7 +80,10 @@ final class ShardTurns {
             long now = nanoTime.getAsLong();
             turns.values().forEach(Turn::count);
             boolean isFirstByte = !hasBegun && sampleBytes > 0;
-            if (isFirstByte || now - sampleStartNanos >= SAMPLE_NANOS) {
+            boolean isEnough = isRising
+                    && now - sampleStartNanos >= SAMPLE_MIN_NANOS
+                    && sampleBytes >= limit * shardBytes / SAMPLE_ONE_IN;
+            if (isFirstByte || isEnough || now - sampleStartNanos >= SAMPLE_NANOS) {
                 hasBegun |= isFirstByte;
                 if (!isFirstByte) { // the wait for it says nothing about the rate
                     limit = Math.clamp(
@@ -94,7 +106,8 @@ final class ShardTurns {
         private long nextLimit(double rate, long running) {
             double before = bestRate;
             bestRate = Math.max(before, rate);
-            if (rate > RISE * before) {
+            isRising = rate > RISE * before;
+            if (isRising) {
                 return 2 * Math.max(running, limit);
             }
             return rate > BUSY * before ? limit - 1 : Math.max(running, limit) + 1;

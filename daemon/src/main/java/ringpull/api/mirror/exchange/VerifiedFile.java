@@ -26,7 +26,7 @@ public final class VerifiedFile {
     private static final int DELIVERIES_MAX = 4;
 
     private static final Duration PROGRESS_INTERVAL = Duration.ofSeconds(1);
-    private static final Duration TURN_INTERVAL = Duration.ofMillis(100);
+    private static final Duration TURN_INTERVAL = Duration.ofMillis(25);
 
     private final BlobRequest blob;
     private final long sizeBytes;
@@ -89,6 +89,15 @@ public final class VerifiedFile {
         } finally {
             endTurn();
         }
+    }
+
+    /** Starts the download for a client that is about to request the file. A shard must wait for its turn instead. */
+    public void startUnlessShard() throws IOException, InterruptedException {
+        turn = context.turns().join(blob, sizeBytes);
+        if (turn.isEmpty()) {
+            var _ = context.blobs().deliver(blob.whole()).leaveForLater();
+        }
+        endTurn();
     }
 
     /** A file that a member has does not use the link to the hub. */

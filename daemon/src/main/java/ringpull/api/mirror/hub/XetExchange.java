@@ -201,7 +201,13 @@ final class XetExchange {
             throw Refusal.notSatisfiable(0);
         }
         switch (route) {
-            case Route.Token _ -> sendToken(exchange.reply());
+            case Route.Token _ -> {
+                // The client needs about 100 ms for its next request. A grant would end before that.
+                if (!(context.blobs() instanceof GrantedBlob)) {
+                    new VerifiedFile(blob, sizeBytes, exchange, context).startUnlessShard();
+                }
+                sendToken(exchange.reply());
+            }
             case Route.Reconstruction(int version, String hash) -> {
                 if (!hash.equals(blob.digest().hex())) {
                     throw HubRefusals.expired("the Xet token is for another file");
