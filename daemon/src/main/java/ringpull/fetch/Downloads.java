@@ -76,7 +76,7 @@ final class Downloads implements AutoCloseable {
                 cases.reputation(),
                 threads,
                 timeouts);
-        homes = new HomeBlobs(swarm.swarmClient(), swarm.smallBlobs(), manifestSizes);
+        homes = new HomeBlobs(swarm.swarmClient(), swarm.smallBlobs(), manifestSizes, sources.origin(), threads);
     }
 
     void rebuildWith(Recipes more) {

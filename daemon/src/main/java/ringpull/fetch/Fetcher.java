@@ -28,6 +28,7 @@ import ringpull.core.limits.ClientShare;
 import ringpull.core.limits.FoldedLog;
 import ringpull.core.limits.Tasks;
 import ringpull.core.limits.Timeouts;
+import ringpull.core.manifest.ContentPart;
 import ringpull.core.metrics.Meters;
 import ringpull.core.trace.BlobTrace;
 import ringpull.core.trace.Journal;
@@ -101,7 +102,8 @@ public final class Fetcher implements Blobs, AutoCloseable {
         this.meters = meters;
         this.storeFull = new StoreFullCache(store::isPinned, timeouts.clock());
         this.refuted = new RefutedFiles(timeouts.clock());
-        this.manifestSizes = new ManifestSizes(sources.origin());
+        this.manifestSizes =
+                new ManifestSizes(sources.origin(), swarm.swarmClient().homes());
         this.wrongBytes = new WrongBytes(journal, meters, wrongBytesLeft);
         this.parts = new Parts(
                 sources.origin(),
@@ -126,6 +128,11 @@ public final class Fetcher implements Blobs, AutoCloseable {
     /** Empty unless a recent manifest of this repository describes the blob as a zstd:chunked layer. */
     public Optional<ChunkedLayer> chunkedLayer(Repository repository, Digest digest) {
         return manifestSizes.chunked(repository, digest);
+    }
+
+    /** The small layers of the public image that has this config; empty unless a recent manifest of this repository lists it. */
+    public List<ContentPart> smallLayers(Repository repository, Digest config) {
+        return manifestSizes.smallLayers(repository, config);
     }
 
     /** The members from which ranges of a blob may be read, nearest first. */

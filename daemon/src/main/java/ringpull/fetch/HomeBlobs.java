@@ -2,6 +2,8 @@ package ringpull.fetch;
 
 import java.nio.ByteBuffer;
 import java.util.Optional;
+import java.util.concurrent.Executor;
+import ringpull.cluster.home.HomeAnswers.ImagePart;
 import ringpull.cluster.home.HomeAnswers.Inline;
 import ringpull.cluster.home.SmallBlobs;
 import ringpull.core.blob.ContentKind;
@@ -14,21 +16,30 @@ import ringpull.core.trace.BlobTrace;
 import ringpull.core.trace.OriginCause;
 import ringpull.core.trace.Transfer;
 import ringpull.fetch.swarm.SwarmClient;
+import ringpull.origin.Origin;
+import ringpull.origin.OriginException;
 
-/** Requests manifests and small blobs from their home, which returns each in a single message. Thread-safe. */
+/**
+ * Requests manifests and small blobs from a home, which returns each in a single message. The first choice is the home of the image's
+ * name, so that only one member has to connect to the registry and log in. Thread-safe.
+ */
 final class HomeBlobs {
     private final SwarmClient swarmClient;
     private final SmallBlobs own;
     private final ManifestSizes known;
+    private final Origin origin;
+    private final Executor threads;
 
     /**
      * @param own reads the small blobs for which this node is the home
      * @param known identifies small blobs by the sizes in manifests
      */
-    HomeBlobs(SwarmClient swarmClient, SmallBlobs own, ManifestSizes known) {
+    HomeBlobs(SwarmClient swarmClient, SmallBlobs own, ManifestSizes known, Origin origin, Executor threads) {
         this.swarmClient = swarmClient;
         this.own = own;
         this.known = known;
+        this.origin = origin;
+        this.threads = threads;
     }
 
     /** Whether the blob is a manifest or is known to be small, so that its home can return it in one message. */
@@ -45,23 +56,57 @@ final class HomeBlobs {
     Optional<Inline> ask(BlobRequest request, BlobTrace trace) throws InterruptedException {
         Digest digest = request.digest();
         Source source = request.source().orElseThrow();
-        if (request.kind() == ContentKind.BLOB && swarmClient.isHome(digest)) {
-            Optional<Inline> read = own.read(digest, source);
-            Transfer.Route route = new Transfer.Route(source.wireHost(), Optional.of(OriginCause.NO_HOLDER));
-            read.ifPresent(blob -> trace.sources().show(route, blob.bytes().length));
-            return read;
-        }
-        Optional<Inline> fromHome = request.kind() == ContentKind.MANIFEST
-                ? swarmClient.homes().manifest(digest, source)
-                : swarmClient.homes().small(digest, source);
-        fromHome.ifPresent(blob -> count(blob.bytes().length, trace));
-        return fromHome.filter(blob -> isVerified(digest, blob.bytes(), trace));
+        return switch (swarmClient.homes().imagePart(digest, request.kind(), source)) {
+            case ImagePart.Sent(Inline blob, boolean isFirst) -> {
+                if (isFirst) {
+                    logInMeanwhile(source, request.kind(), digest);
+                }
+                yield received(digest, blob, trace);
+            }
+            case ImagePart.NotSent.OWN -> readAsHome(digest, request.kind(), source, trace);
+            case ImagePart.NotSent.DECLINED -> askHomeOfDigest(digest, request.kind(), source, trace);
+            case ImagePart.NotSent.FAILED -> Optional.empty();
+        };
     }
 
-    private static void count(int bytes, BlobTrace trace) {
+    /** The image is new to the ring, so this node will read its layers from the registry. The rest of a crowd may never do that. */
+    private void logInMeanwhile(Source source, ContentKind kind, Digest digest) {
+        threads.execute(() -> {
+            try {
+                origin.logInAhead(source, kind, digest);
+            } catch (OriginException e) {
+                // The request for a layer tries again, and reports the cause.
+            } catch (InterruptedException e) {
+                Thread.currentThread().interrupt();
+            }
+        });
+    }
+
+    private Optional<Inline> askHomeOfDigest(Digest digest, ContentKind kind, Source source, BlobTrace trace)
+            throws InterruptedException {
+        if (kind == ContentKind.BLOB && swarmClient.isHome(digest)) {
+            return readAsHome(digest, kind, source, trace);
+        }
+        Optional<Inline> fromHome = kind == ContentKind.MANIFEST
+                ? swarmClient.homes().manifest(digest, source)
+                : swarmClient.homes().small(digest, source);
+        return fromHome.flatMap(blob -> received(digest, blob, trace));
+    }
+
+    private Optional<Inline> readAsHome(Digest digest, ContentKind kind, Source source, BlobTrace trace)
+            throws InterruptedException {
+        Optional<Inline> read = own.read(digest, kind, source);
+        Transfer.Route route = new Transfer.Route(source.wireHost(), Optional.of(OriginCause.NO_HOLDER));
+        read.ifPresent(blob -> trace.sources().show(route, blob.bytes().length));
+        return read;
+    }
+
+    private static Optional<Inline> received(Digest digest, Inline blob, BlobTrace trace) {
+        int bytes = blob.bytes().length;
         trace.received(Meters.Source.PEER, "home", bytes);
         trace.meters().carried("inline", "", bytes);
         trace.note("peer", "home", bytes, "sent by its home");
+        return isVerified(digest, blob.bytes(), trace) ? Optional.of(blob) : Optional.empty();
     }
 
     private static boolean isVerified(Digest digest, byte[] bytes, BlobTrace trace) {

@@ -3,6 +3,7 @@ package ringpull.fetch;
 import java.io.EOFException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -35,15 +36,24 @@ final class ManifestSizes {
     /** An image with more layers cannot be mounted, so it gets no record that would keep their digests. */
     private static final int LAYERS_MAX = 256;
 
+    /** The limits of {@link #smallLayers}. Larger layers gain nothing from an early start, and may not be needed. */
+    private static final long SMALL_LAYER_BYTES_MAX = 4 << 20;
+
+    private static final long SMALL_LAYERS_BYTES_MAX = 16 << 20;
+    private static final int SMALL_LAYERS_MAX = 16;
+
     private final Origin origin;
+    private final HomeAnswers homes;
     private final Map<Digest, ContentPart> named = Caches.map(BLOBS_MAX);
     private final Map<Named, ChunkedLayer> chunked = Caches.map(BLOBS_MAX);
+    private final Map<Named, List<ContentPart>> smallLayers = Caches.map(MANIFESTS_MAX);
     private final Set<Named> read = Caches.set(MANIFESTS_MAX);
 
-    /** What a manifest says about rebuilding a layer counts only in its own repository. */
+    /** What a manifest says about its layers counts only in its own repository. */
     private record Named(Optional<Repository> repository, Digest digest) {}
 
-    ManifestSizes(Origin origin) {
+    ManifestSizes(Origin origin, HomeAnswers homes) {
+        this.homes = homes;
         this.origin = origin;
     }
 
@@ -67,6 +77,11 @@ final class ManifestSizes {
         return Optional.ofNullable(chunked.get(new Named(Optional.of(repository), digest.content())));
     }
 
+    /** The small layers of the public image that has this config; empty if no cached manifest of the repository lists the config. */
+    List<ContentPart> smallLayers(Repository repository, Digest config) {
+        return smallLayers.getOrDefault(new Named(Optional.of(repository), config), List.of());
+    }
+
     /** Whether the request is for a manifest. A private one is requested as a blob. */
     static boolean isManifest(BlobRequest request) {
         return request.kind() == ContentKind.MANIFEST
@@ -81,7 +96,7 @@ final class ManifestSizes {
 
     /**
      * Records the config and layers of a verified manifest, once per repository. Of a private manifest, only the zstd:chunked
-     * layers are recorded. Indexes and malformed content are ignored.
+     * layers are recorded. Malformed content is ignored.
      */
     void learn(BlobFile manifest, Optional<Repository> repository) throws IOException {
         if (manifest.sizeBytes() > ManifestJson.BYTES_MAX || !read.add(new Named(repository, manifest.digest()))) {
@@ -89,10 +104,16 @@ final class ManifestSizes {
         }
         try {
             byte[] json = manifest.read();
-            if (ManifestJson.parse(manifest.digest(), ByteBuffer.wrap(json), "")
-                    instanceof ManifestJson.Parsed.Manifest(ContentPart config, var layers)) {
+            ManifestJson.Parsed parsed = ManifestJson.parse(manifest.digest(), ByteBuffer.wrap(json), "");
+            if (!manifest.digest().isPrivate()) {
+                repository.ifPresent(source -> homes.noteParts(source, manifest.digest(), smallParts(parsed)));
+            }
+            if (parsed instanceof ManifestJson.Parsed.Manifest(ContentPart config, var layers)) {
                 if (!manifest.digest().isPrivate()) {
                     learn(Stream.concat(Stream.of(config), layers.stream()));
+                    if (config.isImageConfig()) {
+                        smallLayers.put(new Named(repository, config.digest()), firstSmall(layers));
+                    }
                 }
                 if (layers.size() <= LAYERS_MAX && layers.stream().anyMatch(ContentPart::hasTocDigest)) {
                     learnChunked(repository, layers, LayerAnnotations.of(manifest.digest(), json));
@@ -104,6 +125,35 @@ final class ManifestSizes {
             read.remove(new Named(repository, manifest.digest())); // the next request tries again
             throw e;
         }
+    }
+
+    /** The blobs that a home can return in one message. */
+    private static List<Digest> smallParts(ManifestJson.Parsed parsed) {
+        return switch (parsed) {
+            case ManifestJson.Parsed.Index(var children) ->
+                children.stream().map(ManifestJson.Child::digest).toList();
+            case ManifestJson.Parsed.Manifest(ContentPart config, var layers) ->
+                Stream.concat(Stream.of(config), layers.stream())
+                        .filter(part -> part.sizeBytes() <= HomeAnswers.SMALL_BYTES)
+                        .map(ContentPart::digest)
+                        .toList();
+            case ManifestJson.Parsed.Artifact _ -> List.of();
+        };
+    }
+
+    /** Leaves out the layers with a table of contents, of which a lazy snapshotter reads only parts. */
+    private static List<ContentPart> firstSmall(List<ContentPart> layers) {
+        List<ContentPart> chosen = new ArrayList<>();
+        long leftBytes = SMALL_LAYERS_BYTES_MAX;
+        for (ContentPart layer : layers) {
+            if (layer.sizeBytes() <= Math.min(SMALL_LAYER_BYTES_MAX, leftBytes)
+                    && !layer.hasTocDigest()
+                    && chosen.size() < SMALL_LAYERS_MAX) {
+                chosen.add(layer);
+                leftBytes -= layer.sizeBytes();
+            }
+        }
+        return List.copyOf(chosen);
     }
 
     private void learnChunked(

@@ -31,8 +31,10 @@ import ringpull.api.mirror.exchange.AccessLog;
 import ringpull.api.mirror.exchange.ExchangeContext;
 import ringpull.api.mirror.hub.HubContext;
 import ringpull.api.mirror.registry.ContainerdRequests;
+import ringpull.api.mirror.registry.EarlyLayers;
 import ringpull.api.mirror.registry.RegistryContext;
 import ringpull.api.page.StatusPage;
+import ringpull.catalog.grant.ClientTags;
 import ringpull.catalog.grant.HubGrants;
 import ringpull.catalog.signature.Signatures;
 import ringpull.cli.CommandLineApp;
@@ -353,13 +355,21 @@ final class Daemon implements AutoCloseable {
                         accessLog,
                         node.timeouts()),
                 new RegistryContext(
-                        fetching.pinnedTags,
+                        new ClientTags(
+                                fetching.pinnedTags,
+                                fetching.privateImages.grants(),
+                                fetching.registries::hasOneEndpoint),
                         fetching.registries,
                         fetching.privateImages,
                         fetching.names,
                         fetching.signatures.map(Signatures::images),
                         fetching::requestExcludes,
-                        unpack.pulls),
+                        unpack.pulls,
+                        new EarlyLayers(
+                                fetching.fetcher::smallLayers,
+                                layer -> unpack.pulls
+                                        .filter(pulls -> pulls.isUnpacked(layer))
+                                        .isPresent())),
                 new HubContext(
                         new HubGrants(fetching.hub, clock, node.timeouts()),
                         fetching.privateImages,

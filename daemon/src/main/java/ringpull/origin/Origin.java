@@ -38,6 +38,10 @@ public interface Origin extends AutoCloseable {
                 .close();
     }
 
+    /** Connects and obtains a token for a repository, because downloads will follow. The content is only named, and not downloaded. */
+    default void logInAhead(Source source, ContentKind kind, Digest digest)
+            throws OriginException, InterruptedException {}
+
     /** Whether this node has a route to the origin, so that it gets any response, even an error. May send a small request. */
     default boolean isReachable(Source source) throws InterruptedException {
         return true;

@@ -80,6 +80,12 @@ public final class Origins implements Origin {
     }
 
     @Override
+    public void logInAhead(Source source, ContentKind kind, Digest digest)
+            throws OriginException, InterruptedException {
+        of(source).logInAhead(source, kind, digest);
+    }
+
+    @Override
     public void expect(Digest digest, long sizeBytes) {
         List.of(registries, hub, web).forEach(origin -> origin.expect(digest, sizeBytes));
     }

@@ -47,6 +47,12 @@ public class RateLimitedOrigin implements Origin {
     }
 
     @Override
+    public void logInAhead(Source source, ContentKind kind, Digest digest)
+            throws OriginException, InterruptedException {
+        origin.logInAhead(source, kind, digest);
+    }
+
+    @Override
     public void expect(Digest digest, long sizeBytes) {
         origin.expect(digest, sizeBytes);
     }

@@ -17,6 +17,7 @@ import org.junit.jupiter.api.Test;
 import ringpull.api.mirror.exchange.AccessLog;
 import ringpull.api.mirror.exchange.ExchangeContext;
 import ringpull.api.mirror.hub.HubContext;
+import ringpull.api.mirror.registry.EarlyLayers;
 import ringpull.api.mirror.registry.RegistryContext;
 import ringpull.catalog.grant.HubGrants;
 import ringpull.catalog.grant.PrivateImages;
@@ -172,7 +173,8 @@ class MirrorFetchTest {
                         new NoArrivals(),
                         Optional.empty(),
                         _ -> false,
-                        Optional.empty()),
+                        Optional.empty(),
+                        EarlyLayers.NONE),
                 new HubContext(
                         new HubGrants(new ScriptedHub(), clock, Timeouts.STRETCHED),
                         images,

@@ -18,6 +18,7 @@ import java.util.concurrent.atomic.AtomicReference;
 import ringpull.api.mirror.exchange.AccessLog;
 import ringpull.api.mirror.exchange.ExchangeContext;
 import ringpull.api.mirror.hub.HubContext;
+import ringpull.api.mirror.registry.EarlyLayers;
 import ringpull.api.mirror.registry.RegistryContext;
 import ringpull.catalog.grant.HubGrants;
 import ringpull.catalog.grant.PrivateImages;
@@ -90,7 +91,14 @@ public final class TestMirror implements AutoCloseable {
         context = new MirrorServer.Context(
                 shared,
                 new RegistryContext(
-                        tags, lists, images, new NoArrivals(), Optional.empty(), settings::excludes, Optional.empty()),
+                        tags,
+                        lists,
+                        images,
+                        new NoArrivals(),
+                        Optional.empty(),
+                        settings::excludes,
+                        Optional.empty(),
+                        EarlyLayers.NONE),
                 new HubContext(
                         new HubGrants(hub, now::get, Timeouts.STRETCHED),
                         images,

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
+import io.grpc.stub.StreamObserver;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -14,7 +15,9 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BiConsumer;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.Test;
 import ringpull.UncaughtExceptions;
@@ -28,12 +31,14 @@ import ringpull.cluster.swarm.StatementFilter;
 import ringpull.cluster.swarm.wire.SwarmEncoder;
 import ringpull.cluster.swarm.wire.SwarmNode;
 import ringpull.core.blob.ByteRange;
+import ringpull.core.blob.ContentKind;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.ImageName;
 import ringpull.core.blob.Source;
 import ringpull.core.config.TestConfig;
 import ringpull.core.limits.Timeouts;
 import ringpull.transport.Await;
+import ringpull.v1.SwarmBytes;
 import ringpull.v1.SwarmGrpc;
 import ringpull.v1.SwarmHeard;
 import ringpull.v1.SwarmPieceWish;
@@ -50,6 +55,11 @@ class HomeServiceTest {
 
     /** Asks a ring's only member. */
     private static void ask(HomeAnswers answers, Questions questions) throws IOException, InterruptedException {
+        ask(answers, (_, home) -> questions.ask(home));
+    }
+
+    private static void ask(HomeAnswers answers, BiConsumer<HomeService, SwarmGrpc.SwarmBlockingStub> questions)
+            throws IOException, InterruptedException {
         InetSocketAddress anywhere = new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);
         ControlPort port = ControlPort.bind(anywhere, Optional.empty());
         Member self = new Member(
@@ -66,7 +76,8 @@ class HomeServiceTest {
                     Timeouts.STRETCHED);
             port.add(service);
             Await.until("it to be the home of all", () -> swarm.isHome(Digest.of(new byte[1])));
-            questions.ask(SwarmGrpc.newBlockingStub(ring.channel(self)).withDeadlineAfter(30, TimeUnit.SECONDS));
+            questions.accept(
+                    service, SwarmGrpc.newBlockingStub(ring.channel(self)).withDeadlineAfter(30, TimeUnit.SECONDS));
         }
     }
 
@@ -139,6 +150,57 @@ class HomeServiceTest {
                     request.toBuilder().setLength(HomeAnswers.PIECE_BYTES + 1).build();
             assertRefused(Status.Code.INVALID_ARGUMENT, () -> home.piece(tooLong));
         });
+    }
+
+    /** A thousand nodes ask for two small blobs each, while the registry is slow. */
+    @Test
+    void aCrowdsSmallBlobsLeaveRoomForManifests() throws Exception {
+        SwarmWish blob = SwarmWish.newBuilder()
+                .setCluster("test")
+                .setSender(SwarmEncoder.bytes(ID))
+                .setDigest(SwarmEncoder.bytes(Digest.of(new byte[1])))
+                .setRepository("registry.test/team/app")
+                .build();
+        SwarmWish manifest = blob.toBuilder().setManifest(true).build();
+        SlowBlobs registry = new SlowBlobs();
+
+        ask(registry, (service, home) -> {
+            try {
+                // One connection carries too few calls for a crowd.
+                for (int i = 0; i < 2_000; i++) {
+                    service.imagePart(blob, new Unread());
+                }
+                assertRefused(Status.Code.RESOURCE_EXHAUSTED, () -> home.imagePart(blob));
+
+                assertThat(home.imagePart(manifest).getFirst()).isTrue();
+                assertThat(home.imagePart(manifest).getFirst()).isFalse();
+            } finally {
+                registry.end.countDown();
+            }
+        });
+    }
+
+    private static final class Unread implements StreamObserver<SwarmBytes> {
+        @Override
+        public void onNext(SwarmBytes bytes) {}
+
+        @Override
+        public void onError(Throwable failure) {}
+
+        @Override
+        public void onCompleted() {}
+    }
+
+    private static final class SlowBlobs extends SilentHome {
+        final CountDownLatch end = new CountDownLatch(1);
+
+        @Override
+        public Optional<Inline> substitute(Digest digest, ContentKind kind, Source source) throws InterruptedException {
+            if (kind == ContentKind.BLOB) {
+                end.await();
+            }
+            return Optional.of(new Inline(new byte[1], ""));
+        }
     }
 
     private static final class AcceptsAll implements StatementFilter {

@@ -16,6 +16,9 @@ import java.util.random.RandomGenerator;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import ringpull.cluster.home.HomeAnswers.ImagePart.NotSent;
 import ringpull.cluster.ring.Address;
 import ringpull.cluster.ring.Member;
 import ringpull.cluster.ring.MemberId;
@@ -26,6 +29,7 @@ import ringpull.cluster.ring.wire.RingNode;
 import ringpull.cluster.swarm.wire.Ping;
 import ringpull.cluster.swarm.wire.SwarmNode;
 import ringpull.core.blob.ByteRange;
+import ringpull.core.blob.ContentKind;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.Repository;
 import ringpull.core.config.TestConfig;
@@ -55,6 +59,11 @@ class HomesTest {
                     .setContent(ByteString.copyFromUtf8("a manifest"))
                     .build());
             responses.onCompleted();
+        }
+
+        @Override
+        public void imagePart(SwarmWish request, StreamObserver<SwarmBytes> responses) {
+            small(request, responses);
         }
 
         @Override
@@ -118,6 +127,20 @@ class HomesTest {
         assertThat(homes.small(digest, REPOSITORY)).isEmpty();
         assertThat(homes.piece(digest, REPOSITORY, new ByteRange(5, 9))).isEmpty();
         assertThat(homes.manifest(digest, REPOSITORY)).isPresent();
+    }
+
+    /** A home that has tried the registry in vain is not followed by a second one. */
+    @ParameterizedTest
+    @CsvSource({"UNIMPLEMENTED, DECLINED", "RESOURCE_EXHAUSTED, DECLINED", "NOT_FOUND, FAILED"})
+    void anOlderOrBusyHomeOfAnImageLeavesItsPartsToTheirOwnHomes(Status.Code status, NotSent expected)
+            throws InterruptedException {
+        small = status.toStatus();
+        Digest config = digest(-1);
+        homes.noteParts(REPOSITORY, ofTheOther(), List.of(config));
+
+        assertThat(homes.imagePart(config, ContentKind.BLOB, REPOSITORY)).isEqualTo(expected);
+        assertThat(homes.imagePart(config, ContentKind.BLOB, new Repository("registry.test", "team/other")))
+                .isEqualTo(NotSent.DECLINED);
     }
 
     @Test

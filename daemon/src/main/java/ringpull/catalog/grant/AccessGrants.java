@@ -146,6 +146,20 @@ public final class AccessGrants {
         return header.regionMatches(true, 0, "Bearer ", 0, "Bearer ".length());
     }
 
+    /** Whether the registry has a challenge for clients. Asks it unless the challenge is cached. Blocks. */
+    boolean offersLogin(Repository repository, String reference) throws InterruptedException {
+        if (!challenges.containsKey(repository) && !obstacles.containsKey(repository)) {
+            try {
+                registries
+                        .challenge(repository, reference)
+                        .ifPresent(header -> challenges.put(repository, new Answer.Challenge(header)));
+            } catch (OriginException e) {
+                return false; // the caller's own lookup reports the cause
+            }
+        }
+        return challenges.containsKey(repository);
+    }
+
     private Answer challenge(Repository repository, String reference) throws OriginException, InterruptedException {
         Answer answer = challenges.getOrDefault(repository, obstacles.get(repository));
         if (answer == null) {

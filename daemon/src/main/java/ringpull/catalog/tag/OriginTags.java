@@ -59,6 +59,26 @@ public final class OriginTags implements Tags, AutoCloseable {
         return isImported.test(tag);
     }
 
+    /** Whether the last answer was a denial of this tag's repository, which this node was never allowed to read. */
+    boolean wasDenied(ImageName tag) {
+        return tag.source() instanceof Repository
+                && access.status(tag.source()) == RepositoryAccess.Status.REFUSED
+                && verdicts.verdict(tag).map(OriginVerdict::isDenial).orElse(true)
+                && !isImported(tag);
+    }
+
+    /** Whether another lookup will probably be denied too. A record does not say which credentials it was for, so this node must have none. */
+    boolean seemsPrivate(ImageName tag) {
+        return wasDenied(tag) && verdicts.credential(tag.source()).isEmpty();
+    }
+
+    /** Whether another member's denial will probably be this node's too. */
+    boolean sharesDenial(ImageName tag, HomeAnswers.Denied denial) {
+        return denial.credential().equals(verdicts.credential(tag.source()))
+                && !access.status(tag.source()).wasAllowed()
+                && !isImported(tag);
+    }
+
     @Override
     public TagOutcome resolve(ImageName tag) throws InterruptedException {
         return despiteLimit(tag, ask(tag, timeouts.of(Wait.TAG)));

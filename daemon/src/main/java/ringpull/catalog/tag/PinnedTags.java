@@ -35,7 +35,12 @@ public final class PinnedTags implements Tags {
 
     @Override
     public TagOutcome resolve(ImageName tag) throws InterruptedException {
-        TagOutcome outcome = tags.resolve(tag);
+        return resolve(tag, () -> {});
+    }
+
+    /** @param denialExpected runs before the lookup has ended, if the origin will probably deny it. Must not block */
+    public TagOutcome resolve(ImageName tag, Runnable denialExpected) throws InterruptedException {
+        TagOutcome outcome = tags.resolve(tag, denialExpected);
         OriginTags origin = tags.origin();
         Optional<String> why = origin.outage(tag, outcome);
         if (origin.isImported(tag)) {

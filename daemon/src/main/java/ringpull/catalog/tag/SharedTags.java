@@ -80,8 +80,19 @@ public final class SharedTags implements Tags {
 
     @Override
     public TagOutcome resolve(ImageName tag) throws InterruptedException {
-        TagOutcome outcome = resolveWithPeers(tag);
+        return resolve(tag, () -> {});
+    }
+
+    /** @param denialExpected runs before the lookup has ended, if this node's record or the home shows that the origin will deny it */
+    TagOutcome resolve(ImageName tag, Runnable denialExpected) throws InterruptedException {
+        if (origin.seemsPrivate(tag)) {
+            denialExpected.run();
+        }
+        TagOutcome outcome = hasPeers.getAsBoolean()
+                ? recalled(origin.despiteLimit(tag, throughHome(tag, denialExpected)), tag)
+                : origin.resolve(tag);
         if (outcome instanceof TagOutcome.Resolved resolved) {
+            homes.noteRoot(tag, resolved.digest());
             resolved.earlier().ifPresent(earlier -> log.warn("{}: {}", tag, earlier));
         }
         return outcome;
@@ -103,15 +114,12 @@ public final class SharedTags implements Tags {
         return origin.resolve(tag);
     }
 
-    private TagOutcome resolveWithPeers(ImageName tag) throws InterruptedException {
-        return hasPeers.getAsBoolean() ? recalled(origin.despiteLimit(tag, current(tag)), tag) : origin.resolve(tag);
-    }
-
     @Override
     public TagOutcome current(ImageName tag) throws InterruptedException {
-        if (!hasPeers.getAsBoolean()) {
-            return origin.current(tag);
-        }
+        return hasPeers.getAsBoolean() ? throughHome(tag, () -> {}) : origin.current(tag);
+    }
+
+    private TagOutcome throughHome(ImageName tag, Runnable denialExpected) throws InterruptedException {
         long start = nanoTime.getAsLong();
         HomeAnswers.TagResolution resolution =
                 homes.tag(tag, timeouts.of(Wait.TAG).minus(timeouts.of(Wait.HOME_RECALL)));
@@ -128,15 +136,22 @@ public final class SharedTags implements Tags {
                 yield new TagOutcome.Unresolved(
                         Reason.NOT_FOUND, tag.source().noun() + " reported to another node that there is no such tag");
             }
-            case HomeAnswers.NoDigest.UNKNOWN -> {
-                Duration left = timeouts.of(Wait.TAG)
-                        .minus(timeouts.of(Wait.HOME_RECALL))
-                        .minus(took);
-                Duration within =
-                        left.compareTo(timeouts.of(Wait.TAG_ORIGIN_MIN)) < 0 ? timeouts.of(Wait.TAG_ORIGIN_MIN) : left;
-                yield answer(tag, within).orElseGet(() -> origin.late(tag, within));
+            case HomeAnswers.Denied denial -> {
+                if (origin.sharesDenial(tag, denial)) {
+                    denialExpected.run();
+                }
+                yield withoutHome(tag, took);
             }
+            case HomeAnswers.NoDigest.UNKNOWN -> withoutHome(tag, took);
         };
+    }
+
+    private TagOutcome withoutHome(ImageName tag, Duration spent) throws InterruptedException {
+        Duration left =
+                timeouts.of(Wait.TAG).minus(timeouts.of(Wait.HOME_RECALL)).minus(spent);
+        Duration within =
+                left.compareTo(timeouts.of(Wait.TAG_ORIGIN_MIN)) < 0 ? timeouts.of(Wait.TAG_ORIGIN_MIN) : left;
+        return answer(tag, within).orElseGet(() -> origin.late(tag, within));
     }
 
     /** If the origin did not respond, returns the newer of this node's record and the other members' records. */
@@ -214,20 +229,25 @@ public final class SharedTags implements Tags {
         return waiting.get();
     }
 
-    /** Answers as the tag's home. Returns only the origin's current answer, because the caller has its own records. */
+    /**
+     * Answers as the tag's home. Returns only the origin's current answer, because the caller has its own records. The exception is a
+     * recorded denial, which the caller verifies anyway. It is returned at once, while the lookup continues.
+     */
     public HomeAnswers.TagResolution answerPeer(ImageName tag, Duration within) throws InterruptedException {
-        return switch (answer(tag, within).orElse(null)) {
+        boolean seemsPrivate = origin.seemsPrivate(tag);
+        String credential = origin.access().credential(tag.source());
+        return switch (answer(tag, seemsPrivate ? Duration.ZERO : within).orElse(null)) {
             case TagOutcome.Resolved(var digest, var mediaType, var sizeBytes, var earlier)
-            when earlier.isEmpty() ->
-                new HomeAnswers.Tag(
-                        digest, mediaType, sizeBytes, origin.access().verdicts().credential(tag.source()));
+            when earlier.isEmpty() -> new HomeAnswers.Tag(digest, mediaType, sizeBytes, credential);
             case TagOutcome.Unresolved(Reason reason, String _, Duration retryAfter)
             when reason == Reason.BUSY -> new HomeAnswers.Busy(retryAfter);
             case TagOutcome.Unresolved missing
             when missing.reason() == Reason.NOT_FOUND
                     && origin.outage(tag, missing).isEmpty() -> HomeAnswers.NoDigest.ABSENT;
+            case TagOutcome.Unresolved denied
+            when denied.reason() == Reason.DENIED && origin.wasDenied(tag) -> new HomeAnswers.Denied(credential);
             case TagOutcome _ -> HomeAnswers.NoDigest.UNKNOWN;
-            case null -> HomeAnswers.NoDigest.ASKING;
+            case null -> seemsPrivate ? new HomeAnswers.Denied(credential) : HomeAnswers.NoDigest.ASKING;
         };
     }
 

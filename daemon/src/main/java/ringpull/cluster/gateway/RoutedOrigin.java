@@ -150,6 +150,14 @@ public final class RoutedOrigin implements Origin {
     }
 
     @Override
+    public void logInAhead(Source source, ContentKind kind, Digest digest)
+            throws OriginException, InterruptedException {
+        if (!settings.mayUse.test(source) || routes.to(source).gateways(source).isEmpty()) {
+            direct.logInAhead(source, kind, digest);
+        }
+    }
+
+    @Override
     public void expect(Digest digest, long sizeBytes) {
         sizes.put(digest, sizeBytes);
         direct.expect(digest, sizeBytes);

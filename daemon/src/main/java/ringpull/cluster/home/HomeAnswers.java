@@ -1,6 +1,7 @@
 package ringpull.cluster.home;
 
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 import ringpull.cluster.ring.MemberId;
 import ringpull.core.blob.ByteRange;
@@ -62,6 +63,13 @@ public interface HomeAnswers {
     /** The origin is limiting requests. The duration is zero if it sent no Retry-After. */
     record Busy(Duration retryAfter) implements TagResolution {}
 
+    /**
+     * The origin has denied the repository to the home. The caller may still succeed, because its network may differ.
+     *
+     * @param credential identifies the credentials that the home used; empty if it has none
+     */
+    record Denied(String credential) implements TagResolution {}
+
     /** Other reasons why a home returns no digest. */
     enum NoDigest implements TagResolution {
         /** The home is waiting for the origin, so the caller should not send a request of its own. */
@@ -94,6 +102,23 @@ public interface HomeAnswers {
     /** The bytes of a manifest or a small blob. The caller must verify them. */
     @SuppressWarnings("ArrayRecordComponent") // handed over, never compared
     record Inline(byte[] bytes, String mediaType) {}
+
+    /** The answer of an image's home to a request for one of the image's manifests or small blobs. */
+    sealed interface ImagePart {
+        /** @param isFirst whether no other member has just asked for the repository, so that this node will probably read the layers from the origin */
+        record Sent(Inline blob, boolean isFirst) implements ImagePart {}
+
+        enum NotSent implements ImagePart {
+            /** This node is the image's home. */
+            OWN,
+
+            /** The caller asks the digest's home. The image is unknown, or its home is busy or runs an older release. */
+            DECLINED,
+
+            /** The caller asks the origin. The home could not read the blob, or does not respond. */
+            FAILED
+        }
+    }
 
     /**
      * A range of a blob, which the caller cannot verify.
@@ -144,7 +169,18 @@ public interface HomeAnswers {
         return Optional.empty();
     }
 
-    /** Reads a manifest or a small blob in place of its silent home, from this node's store or from the origin. */
+    /** Records what a tag has resolved to, so that {@link #imagePart} asks the tag's home for that manifest. */
+    default void noteRoot(ImageName tag, Digest root) {}
+
+    /** Records the blobs that a manifest or an index lists, so that {@link #imagePart} asks the same home for them. */
+    default void noteParts(Source source, Digest manifest, List<Digest> parts) {}
+
+    /** Reads a manifest or a small blob from the home of its image's name, which is already logged in at the registry. */
+    default ImagePart imagePart(Digest digest, ContentKind kind, Source source) throws InterruptedException {
+        return ImagePart.NotSent.DECLINED;
+    }
+
+    /** Reads a manifest or a small blob in place of the digest's home, from this node's store or from the origin. */
     default Optional<Inline> substitute(Digest digest, ContentKind kind, Source source) throws InterruptedException {
         return Optional.empty();
     }

@@ -1,5 +1,6 @@
 package ringpull.cluster.home;
 
+import io.grpc.StatusRuntimeException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.Comparator;
@@ -31,6 +32,7 @@ import ringpull.core.blob.Source;
 import ringpull.core.limits.Tasks;
 import ringpull.core.limits.Wait;
 import ringpull.v1.SwarmBytes;
+import ringpull.v1.SwarmGrpc;
 import ringpull.v1.SwarmNotice;
 import ringpull.v1.SwarmPiece;
 import ringpull.v1.SwarmPieceWish;
@@ -62,6 +64,7 @@ public final class HomeClient implements HomeAnswers, AutoCloseable {
     private final HomeCalls homeCalls;
     private final Notices notices;
     private final FirstReaders firstReaders;
+    private final ImageNames images = new ImageNames();
     private final LongSupplier nanoClock;
 
     public HomeClient(RingNode ring, SwarmNode swarm, String cluster, LongSupplier nanoClock) {
@@ -122,6 +125,7 @@ public final class HomeClient implements HomeAnswers, AutoCloseable {
             case ASKING -> NoDigest.ASKING;
             case BUSY -> new Busy(Duration.ofMillis(Integer.toUnsignedLong(answer.getRetryAfterMillis())));
             case ABSENT -> NoDigest.ABSENT;
+            case DENIED -> new Denied(VerdictCodec.credential(answer.getCredential()));
             case UNRECOGNIZED -> NoDigest.UNKNOWN;
         };
     }
@@ -267,6 +271,43 @@ public final class HomeClient implements HomeAnswers, AutoCloseable {
     }
 
     @Override
+    public void noteRoot(ImageName tag, Digest root) {
+        images.noteRoot(tag, root);
+    }
+
+    @Override
+    public void noteParts(Source source, Digest manifest, List<Digest> parts) {
+        images.noteParts(source, manifest, parts);
+    }
+
+    @Override
+    public ImagePart imagePart(Digest digest, ContentKind kind, Source source) throws InterruptedException {
+        List<MemberId> order = images.of(source, digest).map(this::order).orElse(List.of());
+        if (home(order).isEmpty()) {
+            return order.indexOf(ring.self().id()) == 0 ? ImagePart.NotSent.OWN : ImagePart.NotSent.DECLINED;
+        }
+        SwarmWish request = request(digest, source).toBuilder()
+                .setManifest(kind == ContentKind.MANIFEST)
+                .build();
+        return homeCalls
+                .askInOrder(homes(order), home -> home.ask(Wait.HOME_CALL, false, on -> imagePart(on, request)))
+                .orElse(ImagePart.NotSent.FAILED);
+    }
+
+    /** A busy home is not asked again, because the digests' homes divide the load among all members. */
+    private static ImagePart imagePart(SwarmGrpc.SwarmBlockingStub home, SwarmWish request) {
+        try {
+            SwarmBytes sent = home.imagePart(request);
+            return new ImagePart.Sent(bytes(sent), sent.getFirst());
+        } catch (StatusRuntimeException e) {
+            return switch (e.getStatus().getCode()) {
+                case RESOURCE_EXHAUSTED, UNIMPLEMENTED -> ImagePart.NotSent.DECLINED;
+                default -> throw e;
+            };
+        }
+    }
+
+    @Override
     public Optional<Inline> meaning(ImageName tag, Digest digest) throws InterruptedException {
         SwarmWish request = request(digest, tag.source());
         List<Member> others = homes(tag).stream().takeWhile(this::isOther).toList();
@@ -348,6 +389,13 @@ public final class HomeClient implements HomeAnswers, AutoCloseable {
 
     private List<Member> homes(Digest digest) {
         return homes(members.order(digest, "", HomeCalls.HOMES_MAX));
+    }
+
+    /** The first members in the rendezvous order of a tag, or of a manifest that is named by its digest. */
+    private List<MemberId> order(ImageName image) {
+        return Digest.tryParse(image.reference())
+                .map(root -> members.order(root, "", HomeCalls.HOMES_MAX))
+                .orElseGet(() -> members.equalsOrder(rendezvousKey(image), HomeCalls.HOMES_MAX));
     }
 
     private List<Member> homes(ImageName tag) {

@@ -62,6 +62,9 @@ public final class HomeService extends SwarmGrpc.SwarmImplBase {
     /** The manifests that this node has recently resolved tags to. Members may request them here. */
     private final Set<Digest> meanings = Caches.set(MANIFESTS_MAX);
 
+    /** The repositories for which a member has recently been told that it is the first to ask. */
+    private final Set<Source> withFirstPuller = Caches.set(MANIFESTS_MAX, Duration.ofMinutes(1), System::nanoTime);
+
     private final SwarmNode node;
     private final StatementFilter filter;
     private final SwarmService messages;
@@ -108,6 +111,11 @@ public final class HomeService extends SwarmGrpc.SwarmImplBase {
                 Optional.of(SwarmTagAnswer.newBuilder()
                         .setState(SwarmTagAnswer.State.BUSY)
                         .setRetryAfterMillis(Math.clamp(retryAfter.toMillis(), 0, Integer.MAX_VALUE))
+                        .build());
+            case HomeAnswers.Denied(String credential) ->
+                Optional.of(SwarmTagAnswer.newBuilder()
+                        .setState(SwarmTagAnswer.State.DENIED)
+                        .setCredential(credential)
                         .build());
             case HomeAnswers.NoDigest noDigest ->
                 state(noDigest)
@@ -179,26 +187,47 @@ public final class HomeService extends SwarmGrpc.SwarmImplBase {
 
     @Override
     public void inline(SwarmWish request, StreamObserver<SwarmBytes> responses) {
-        answer(
-                request.getCluster(),
-                request.getSender(),
-                responses,
-                () -> find(request, answers::manifest).map(HomeService::bytes));
+        answer(request, responses, () -> find(request, answers::manifest).map(HomeService::bytes));
     }
 
     @Override
     public void small(SwarmWish request, StreamObserver<SwarmBytes> responses) {
-        answerWithinBudget(request, responses, () -> find(request, answers::small));
+        answer(
+                request,
+                responses,
+                () -> withinBudget(request, () -> find(request, answers::small)).map(HomeService::bytes));
     }
 
     @Override
     public void substitute(SwarmWish request, StreamObserver<SwarmBytes> responses) {
-        Answer<HomeAnswers.Inline> read = () -> {
-            Digest digest = SwarmDecoder.digest(request.getDigest());
-            ContentKind kind = request.getManifest() ? ContentKind.MANIFEST : ContentKind.BLOB;
-            return isHomeOrSubstitute(digest) ? answers.substitute(digest, kind, source(request)) : Optional.empty();
-        };
-        answerWithinBudget(request, responses, read);
+        Answer<HomeAnswers.Inline> read =
+                () -> isHomeOrSubstitute(SwarmDecoder.digest(request.getDigest())) ? read(request) : Optional.empty();
+        answer(request, responses, () -> withinBudget(request, read).map(HomeService::bytes));
+    }
+
+    /**
+     * Answers for any digest, because this node cannot tell which name has led the caller to it. A crowd asks for many small blobs at
+     * once, so these get only half of the threads and a budget, and the rest is left to their own homes. Manifests need no budget: a
+     * registry counts each download, and a member asks for one at a time.
+     */
+    @Override
+    public void imagePart(SwarmWish request, StreamObserver<SwarmBytes> responses) {
+        if (!request.getManifest() && openQuestions.availablePermits() < QUESTIONS_MAX / 2) {
+            refuse(responses, Status.RESOURCE_EXHAUSTED, "too many requests");
+            return;
+        }
+        answer(request, responses, () -> {
+            Optional<HomeAnswers.Inline> found =
+                    request.getManifest() ? read(request) : withinBudget(request, () -> read(request));
+            return found.map(blob -> bytes(blob).toBuilder()
+                    .setFirst(withFirstPuller.add(source(request)))
+                    .build());
+        });
+    }
+
+    private Optional<HomeAnswers.Inline> read(SwarmWish request) throws InterruptedException {
+        ContentKind kind = request.getManifest() ? ContentKind.MANIFEST : ContentKind.BLOB;
+        return answers.substitute(SwarmDecoder.digest(request.getDigest()), kind, source(request));
     }
 
     private boolean isHomeOrSubstitute(Digest digest) {
@@ -211,19 +240,17 @@ public final class HomeService extends SwarmGrpc.SwarmImplBase {
         responses.onCompleted();
     }
 
-    private void answerWithinBudget(
-            SwarmWish request, StreamObserver<SwarmBytes> responses, Answer<HomeAnswers.Inline> read) {
-        answer(request.getCluster(), request.getSender(), responses, () -> {
-            MemberId from = SwarmDecoder.member(request.getSender());
-            Optional<HomeAnswers.Inline> found =
-                    smallBlobs.isLeft(from, nanoClock.getAsLong()) ? read.get() : Optional.empty();
-            // Many may have asked in between.
-            int length = found.map(blob -> blob.bytes().length).orElse(0);
-            if (!smallBlobs.take(from, length, nanoClock.getAsLong())) {
-                throw exhausted("too many requests for small blobs");
-            }
-            return found.map(HomeService::bytes);
-        });
+    private Optional<HomeAnswers.Inline> withinBudget(SwarmWish request, Answer<HomeAnswers.Inline> read)
+            throws InterruptedException {
+        MemberId from = SwarmDecoder.member(request.getSender());
+        Optional<HomeAnswers.Inline> found =
+                smallBlobs.isLeft(from, nanoClock.getAsLong()) ? read.get() : Optional.empty();
+        // Many may have asked in between.
+        int length = found.map(blob -> blob.bytes().length).orElse(0);
+        if (!smallBlobs.take(from, length, nanoClock.getAsLong())) {
+            throw exhausted("too many requests for small blobs");
+        }
+        return found;
     }
 
     /** The response stays in memory until the caller has read it or has disconnected. */
@@ -244,7 +271,7 @@ public final class HomeService extends SwarmGrpc.SwarmImplBase {
         call.setOnCloseHandler(() -> pieces.release(room));
         call.setOnCancelHandler(() -> pieces.release(room));
         SwarmWish blob = request.getBlob();
-        answer(blob.getCluster(), blob.getSender(), responses, () -> {
+        answer(blob, responses, () -> {
             Digest digest = SwarmDecoder.digest(blob.getDigest());
             return isHomeOrSubstitute(digest)
                     ? answers.piece(digest, source(blob), new ByteRange(offset, length))
@@ -291,6 +318,10 @@ public final class HomeService extends SwarmGrpc.SwarmImplBase {
 
     private interface Answer<T> {
         Optional<T> get() throws InterruptedException;
+    }
+
+    private <T> void answer(SwarmWish request, StreamObserver<T> responses, Answer<T> answer) {
+        answer(request.getCluster(), request.getSender(), responses, answer);
     }
 
     /** Answers on a new thread, because the origin may be slow. The number of such threads is limited. */

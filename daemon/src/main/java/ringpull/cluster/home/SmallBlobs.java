@@ -25,7 +25,7 @@ import ringpull.store.BlobStore;
 import ringpull.store.StoredBlob;
 
 /**
- * Serves small blobs for which this node is the home. A blob is read from the store, or from the origin once for all
+ * Serves the manifests and small blobs for which this node is the home. A blob is read from the store, or from the origin once for all
  * concurrent requests and then cached in memory for later ones. Only verified bytes are returned. Thread-safe.
  */
 public final class SmallBlobs {
@@ -38,9 +38,12 @@ public final class SmallBlobs {
     private final Origin origin;
     private final Journal journal;
     private final Meters meters;
-    private final SingleFlight<Digest, Optional<Inline>, RuntimeException> reading =
+    private final SingleFlight<Place, Optional<Inline>, RuntimeException> reading =
             new SingleFlight<>(RuntimeException.class);
-    private final Map<Digest, Inline> kept = Caches.mapOfBytes(KEPT_BYTES, blob -> blob.bytes().length);
+    private final Map<Place, Inline> kept = Caches.mapOfBytes(KEPT_BYTES, blob -> blob.bytes().length);
+
+    /** A copy in memory serves only the repository that it came from, because that may be withdrawn while others stay open. */
+    private record Place(Source source, Digest digest) {}
 
     public SmallBlobs(BlobStore store, Origin origin, Journal journal, Meters meters) {
         this.store = store;
@@ -59,12 +62,13 @@ public final class SmallBlobs {
         if (digest.isPrivate()) {
             return Optional.empty();
         }
-        return reading.run(digest, () -> {
+        Place place = new Place(source, digest);
+        return reading.run(place, () -> {
             // The store comes first, so that a peer's read counts as a use of the stored blob.
-            Optional<Inline> read = stored(digest, kind).or(() -> Optional.ofNullable(kept.get(digest)));
+            Optional<Inline> read = stored(digest, kind).or(() -> Optional.ofNullable(kept.get(place)));
             if (read.isEmpty()) {
                 read = fromOrigin(digest, kind, source);
-                read.ifPresent(blob -> kept.put(digest, blob));
+                read.ifPresent(blob -> kept.put(place, blob));
             }
             return read;
         });

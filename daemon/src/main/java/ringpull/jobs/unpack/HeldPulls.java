@@ -135,6 +135,11 @@ public final class HeldPulls {
         });
     }
 
+    /** Whether the unpacker has made or found a snapshot of this layer within the last day. */
+    public boolean isUnpacked(Digest layer) {
+        return report.withSnapshots.contains(layer);
+    }
+
     private static boolean isContainerd(String userAgent) {
         return userAgent.startsWith("containerd/");
     }

@@ -33,11 +33,15 @@ final class UnpackReport {
 
     private static final Set<Outcome> TROUBLE = Set.of(Outcome.OTHER_SETUP, Outcome.UNAVAILABLE);
     private static final int DECLINES_MAX = 1_024;
+    private static final int SNAPSHOTS_MAX = 4_096;
 
     /** The bottom layers of the images in progress. */
     final Multiset<Digest> bases = ConcurrentHashMultiset.create();
 
     final WaitingPulls waiting = new WaitingPulls();
+
+    /** The layers that were recently seen to have a snapshot. */
+    final Set<Digest> withSnapshots = Caches.set(SNAPSHOTS_MAX, Duration.ofDays(1), System::nanoTime);
 
     private final Journal journal;
     private final Meters meters;
@@ -105,6 +109,9 @@ final class UnpackReport {
     }
 
     private void note(ContentPart layer, Outcome outcome, String detail) {
+        if (outcome == Outcome.UNPACKED || outcome == Outcome.PRESENT) {
+            withSnapshots.add(layer.digest());
+        }
         layers.getOrDefault(outcome, new LongAdder()).increment();
         journal.note(layer.digest(), "unpack", "", 0, outcome + ": " + detail);
     }

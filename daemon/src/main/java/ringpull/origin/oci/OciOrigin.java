@@ -320,6 +320,15 @@ public final class OciOrigin
         return registries.table(Repository.registryName(registry)).isPresent();
     }
 
+    /** Whether this node asks only the registry itself, and no cache in front of it. */
+    public boolean hasOneEndpoint(Repository repository) {
+        try {
+            return client(repository.registry()).hasOneEndpoint();
+        } catch (OriginException e) {
+            return false;
+        }
+    }
+
     @Override
     public boolean isReachable(Source source) throws InterruptedException {
         try {
@@ -327,6 +336,13 @@ public final class OciOrigin
         } catch (OriginException e) {
             return false;
         }
+    }
+
+    @Override
+    public void logInAhead(Source source, ContentKind kind, Digest digest)
+            throws OriginException, InterruptedException {
+        Repository repository = repository(source);
+        client(repository.registry()).logInAhead(repository, kind, digest);
     }
 
     @Override

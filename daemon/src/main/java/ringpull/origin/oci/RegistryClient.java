@@ -161,6 +161,14 @@ final class RegistryClient {
                         : probeBlob(endpoint, repository, digest));
     }
 
+    void logInAhead(Repository repository, ContentKind kind, Digest digest)
+            throws OriginException, InterruptedException {
+        var _ = endpoints.once(_ -> false, endpoint -> {
+            endpoint.logInAhead(repository, (kind == ContentKind.MANIFEST ? "manifests/" : "blobs/") + digest);
+            return true;
+        });
+    }
+
     boolean hasOneEndpoint() {
         return all.size() == 1;
     }

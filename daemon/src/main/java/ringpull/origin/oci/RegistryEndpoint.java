@@ -141,6 +141,24 @@ final class RegistryEndpoint extends HttpEndpoint {
         return send(method, path, with(headers, Optional.of(answer)), purpose, arrival);
     }
 
+    /** Obtains a token if this path needs one, with a HEAD request that registries do not count as a pull. */
+    void logInAhead(Repository repository, String rest) throws OriginException, InterruptedException {
+        RepositoryScope scope = scope(repository);
+        if (login.ready(scope).isPresent()) {
+            return;
+        }
+        List<String> challenges;
+        try (EndpointAnswer reached = askAs(
+                Optional.empty(), "HEAD", repository, rest, RegistryClient.MANIFEST_HEADERS, Purpose.ANSWER, false)) {
+            challenges = reached.answer().status() == 401 && !RegistryErrors.isForeign(reached.answer())
+                    ? reached.answer().headers("WWW-Authenticate").toList()
+                    : List.of();
+        }
+        if (!challenges.isEmpty()) {
+            var _ = login.answer(challenges, scope, "");
+        }
+    }
+
     /**
      * Whether a refusal names no token server. An expired token gets a Basic challenge from Harbor, and an invalid one gets 403
      * from GHCR. Both name their token server only to a request without a token.

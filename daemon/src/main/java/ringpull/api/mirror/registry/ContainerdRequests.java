@@ -40,9 +40,13 @@ public final class ContainerdRequests {
         this.excluded = excluded;
     }
 
+    static boolean isContainerd(String userAgent) {
+        return userAgent.startsWith("containerd/");
+    }
+
     /** Notes a request for an image. */
     void mirrorAsked(String userAgent, String image) {
-        if (userAgent.startsWith("containerd/")) {
+        if (isContainerd(userAgent)) {
             synchronized (this) {
                 Instant now = clock.instant();
                 lastMirror = Optional.of(now);

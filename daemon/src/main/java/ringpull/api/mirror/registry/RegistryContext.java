@@ -22,4 +22,5 @@ public record RegistryContext(
         Arrivals names,
         Optional<ImageSignatures> signatures,
         Predicate<String> excluded,
-        Optional<HeldPulls> holds) {}
+        Optional<HeldPulls> holds,
+        EarlyLayers earlyLayers) {}

@@ -167,6 +167,10 @@ public final class RegistryProtocol implements Exchange.Protocol {
             answerPrivately(repository.get(), blob.kind(), blob.digest().toString());
             return;
         }
+        if (!isPrivate && !head && range instanceof RequestedRange.Whole) {
+            registry.earlyLayers()
+                    .start(blob, exchange.userAgent(), exchange.context().blobs());
+        }
         try {
             sendPublic(blob, Optional.empty());
         } catch (Refusal e) {
@@ -216,6 +220,10 @@ public final class RegistryProtocol implements Exchange.Protocol {
             }
         }
         if (head) {
+            // containerd gets a second token before it downloads anything.
+            if (kind == ContentKind.MANIFEST && ContainerdRequests.isContainerd(exchange.userAgent())) {
+                registry.privateImages().lookAheadIfShared(grant);
+            }
             sendHead(grant.digest(), grant.mediaType(), grant.sizeBytes(), Optional.empty());
             return;
         }
