@@ -11,6 +11,7 @@ declare -A needs_of=(
   [verify]='openssl'
   [handoff]='nginx curl containerd ctr'
   [clients]=''
+  [everyday]='curl tc containerd-2.2 ctr'
   [start]='nginx containerd ctr'
   [squashfs]='nginx curl mksquashfs squashfuse zstd /dev/fuse'
   [rivals]='nginx curl tc containerd ctr'
@@ -97,6 +98,7 @@ needs_of_options() {
         [[ ${option[--client]:-$word} != "$word" ]] || need "$word"
       done
       ;;
+    everyday) [[ ,${option[--rows]:-shards}, != *,@(small-model|shards),* ]] || need hf ;;
     start) [[ ${option[--ways]:-tuned} != *tuned* ]] || need igzip containerd-2.0 ;;
     squashfs)
       # enroot is optional. The script that replaces it marks opaque folders with setfattr, and the default image has none.

@@ -45,7 +45,7 @@ public final class CriClient implements AutoCloseable {
     }
 
     /** The same for a Pod whose secret has this user and password. */
-    String pull(ImageName image, String user, String password, Duration ceiling) {
+    public String pull(ImageName image, String user, String password, Duration ceiling) {
         return pull(
                 image,
                 AuthConfig.newBuilder().setUsername(user).setPassword(password).build(),

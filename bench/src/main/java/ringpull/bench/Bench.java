@@ -22,6 +22,7 @@ public final class Bench {
                 case "io" -> new IoPaths(run).measure();
                 case "dead" -> new Dead(run).measure();
                 case "clients" -> new Clients(run).measure();
+                case "everyday" -> new Everyday(run).measure();
                 case "start" -> new StartBench(run).measure();
                 case "squashfs" -> new SquashfsBench(run).measure();
                 case "rivals" -> new Rivals(run).measure();

@@ -27,8 +27,12 @@ record BenchCertificates(Path directory, Authority authority) {
     }
 
     NodeConfig.Certificates of(String name, String address) throws IOException {
+        return of(name, List.of(address));
+    }
+
+    NodeConfig.Certificates of(String name, List<String> addresses) throws IOException {
         MemberFiles files = MemberFiles.of(directory, name);
-        files.issue(authority, Optional.empty(), List.of(address), Instant.now(), VALIDITY, true);
+        files.issue(authority, Optional.empty(), addresses, Instant.now(), VALIDITY, true);
         return new NodeConfig.Certificates(
                 files.certificate(), files.key(), directory.resolve(Authority.CERTIFICATE_FILE));
     }

@@ -204,12 +204,16 @@ final class BenchNode implements AutoCloseable {
         }
     }
 
-    /** Removes a blob. The daemon refuses until it has noticed the end of the command that pinned it. */
     void remove(String blob) throws IOException, InterruptedException {
+        removeNamed("sha256:" + blob);
+    }
+
+    /** Runs {@code ringpull rm}. The daemon refuses until it has noticed the end of the command that pinned the content. */
+    void removeNamed(String name) throws IOException, InterruptedException {
         process.await(
-                "the removal of a blob",
+                "the removal of " + name,
                 Duration.ofMinutes(1),
-                () -> succeeds(run, "rm", "--force", "--socket", socket().toString(), "sha256:" + blob));
+                () -> succeeds(run, "rm", "--force", "--socket", socket().toString(), name));
     }
 
     /** Waits until the daemon knows of exactly one holder. */

@@ -26,12 +26,15 @@ record HubLoader(Lab.Host host, String endpoint, boolean xet) {
         shards = [name for name in os.listdir(folder) if name.endswith('.safetensors')]
         assert shards and all(os.path.getsize(f'{folder}/{name}') == int(name.split('-')[0]) for name in shards)
         disk = sum(os.lstat(f'{top}/{name}').st_blocks * 512 for top, _, names in os.walk(os.environ['HF_HUB_CACHE']) for name in names)
-        print(seconds, cpu, disk, flush=True)
+        print(seconds, cpu, disk, int(start * 1e9), flush=True)
         shutil.rmtree(os.environ['HF_HUB_CACHE'])
         """;
 
-    /** @param version the version of huggingface_hub */
-    record Result(String version, double seconds, double cpuSeconds, long diskBytes) {}
+    /**
+     * @param version the version of huggingface_hub
+     * @param startNanos the start of the download, on the clock of {@link System#nanoTime}
+     */
+    record Result(String version, double seconds, double cpuSeconds, long diskBytes, long startNanos) {}
 
     /** Starts the downloads of all loaders at the same moment. */
     static List<Result> load(Run run, List<HubLoader> loaders, String model, Path caFile)
@@ -50,12 +53,13 @@ record HubLoader(Lab.Host host, String endpoint, boolean xet) {
             }
             List<Result> results = new ArrayList<>();
             for (Process process : processes) {
-                String[] fields = line(run, process).split(" ", 3);
+                String[] fields = line(run, process).split(" ", 4);
                 results.add(new Result(
                         version,
                         Double.parseDouble(fields[0]),
                         Double.parseDouble(fields[1]),
-                        Long.parseLong(fields[2])));
+                        Long.parseLong(fields[2]),
+                        Long.parseLong(fields[3])));
                 process.waitFor();
             }
             return results;

@@ -51,6 +51,13 @@ final class Lab {
         return new Lab(run);
     }
 
+    /** Makes these names resolve to {@link #OWN_ADDRESS}, in the run's mount namespace. */
+    void nameOwnAddress(List<String> names) throws IOException, InterruptedException {
+        String lines = "127.0.0.1 localhost\n" + OWN_ADDRESS + " " + String.join(" ", names) + "\n";
+        run.seconds(
+                "mount", "--bind", Files.writeString(run.file("hosts"), lines).toString(), "/etc/hosts");
+    }
+
     /** Adds a second rack behind a link of this rate. */
     void secondRack(long mbitPerSecond) throws IOException, InterruptedException {
         run.seconds("ip", "link", "add", FAR_BRIDGE, "type", "bridge");
@@ -140,9 +147,21 @@ final class Lab {
                 "50ms");
     }
 
+    /** Caps only what a host sends. The queue is short, so that a full link adds little to a round trip. */
+    void limitSending(Host host, long mbitPerSecond) throws IOException, InterruptedException {
+        String rate = mbitPerSecond + "mbit";
+        run.seconds(
+                "tc", "-n", host.name, "qdisc", "add", "dev", "e0", "root", "tbf", "rate", rate, "burst", "200kb",
+                "latency", "5ms");
+    }
+
+    void unlimitSending(Host host) throws IOException, InterruptedException {
+        run.seconds("tc", "-n", host.name, "qdisc", "del", "dev", "e0", "root");
+    }
+
     /** Removes the cap that {@link #shape} set. */
     void unshape(Host host) throws IOException, InterruptedException {
-        run.seconds("tc", "-n", host.name, "qdisc", "del", "dev", "e0", "root");
+        unlimitSending(host);
         run.seconds("tc", "qdisc", "del", "dev", host.port, "root");
     }
 }

@@ -8,6 +8,7 @@ import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
+import ringpull.demo.NodeProcess;
 
 /** One run of a scenario: its directory, its options and its start time. */
 final class Run {
@@ -16,6 +17,9 @@ final class Run {
 
     /** The program that starts a virtual machine. {@code bench/run} sets it for the scenarios that need one. */
     static final String VM = System.getenv("RINGPULL_TEST_VM");
+
+    private static final Duration WAIT = Duration.ofMinutes(2);
+    private static final long POLL_MILLIS = 20;
 
     private final Path directory;
     private final List<String> options;
@@ -140,6 +144,17 @@ final class Run {
         }
         lines.subList(0, lines.size() - 1).forEach(System.out::println);
         return lines.getLast();
+    }
+
+    /** Polls until the condition holds, for at most two minutes. */
+    void await(String what, NodeProcess.Condition condition) throws IOException, InterruptedException {
+        long start = System.nanoTime();
+        while (!condition.holds()) {
+            if (Measure.secondsSince(start) > WAIT.toSeconds()) {
+                throw new IOException("timed out waiting for " + what + ": " + Files.readString(log()));
+            }
+            Thread.sleep(POLL_MILLIS);
+        }
     }
 
     /** Returns the file with the output of all started programs. */

@@ -6,19 +6,14 @@ import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
-import java.util.stream.Stream;
 import ringpull.api.client.ControlClient;
 import ringpull.core.blob.Digest;
 import ringpull.demo.Containerd;
 import ringpull.demo.NodeConfig;
-import ringpull.demo.NodeProcess;
-import ringpull.demo.Programs;
-import ringpull.e2e.CriClient;
 import ringpull.v1.TraceReply;
 
 /** The processes of one way to pull in {@link StartBench}: containerd, and perhaps a daemon, its warm neighbour and an unpacker. */
@@ -27,7 +22,6 @@ final class StartNode {
 
     private static final Duration WAIT = Duration.ofMinutes(2);
     private static final Duration PULL_MAX = Duration.ofMinutes(30);
-    private static final long POLL_MILLIS = 20;
 
     /** Prints a checksum of the content and all metadata of a mounted image. The root's own times are those of the view. */
     private static final String CHECKSUM = """
@@ -66,7 +60,7 @@ final class StartNode {
     private final Path directory;
     private final Map<String, Long> pids = new LinkedHashMap<>();
     private final Containerd containerd;
-    private final CriClient kubelet;
+    private final CriContainerd runtime;
     private BenchNode neighbour;
     private BenchNode daemon;
 
@@ -77,19 +71,8 @@ final class StartNode {
         this.way = way;
         this.directory = run.file(name);
         started.add(() -> run.seconds("rm", "-rf", directory.toString()));
-        boolean isTuned = way == Way.TUNED;
-        containerd = started.add(Containerd.start(
-                directory.resolve("c"),
-                true,
-                List.of(
-                        "env",
-                        "CONTAINERD_SUPPRESS_DEPRECATION_WARNINGS=true",
-                        "CONTAINERD_DISABLE_PIGZ=true",
-                        "CONTAINERD_DISABLE_IGZIP=" + !isTuned),
-                Programs.find("containerd").orElseThrow(),
-                ""));
-        kubelet = started.add(new CriClient(containerd.socket()));
-        await("containerd's CRI service", this::isCriReady);
+        runtime = new CriContainerd(run, directory.resolve("c"), List.of(), way == Way.TUNED, started);
+        containerd = runtime.containerd;
         pids.put("registry", setup.registry.pid());
         pids.put("containerd", containerd.pid());
         containerd.direct(BenchNode.REGISTRY, setup.registry.url(false));
@@ -98,14 +81,6 @@ final class StartNode {
         }
         if (way.hasDaemons()) {
             startDaemons(name, started);
-        }
-    }
-
-    private boolean isCriReady() {
-        try {
-            return kubelet.idOf(setup.images.getFirst().name().toString()).isEmpty();
-        } catch (StatusRuntimeException e) {
-            return false;
         }
     }
 
@@ -122,7 +97,8 @@ final class StartNode {
                 "--containerd=" + containerd.socket(),
                 "--containerd-config=" + directory.resolve("c/config.toml"));
         started.add(() -> unpacker.destroyForcibly().waitFor());
-        await("the unpacker", () -> Files.readString(run.log()).contains("unpacker=" + directory.resolve("u.sock")));
+        run.await(
+                "the unpacker", () -> Files.readString(run.log()).contains("unpacker=" + directory.resolve("u.sock")));
         pids.put(UNPACKER, unpacker.pid());
     }
 
@@ -171,7 +147,7 @@ final class StartNode {
                 daemon.name(),
                 "--unpack",
                 image.name().toString());
-        ctr("snapshots", "info", image.snapshot().toString());
+        runtime.ctr("snapshots", "info", image.snapshot().toString());
         return seconds;
     }
 
@@ -179,7 +155,7 @@ final class StartNode {
     double pull(StartImage image) throws IOException {
         long start = System.nanoTime();
         try {
-            kubelet.pull(image.name(), PULL_MAX);
+            runtime.kubelet.pull(image.name(), PULL_MAX);
         } catch (StatusRuntimeException e) {
             throw new IOException("the pull of the way " + way + " failed: " + e.getMessage(), e);
         }
@@ -189,7 +165,7 @@ final class StartNode {
     /** Waits for the work that follows a pull, and until all children have ended, so that their CPU time is counted. */
     void awaitIdle(Iterable<Long> processes) throws IOException, InterruptedException {
         for (long pid : processes) {
-            await("process " + pid + " to be idle", () -> {
+            run.await("process " + pid + " to be idle", () -> {
                 double before = Measure.cpuSeconds(pid);
                 Thread.sleep(100);
                 return Measure.cpuSeconds(pid) - before < 0.015
@@ -224,7 +200,7 @@ final class StartNode {
     /** Returns a checksum of the files that a container of the image sees. */
     String tree(StartImage image) throws IOException, InterruptedException {
         Path point = Files.createDirectories(directory.resolve("mnt"));
-        String mount = ctr(
+        String mount = runtime.ctr(
                         "snapshots",
                         "view",
                         "--target",
@@ -240,47 +216,12 @@ final class StartNode {
 
     /** Removes the image from containerd, and from the daemon. */
     void reset(StartImage image) throws IOException, InterruptedException {
-        emptyContainerd();
+        runtime.empty();
         if (way.hasDaemons()) {
             daemon.remove(Digest.parse(image.name().reference()).hex());
             for (String blob : daemon.storedBlobs()) {
                 daemon.remove(blob);
             }
-        }
-    }
-
-    private void emptyContainerd() throws IOException, InterruptedException {
-        await("containerd to delete the image", () -> {
-            for (String kind : List.of("leases", "images")) {
-                List<String> names = ctr(kind, "ls", "-q").lines().toList();
-                if (!names.isEmpty()) {
-                    List<String> command = new ArrayList<>(List.of("-n", "k8s.io", kind, "rm", "--sync"));
-                    command.addAll(names);
-                    containerd.ctr(WAIT, command.toArray(String[]::new)); // a lease may have ended meanwhile
-                }
-            }
-            return ctr("snapshots", "ls").lines().count() == 1
-                    && ctr("content", "ls", "-q").isBlank();
-        });
-    }
-
-    private String ctr(String... arguments) throws IOException, InterruptedException {
-        Programs.Outcome outcome = containerd.ctr(
-                WAIT,
-                Stream.concat(Stream.of("-n", "k8s.io"), Stream.of(arguments)).toArray(String[]::new));
-        if (outcome.exit() != 0) {
-            throw new IOException("ctr failed: " + outcome.output());
-        }
-        return outcome.output();
-    }
-
-    private void await(String what, NodeProcess.Condition condition) throws IOException, InterruptedException {
-        long start = System.nanoTime();
-        while (!condition.holds()) {
-            if (Measure.secondsSince(start) > WAIT.toSeconds()) {
-                throw new IOException("timed out waiting for " + what + ": " + Files.readString(run.log()));
-            }
-            Thread.sleep(POLL_MILLIS);
         }
     }
 }

@@ -1,0 +1,75 @@
+package ringpull.bench;
+
+import io.grpc.StatusRuntimeException;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.Stream;
+import ringpull.demo.Containerd;
+import ringpull.demo.Programs;
+import ringpull.e2e.CriClient;
+
+/** A containerd with its CRI service, and a client in place of kubelet. */
+final class CriContainerd {
+    private static final Duration WAIT = Duration.ofMinutes(2);
+
+    final Containerd containerd;
+    final CriClient kubelet;
+
+    private final Run run;
+
+    /**
+     * @param enter the command prefix that enters its host; may be empty
+     * @param usesIgzip whether it decompresses with igzip instead of its own decoder
+     */
+    CriContainerd(Run run, Path directory, List<String> enter, boolean usesIgzip, Started started)
+            throws IOException, InterruptedException {
+        this.run = run;
+        List<String> prefix = new ArrayList<>(enter);
+        prefix.addAll(List.of(
+                "env",
+                "CONTAINERD_SUPPRESS_DEPRECATION_WARNINGS=true",
+                "CONTAINERD_DISABLE_PIGZ=true",
+                "CONTAINERD_DISABLE_IGZIP=" + !usesIgzip));
+        containerd = started.add(Containerd.start(directory, true, prefix));
+        kubelet = started.add(new CriClient(containerd.socket()));
+        run.await("containerd's CRI service", this::isReady);
+    }
+
+    private boolean isReady() {
+        try {
+            return kubelet.idOf(BenchNode.REGISTRY + "/absent").isEmpty();
+        } catch (StatusRuntimeException e) {
+            return false;
+        }
+    }
+
+    /** Removes all images, and waits until their content and snapshots are gone. */
+    void empty() throws IOException, InterruptedException {
+        run.await("containerd to delete the image", () -> {
+            for (String kind : List.of("leases", "images")) {
+                List<String> names = ctr(kind, "ls", "-q").lines().toList();
+                if (!names.isEmpty()) {
+                    List<String> command = new ArrayList<>(List.of("-n", "k8s.io", kind, "rm", "--sync"));
+                    command.addAll(names);
+                    containerd.ctr(WAIT, command.toArray(String[]::new)); // a lease may have ended meanwhile
+                }
+            }
+            return ctr("snapshots", "ls").lines().count() == 1
+                    && ctr("content", "ls", "-q").isBlank();
+        });
+    }
+
+    /** Runs ctr in kubelet's namespace, and returns its output. */
+    String ctr(String... arguments) throws IOException, InterruptedException {
+        Programs.Outcome outcome = containerd.ctr(
+                WAIT,
+                Stream.concat(Stream.of("-n", "k8s.io"), Stream.of(arguments)).toArray(String[]::new));
+        if (outcome.exit() != 0) {
+            throw new IOException("ctr failed: " + outcome.output());
+        }
+        return outcome.output();
+    }
+}

@@ -1,0 +1,128 @@
+package ringpull.bench;
+
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.function.ToDoubleFunction;
+import ringpull.bench.EverydayRing.Comparison;
+import ringpull.bench.Timeline.Pull;
+
+/** One node pulls ordinary images and models from a distant origin, without and with Ringpull. */
+final class Everyday {
+    private static final int ROUNDS = 3;
+    private static final int MINUTES = 9;
+
+    private final Run run;
+    private final List<String> rows;
+
+    Everyday(Run run) throws IOException {
+        this.run = run;
+        this.rows = run.choice("--rows", EverydayRing.ROWS);
+        if (run.number("--rounds", ROUNDS) < 1) {
+            throw new IOException("--rounds takes at least 1");
+        }
+    }
+
+    String measure() throws IOException, InterruptedException {
+        String version = run.measured(List.of("containerd", "--version")).split(" +", -1)[2];
+        Rounds rounds = run.rounds(ROUNDS, Duration.ofMinutes(run.number("--minutes", MINUTES)));
+        List<Map<String, Comparison>> measured = new ArrayList<>();
+        try (Started started = new Started()) {
+            EverydayRing ring = new EverydayRing(run, rows, started);
+            while (rounds.next()) {
+                long start = System.nanoTime();
+                if (rounds.warmUp()) {
+                    ring.warmUp();
+                } else {
+                    measured.add(ring.round());
+                    measured.getLast().forEach(this::printTimelines);
+                }
+                String round = rounds.warmUp() ? "the warm-up" : "round " + rounds.measured();
+                Bench.print("%s took %.0f s", round, Measure.secondsSince(start));
+            }
+        }
+        Bench.print(
+                "containerd %s, medians of %d rounds; each pair is the baseline and Ringpull",
+                version, measured.size());
+        System.out.println("row                  seconds   ratio       trips    requests   ratio of each round");
+        List<String> json = new ArrayList<>();
+        boolean isNoisy = rounds.cutShort();
+        for (String row : rows) {
+            List<Comparison> all = measured.stream()
+                    .map(round -> Objects.requireNonNull(round.get(row)))
+                    .toList();
+            json.add(report(row, all));
+            isNoisy |= Measure.spread(
+                            all.stream().map(one -> one.baseline().seconds()).toList())
+                    > Measure.NOISE;
+        }
+        return Bench.format(
+                "{\"rows\":[%s],\"containerd\":\"%s\",\"rounds\":%d,\"noisy\":%b}",
+                String.join(",", json), version, measured.size(), isNoisy);
+    }
+
+    private void printTimelines(String row, Comparison comparison) {
+        if (run.has("--timeline")) {
+            printTimeline(row + ", baseline", comparison.baseline());
+            printTimeline(row, comparison.pull());
+        }
+    }
+
+    private static void printTimeline(String name, Pull pull) {
+        Bench.print("%s: %.2f s, %d serial round trips", name, pull.seconds(), pull.trips());
+        pull.lines().forEach(System.out::println);
+    }
+
+    private static String report(String row, List<Comparison> rounds) {
+        List<Double> ratios = rounds.stream()
+                .map(round -> round.pull().seconds() / round.baseline().seconds())
+                .toList();
+        Medians seconds = Medians.of(rounds, Pull::seconds);
+        Medians trips = Medians.of(rounds, Pull::trips);
+        Medians requests = Medians.of(rounds, Pull::requests);
+        Medians bytes = Medians.of(rounds, Pull::bytes);
+        long fallbacks = rounds.stream()
+                .filter(round -> round.pull().containerdRequests() > 0)
+                .count();
+        Bench.print(
+                "%-14s %6.2f %6.2f %7.2f %6.0f %4.0f %6.0f %4.0f   %s%s",
+                row,
+                seconds.baseline,
+                seconds.pull,
+                Measure.median(ratios),
+                trips.baseline,
+                trips.pull,
+                requests.baseline,
+                requests.pull,
+                String.join(
+                        " ",
+                        ratios.stream()
+                                .map(ratio -> Bench.format("%.2f", ratio))
+                                .toList()),
+                fallbacks == 0 ? "" : "; containerd fell back to the registry in " + fallbacks);
+        return Bench.format(
+                "{\"name\":\"%s\",%s,\"ratio\":%.3f,%s,%s,%s,\"fallbacks\":%d}",
+                row,
+                seconds.json("seconds", "%.3f"),
+                Measure.median(ratios),
+                trips.json("trips", "%.0f"),
+                requests.json("requests", "%.0f"),
+                bytes.json("origin_bytes", "%.0f"),
+                fallbacks);
+    }
+
+    private record Medians(double baseline, double pull) {
+        static Medians of(List<Comparison> rounds, ToDoubleFunction<Pull> figure) {
+            return new Medians(
+                    Measure.median(rounds, round -> figure.applyAsDouble(round.baseline())),
+                    Measure.median(rounds, round -> figure.applyAsDouble(round.pull())));
+        }
+
+        String json(String key, String format) {
+            return Bench.format("\"%s\":" + format + ",\"direct_%s\":" + format, key, pull, key, baseline);
+        }
+    }
+}
