@@ -1,4 +1,4 @@
-# For a tag such as v0.5.0: pushes the image, and drafts a release with all files. See docs/reference/packages.md.
+# For a tag such as v0.5.0: pushes the image, and drafts a release with all files. See docs/contributing/releasing.md.
 name: Release
 
 on:

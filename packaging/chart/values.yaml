@@ -40,7 +40,7 @@ containerd:
     requests: {cpu: 10m, memory: "0"}
 
 # containerd's image verifier, without which config.policy does not apply to the images of Pods. It needs containerd 2.1 or newer
-# and bash on the nodes; see docs/reference/image-verifier.md. containerd runs it as root, so control of the Pod gives control of the node.
+# and bash on the nodes; see docs/reference/signatures.md#the-verifier. containerd runs it as root, so control of the Pod gives control of the node.
 verifier:
   enabled: false
   # What happens to images that config.policy enforces while a node's daemon is down, as during each update. With allow, they are
@@ -220,7 +220,7 @@ config:
     # The ring downloads each from its registry only once. A change of images, models or group restarts no Pod.
     images: []
     models: []
-    # Names for some nodes only. The selector takes labelsFromNode, rack, zone and host names; see docs/reference/rollouts-and-prefetch.md.
+    # Names for some nodes only. The selector takes labelsFromNode, rack, zone and host names; see docs/reference/node-operations.md#select-nodes.
     #   - {selector: nvidia.com/gpu.present=true, models: [hf://Qwen/Qwen3-8B]}
     group: []
     # The lists include and exclude select the files of the models, with patterns such as "*.safetensors" and "original/".

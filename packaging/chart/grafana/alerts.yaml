@@ -1,4 +1,4 @@
-# Alert rules for Prometheus: add this file to rule_files. The chart installs them as a PrometheusRule. docs/reference/alerts.md
+# Alert rules for Prometheus: add this file to rule_files. The chart installs them as a PrometheusRule. docs/reference/status-and-alerts.md#alerts
 # lists them with their remedies. A ring is the nodes with the same labels job and namespace.
 groups:
   - name: ringpull
@@ -140,7 +140,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "The certificate of {{ $labels.instance }} expires in {{ $value | humanizeDuration }}"
-          description: "Other nodes will refuse this node once it has expired. See docs/reference/rotation.md#certificates."
+          description: "Other nodes will refuse this node once it has expired. See docs/reference/secrets-and-certificates.md#renew-a-certificate."
       - alert: RingpullCertificateStale
         expr: ringpull_certificate_stale == 1
         for: 10m

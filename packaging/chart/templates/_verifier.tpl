@@ -72,7 +72,7 @@ volumeMounts:
 {{- define "ringpull.verifierVolumes" -}}
 {{- if ne (include "ringpull.verifier" .) "off" }}
 {{- if and (eq (include "ringpull.distribution" .) "gke") (hasPrefix "/opt/" (include "ringpull.verifierDir" .)) }}
-{{- fail "/opt is read-only on GKE's Container-Optimized OS, so no Pod would start: set verifier.directory and containerd's bin_dir to a writable directory without noexec, or set verifier.enabled=false. If all nodes run Ubuntu, set distribution=kubeadm and containerd.manage=false instead; see docs/reference/image-verifier.md" }}
+{{- fail "/opt is read-only on GKE's Container-Optimized OS, so no Pod would start: set verifier.directory and containerd's bin_dir to a writable directory without noexec, or set verifier.enabled=false. If all nodes run Ubuntu, set distribution=kubeadm and containerd.manage=false instead; see docs/reference/signatures.md#the-verifier" }}
 {{- end }}
 # The verifier stays installed while the kubelet has a volume of this name.
 - {name: ringpull-verifier, emptyDir: {}}

@@ -56,7 +56,7 @@ class MetricTest {
             # Metrics
 
             %s
-            [Alerts](alerts.md) describes how to collect them.
+            [Alerts](status-and-alerts.md#alerts) describes how to collect them.
 
             | metric | type | unit | labels | meaning |
             |---|---|---|---|---|
