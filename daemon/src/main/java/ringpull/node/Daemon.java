@@ -203,7 +203,9 @@ final class Daemon implements AutoCloseable {
         metrics.notReady(members::notReady);
         started.complete(null);
         systemd.ready("serving at " + Ports.text(mirror.address()));
-        tls.ifPresent(_ -> NativeCrypto.prepare()); // needed for the first pull, but not for startup
+        // The first pull needs these, but the start does not.
+        tls.ifPresent(_ -> NativeCrypto.prepare());
+        var _ = fetching.authorities.prepare();
         systemd.watchdogTimeout()
                 .ifPresent(within -> parts.add("watchdog", new Watchdog(mirror, within, systemd::watchdog)));
     }

@@ -62,6 +62,7 @@ import ringpull.origin.ClientLogins;
 import ringpull.origin.Origin;
 import ringpull.origin.Origins;
 import ringpull.origin.WatchedOrigin;
+import ringpull.origin.http.Authorities;
 import ringpull.origin.http.HttpEnvironment;
 import ringpull.origin.hub.HubOrigin;
 import ringpull.origin.oci.OciOrigin;
@@ -92,6 +93,8 @@ final class FetchSide {
     /** The registries, without gateways or limits. */
     final OciOrigin registries;
 
+    final Authorities authorities;
+
     final SharedHub hub;
     final UrlFiles urls;
     final Shares shares;
@@ -117,6 +120,7 @@ final class FetchSide {
         List<Config.Registry> tables = live.of(LiveConfig.Part.REGISTRIES).registries();
         boolean tls = config.peer().certified();
         HttpEnvironment http = HttpEnvironment.real().with(node.timeouts());
+        authorities = http.authorities();
         registries = new OciOrigin(tables, site(config.mirror(), clock), http);
 
         records = new SharedRecords(store, store.tags(), members.recordPeers(), privateNames, clock);

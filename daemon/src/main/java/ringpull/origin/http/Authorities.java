@@ -1,6 +1,7 @@
 package ringpull.origin.http;
 
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
@@ -13,6 +14,8 @@ import java.util.Optional;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import javax.net.ssl.SSLContext;
+import javax.net.ssl.SSLEngine;
+import javax.net.ssl.SSLException;
 import javax.net.ssl.TrustManager;
 import javax.net.ssl.TrustManagerFactory;
 import javax.net.ssl.X509TrustManager;
@@ -22,8 +25,8 @@ import org.slf4j.LoggerFactory;
 import ringpull.core.tls.Pem;
 
 /**
- * The CA certificates from this host's trust store, which other programs use too, not Java's. They are loaded on first use,
- * because loading would slow the daemon's start noticeably. Thread-safe.
+ * The CA certificates from this host's trust store, which other programs use too, not Java's. They are loaded on first use
+ * or by {@link #prepare}, because loading would slow the daemon's start noticeably. Thread-safe.
  */
 public final class Authorities {
     private static final Logger log = LoggerFactory.getLogger(Authorities.class);
@@ -67,6 +70,25 @@ public final class Authorities {
             context = there;
         }
         return there;
+    }
+
+    /**
+     * Does the one-time work of the first TLS connection in the background, so that the first pull does not wait for it. It sends
+     * nothing. The thread is a platform thread, because a virtual one would pin its carrier while it loads classes.
+     */
+    public Thread prepare() {
+        return Thread.ofPlatform().daemon().name("prepare-tls").start(() -> {
+            try {
+                // Composing a ClientHello initializes the key exchange and the tables for server names.
+                SSLEngine engine = context().createSSLEngine("registry.example", 443);
+                engine.setUseClientMode(true);
+                engine.wrap(
+                        ByteBuffer.allocate(0),
+                        ByteBuffer.allocate(engine.getSession().getPacketBufferSize()));
+            } catch (SSLException | IllegalArgumentException e) {
+                // The first connection reports the same failure, with its server's name.
+            }
+        });
     }
 
     /** {@code SSL_CERT_FILE} overrides the bundle. Without any bundle, Java's CA certificates are used. */
