@@ -3,6 +3,8 @@ package ringpull.demo;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
@@ -15,6 +17,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -39,12 +42,74 @@ class DemoTest {
                 1000,
                 "builtin",
                 Duration.ofMillis(1250),
+                Optional.empty(),
                 List.of());
 
         assertThat(report.json())
                 .isEqualTo("{\"nodes\":2,\"image_bytes\":1000,\"origin_bytes\":1000,\"peer_bytes\":1000,"
                         + "\"verified\":true,\"client\":\"builtin\",\"seconds\":1.25}");
         assertThat(report.table()).hasSize(3).last().asString().contains("node-2", "0.20", "1000 B", "yes");
+    }
+
+    @Test
+    void theSummaryComparesSecondsAndCopiesAndNamesTheLimit() {
+        DemoReport report = new DemoReport(
+                List.of(new DemoReport.Node("node-1", Duration.ofMillis(500), 1000, 0, true)),
+                1000,
+                1050,
+                "builtin",
+                Duration.ofMillis(1250),
+                Optional.of(new DemoReport.Direct(Duration.ofSeconds(4), 3000, 20_000_000)),
+                List.of());
+
+        assertThat(String.join("\n", report.summary()))
+                .containsPattern("without Ringpull +4.00 +3.00\nwith Ringpull +1.25 +1.05\n")
+                .contains("The demo itself limits its registry to 160 Mbit/s");
+        assertThat(report.json())
+                .endsWith(
+                        "\"seconds\":1.25,\"direct_seconds\":4.0,\"direct_origin_bytes\":3000,\"origin_limit_bytes_per_second\":20000000}");
+    }
+
+    @Test
+    @LongRun
+    void threeCopiesLeaveTheRegistryWithoutRingpullAndFewerWithIt(@TempDir Path temp) throws IOException {
+        StringWriter output = new StringWriter();
+
+        int exit = new CommandLine(new DemoCommand(temp))
+                .setOut(new PrintWriter(output))
+                .setErr(new PrintWriter(output))
+                .execute("--size", "16", "--json");
+
+        assertThat(exit).as(output.toString()).isZero();
+        JsonNode result =
+                new ObjectMapper().readTree(output.toString().lines().toList().getLast());
+        long imageBytes = result.get("image_bytes").asLong();
+        assertThat(result.get("direct_origin_bytes").asLong()).isEqualTo(3 * imageBytes);
+        assertThat(result.get("origin_bytes").asLong()).isBetween(imageBytes, 2 * imageBytes);
+        assertThat(result.get("verified").asBoolean()).isTrue();
+        assertThat(temp).isEmptyDirectory();
+    }
+
+    /** The launcher ignores a failed rehearsal, which would only make the first pull slower. */
+    @Test
+    @LongRun
+    void theRehearsalPullsWithTokensRedirectsAndALogin(@TempDir Path temp) throws Exception {
+        try (Cleanup cleanup = new Cleanup()) {
+            DemoOrigin origin =
+                    DemoOrigin.sample(temp.resolve("image"), 1 << 20, Optional.of(temp.resolve("ca.pem")), cleanup);
+            DemoRing ring = DemoRing.start(
+                    temp, origin, new DemoClients(origin, true, _ -> {}), Optional.empty(), cleanup, _ -> {});
+
+            new Rehearsal(temp.resolve("rehearsal"), origin, ring).run();
+
+            assertThat(origin.counter().orElseThrow().requests())
+                    .anyMatch(request ->
+                            request.path().startsWith("/v2/private/alone/blobs/") && request.bytes() > 1 << 20);
+            assertThat(ring.nodes().getLast().received("peer")).isGreaterThan(2 << 20);
+            assertThat(ring.nodes())
+                    .filteredOn(node -> node.daemon().isAlive())
+                    .containsExactly(ring.nodes().getLast());
+        }
     }
 
     @Test
@@ -55,6 +120,7 @@ class DemoTest {
                 0,
                 "builtin",
                 Duration.ZERO,
+                Optional.empty(),
                 List.of("node-1 has wrong content"));
 
         assertThat(report.json()).contains("\"verified\":false");

@@ -47,12 +47,19 @@ public final class BuiltinClient implements AutoCloseable {
             "*/*");
 
     private final URI mirror;
+    private final Map<String, String> headers;
     private final HttpClient http =
             HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
 
     /** @param mirror base URL, {@code http://127.0.0.1:<port>} */
     public BuiltinClient(URI mirror) {
+        this(mirror, Map.of());
+    }
+
+    /** @param headers added to each request, or replacing the usual ones */
+    BuiltinClient(URI mirror, Map<String, String> headers) {
         this.mirror = mirror;
+        this.headers = Map.copyOf(headers);
     }
 
     /**
@@ -153,10 +160,12 @@ public final class BuiltinClient implements AutoCloseable {
         String registry = image.repository().registry();
         URI uri = mirror.resolve("/v2/" + image.repository().path() + "/" + folder + "/" + reference + "?ns="
                 + URLEncoder.encode(registry, StandardCharsets.UTF_8));
-        return HttpRequest.newBuilder(uri)
+        HttpRequest.Builder request = HttpRequest.newBuilder(uri)
                 .timeout(HEADERS_WAIT)
                 .header("User-Agent", "ringpull-demo")
                 .header("Accept", ACCEPT);
+        headers.forEach(request::setHeader);
+        return request;
     }
 
     private static Digest choose(ImageName image, JsonNode manifests) throws IOException {

@@ -1,5 +1,6 @@
 package ringpull.demo;
 
+import com.sun.net.httpserver.Filter;
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
 import com.sun.net.httpserver.HttpsConfigurator;
@@ -32,6 +33,7 @@ import javax.net.ssl.KeyManagerFactory;
 import javax.net.ssl.SSLContext;
 import ringpull.core.blob.ContentKind;
 import ringpull.core.blob.Digest;
+import ringpull.core.limits.RateLimiter;
 import ringpull.core.pki.Authority;
 import ringpull.core.pki.PemFiles;
 
@@ -65,6 +67,7 @@ public final class CountingRegistry implements AutoCloseable {
     private final Map<String, SampleImage.Blob> content = new ConcurrentHashMap<>();
     private final Map<String, AtomicLong> sent = new ConcurrentHashMap<>();
     private final List<Request> requests = new ArrayList<>();
+    private final RateLimiter link = new RateLimiter(0, System::nanoTime);
 
     private CountingRegistry(HttpServer server) {
         this.server = server;
@@ -72,16 +75,21 @@ public final class CountingRegistry implements AutoCloseable {
 
     /** Starts an empty registry on a free port of 127.0.0.1. */
     public static CountingRegistry start() throws IOException {
-        return start(HttpServer.create(freePort(), 0));
+        return start(HttpServer.create(freePort(), 0), List.of());
     }
 
-    /** Starts an empty registry with TLS, and writes the certificate of its new CA to a file. */
-    static CountingRegistry startWithTls(Path caFile) throws IOException {
+    /**
+     * Starts an empty registry that behaves like a hosted one: it has TLS and a {@link TokenGate}. Writes the certificate of its new CA
+     * to a file.
+     */
+    static CountingRegistry startHosted(Path caFile) throws IOException {
         Instant now = Instant.now();
         Authority authority = Authority.create("demo", now, CERTIFICATE_LIFETIME);
         PemFiles.write(caFile, authority.certificate(), false);
         Authority.Issued own = authority.issue(
-                new Authority.Request("demo", "registry", List.of("127.0.0.1")), now, CERTIFICATE_LIFETIME);
+                new Authority.Request("demo", "registry", List.of("127.0.0.1", "localhost")),
+                now,
+                CERTIFICATE_LIFETIME);
         HttpsServer server = HttpsServer.create(freePort(), 0);
         try {
             KeyStore keys = KeyStore.getInstance("PKCS12");
@@ -95,16 +103,16 @@ public final class CountingRegistry implements AutoCloseable {
         } catch (GeneralSecurityException e) {
             throw new IllegalStateException("this Java cannot serve TLS", e);
         }
-        return start(server);
+        return start(server, List.of(new TokenGate()));
     }
 
     private static InetSocketAddress freePort() throws IOException {
         return new InetSocketAddress(InetAddress.getByAddress(new byte[] {127, 0, 0, 1}), 0);
     }
 
-    private static CountingRegistry start(HttpServer server) {
+    private static CountingRegistry start(HttpServer server, List<Filter> filters) {
         CountingRegistry registry = new CountingRegistry(server);
-        registry.server.createContext("/", registry::handle);
+        registry.server.createContext("/", registry::handle).getFilters().addAll(filters);
         registry.server.setExecutor(registry.threads);
         registry.server.start();
         return registry;
@@ -130,6 +138,11 @@ public final class CountingRegistry implements AutoCloseable {
             case MANIFEST -> "manifests";
             case BLOB -> "blobs";
         };
+    }
+
+    /** Limits what all responses send together, as a shared link does. */
+    void limit(long bytesPerSecond) {
+        link.setLimit(bytesPerSecond);
     }
 
     /** The base URL, such as {@code http://127.0.0.1:<port>}. */
@@ -241,7 +254,7 @@ public final class CountingRegistry implements AutoCloseable {
         return status;
     }
 
-    private static void copy(InputStream file, OutputStream body, long length, AtomicLong total, AtomicLong counter)
+    private void copy(InputStream file, OutputStream body, long length, AtomicLong total, AtomicLong counter)
             throws IOException {
         byte[] buffer = new byte[BUFFER];
         long left = length;
@@ -249,6 +262,11 @@ public final class CountingRegistry implements AutoCloseable {
             int read = file.read(buffer, 0, (int) Math.min(left, buffer.length));
             if (read < 0) {
                 throw new IOException("a file of the sample image is shorter than it was");
+            }
+            try {
+                link.take(read, () -> {});
+            } catch (InterruptedException e) {
+                throw new IOException("the registry is stopping", e);
             }
             // Count before writing, so that the totals are up to date when the client receives the last byte.
             total.addAndGet(read);

@@ -4,12 +4,10 @@ import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.Comparator;
 import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
@@ -20,23 +18,26 @@ import ringpull.core.blob.ImageName;
 @Command(
         name = "demo",
         header = "Run a short demo on this machine.",
-        description = "Starts three daemons, a registry that counts the bytes it sends, and clients, all on loopback."
-                + " Pulls an image on one node, then on the two others at once, and shows where the bytes came"
-                + " from. Stops everything at the end. Needs no configuration and installs nothing.",
+        description =
+                "Shows what Ringpull changes, on loopback. Three nodes pull an image at once from a registry whose"
+                    + " link the demo limits, first without Ringpull and then with it. The demo prints the seconds of"
+                    + " both runs, and how many copies left the registry. Stops everything at the end. Needs no"
+                    + " configuration and installs nothing.",
         footer = {
             "  ringpull demo",
             "  ringpull demo --size 256 --json",
             "  ringpull demo --serve",
             "",
             "Keys of --json: nodes, image_bytes, origin_bytes, peer_bytes, verified, client (containerd, builtin),"
-                    + " seconds (with --serve, the line comes before the addresses)"
+                + " seconds; without --image also direct_seconds and direct_origin_bytes for the run without Ringpull,"
+                + " and origin_limit_bytes_per_second. With --serve, the line comes before the addresses."
         })
 public final class DemoCommand implements Callable<Integer> {
     private static final int SIZE_MAX_MIB = 16 << 10;
 
     /**
      * Disk space needed, in multiples of the image size: the origin, three daemon stores, three containerd content
-     * stores, three unpacked copies, and a margin.
+     * stores, three unpacked copies, and a margin. The files of the run without Ringpull are deleted before the next run.
      */
     private static final int COPIES = 12;
 
@@ -46,7 +47,8 @@ public final class DemoCommand implements Callable<Integer> {
     @Option(
             names = "--image",
             paramLabel = "REF",
-            description = "Pull this image from its registry instead of a sample image from an embedded registry.")
+            description = "Pull this image from its registry instead of a sample image from an embedded registry."
+                    + " There is then no limit, and no run without Ringpull.")
     private @Nullable String image;
 
     @Option(
@@ -69,7 +71,7 @@ public final class DemoCommand implements Callable<Integer> {
             paramLabel = "FILE",
             hidden = true,
             description = "Write an AOT cache of a working daemon to this file, as ringpull train does. Pulls with the"
-                    + " built-in client.")
+                    + " built-in client, without a limit and without the comparison.")
     private @Nullable Path record;
 
     private final Path temporary;
@@ -131,7 +133,6 @@ public final class DemoCommand implements Callable<Integer> {
                     + directory.getParent() + ", where only " + DemoReport.size(usable)
                     + " is free: use a smaller --size, or set TMPDIR to another directory");
         }
-        // Real registries use TLS, so its classes belong in a recorded cache.
         Optional<Path> caFile = Optional.ofNullable(record).map(_ -> directory.resolve("registry-ca.pem"));
         DemoOrigin origin = name.isPresent()
                 ? DemoOrigin.real(name.get())
@@ -139,16 +140,19 @@ public final class DemoCommand implements Callable<Integer> {
         origin.counter()
                 .ifPresent(registry -> progress.accept(
                         "the origin listens on " + registry.endpoint() + " and counts the bytes it sends"));
-        DemoRing ring = DemoRing.start(directory, origin, Optional.ofNullable(record), cleanup, progress);
-        DemoRun run = new DemoRun(origin, ring, progress);
-        DemoReport report = run.run();
-        if (record != null && name.isEmpty()) {
-            run.coldStart(origin.addSample(directory.resolve("second-image"), bytes));
+        DemoClients clients = new DemoClients(origin, record != null, progress);
+        DemoRun run = new DemoRun(origin, progress);
+        if (name.isEmpty() && record == null) {
+            run.withoutRingpull(directory.resolve("d"), bytes, clients, cleanup);
+        }
+        DemoRing ring = DemoRing.start(directory, origin, clients, Optional.ofNullable(record), cleanup, progress);
+        DemoReport report = run.withRingpull(ring);
+        if (name.isEmpty() && record != null) {
+            new Rehearsal(directory.resolve("rehearsal"), origin, ring).run();
         }
         report.table().forEach(progress);
         progress.accept("");
-        progress.accept("the image has " + DemoReport.size(report.imageBytes()) + "; the origin sent "
-                + DemoReport.size(report.originBytes()) + " in total");
+        report.summary().forEach(progress);
         report.problems().forEach(this::fail);
         boolean staysUp = serve && report.problems().isEmpty();
         if (!staysUp) {
@@ -197,10 +201,8 @@ public final class DemoCommand implements Callable<Integer> {
             progress.accept("kept: " + directory);
             return;
         }
-        try (Stream<Path> tree = Files.walk(directory)) {
-            for (Path path : tree.sorted(Comparator.reverseOrder()).toList()) {
-                Files.delete(path);
-            }
+        try {
+            Cleanup.delete(directory);
         } catch (IOException e) {
             fail("cannot remove " + directory + ": " + e.getMessage());
         }

@@ -27,19 +27,18 @@ record DemoOrigin(
         Optional<CountingRegistry> counter,
         Optional<Set<Digest>> expected) {
     private static final ImageName SAMPLE = ImageName.parse("registry.demo.test/ringpull/sample:v1");
-    private static final ImageName SECOND_SAMPLE = ImageName.parse("registry.demo.test/ringpull/sample:v2");
     private static final long SEED = 1;
     private static final long SMALL_LAYER = 4096;
 
     /**
      * Creates a sample image of about the given size, and starts a counting registry that serves it.
      *
-     * @param caFile if present, the registry uses TLS, and its CA's certificate is written there
+     * @param caFile if present, the registry behaves like a hosted one, and its CA's certificate is written there
      */
     static DemoOrigin sample(Path layout, long bytes, Optional<Path> caFile, Cleanup cleanup) throws IOException {
         SampleImage image = SampleImage.write(layout, SAMPLE.reference(), SEED, layers(bytes));
         CountingRegistry registry =
-                caFile.isPresent() ? CountingRegistry.startWithTls(caFile.get()) : CountingRegistry.start();
+                caFile.isPresent() ? CountingRegistry.startHosted(caFile.get()) : CountingRegistry.start();
         cleanup.add(registry::close);
         registry.add(SAMPLE.repository().path(), SAMPLE.reference(), image);
         Set<Digest> expected = image.contentOf(image.platforms().getFirst()).stream()
@@ -56,13 +55,6 @@ record DemoOrigin(
                         caFile)),
                 Optional.of(registry),
                 Optional.of(expected));
-    }
-
-    /** Adds a second image, which shares no layer with the first, to the embedded registry. Returns its name. */
-    ImageName addSample(Path layout, long bytes) throws IOException {
-        SampleImage image = SampleImage.write(layout, SECOND_SAMPLE.reference(), SEED + 1, layers(bytes));
-        counter.orElseThrow().add(SECOND_SAMPLE.repository().path(), SECOND_SAMPLE.reference(), image);
-        return SECOND_SAMPLE;
     }
 
     private static List<Layer> layers(long bytes) {

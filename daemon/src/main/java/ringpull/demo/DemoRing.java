@@ -1,7 +1,6 @@
 package ringpull.demo;
 
 import java.io.IOException;
-import java.net.URI;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -52,33 +51,52 @@ final class DemoRing {
     /**
      * Starts the daemons and clients in {@code directory}, and waits until each daemon accepts the others as homes.
      *
-     * @param record the file to which the last daemon's JVM writes its AOT cache on exit; if present, the built-in
-     *     client is used instead of containerd
+     * @param record the file to which the last daemon's JVM writes its AOT cache on exit
      */
     static DemoRing start(
-            Path directory, DemoOrigin origin, Optional<Path> record, Cleanup cleanup, Consumer<String> progress)
+            Path directory,
+            DemoOrigin origin,
+            DemoClients choice,
+            Optional<Path> record,
+            Cleanup cleanup,
+            Consumer<String> progress)
             throws IOException, InterruptedException {
         List<Daemon> daemons = daemons(directory, origin, record, cleanup);
         for (Daemon daemon : daemons) {
-            daemon.process.await(
-                    "all " + NODES + " daemons to know each other",
-                    RING_WAIT,
-                    () -> daemon.control.members().getMembersList().stream()
-                                    .filter(member -> member.getEligible())
-                                    .count()
-                            == NODES);
+            awaitMembers(daemon.process, daemon.control, NODES);
         }
         progress.accept(NODES + " daemons form a ring on loopback");
-        List<URI> mirrors =
-                daemons.stream().map(daemon -> daemon.process.mirror()).toList();
-        String why = record.isPresent()
-                ? "this run records a daemon"
-                : Containerd.unavailable().orElse("");
-        List<DemoClient> clients = clients(directory, mirrors, why, origin, cleanup, progress);
+        List<DemoClient> clients = choice.start(
+                directory.resolve("c"),
+                daemons.stream()
+                        .map(daemon -> Optional.of(daemon.process.mirror()))
+                        .toList(),
+                cleanup);
         List<Node> nodes = IntStream.range(0, NODES)
                 .mapToObj(i -> new Node(daemons.get(i).process, daemons.get(i).control, clients.get(i)))
                 .toList();
         return new DemoRing(nodes, clients.getFirst() instanceof DemoClient.OwnContainerd ? "containerd" : "builtin");
+    }
+
+    private static void awaitMembers(NodeProcess daemon, ControlClient control, int count)
+            throws IOException, InterruptedException {
+        daemon.await(
+                "a ring of " + count + " daemons",
+                RING_WAIT,
+                () -> control.members().getMembersList().stream()
+                                .filter(member -> member.getEligible())
+                                .count()
+                        == count);
+    }
+
+    /** Stops a node, and waits until the remaining ones no longer choose it as a home. */
+    void stop(Node node) throws IOException, InterruptedException {
+        node.daemon.stop();
+        List<Node> remaining =
+                nodes.stream().filter(other -> other.daemon.isAlive()).toList();
+        for (Node other : remaining) {
+            awaitMembers(other.daemon, other.control, remaining.size());
+        }
     }
 
     private static List<Daemon> daemons(Path directory, DemoOrigin origin, Optional<Path> record, Cleanup cleanup)
@@ -102,8 +120,13 @@ final class DemoRing {
         return daemons;
     }
 
+    /** @param number from 1 */
+    static String name(int number) {
+        return "node-" + number;
+    }
+
     private static NodeConfig config(Path directory, int number, DemoOrigin origin) {
-        return NodeConfig.first(directory.resolve("n" + number), "node-" + number, origin.registries())
+        return NodeConfig.first(directory.resolve("n" + number), name(number), origin.registries())
                 .peer("address = \"127.0.0.1\"", "secret_file = \"" + secret(directory) + "\"")
                 .quota("90 %");
     }
@@ -122,47 +145,6 @@ final class DemoRing {
         return new Daemon(process, control);
     }
 
-    private static List<DemoClient> clients(
-            Path directory,
-            List<URI> mirrors,
-            String whyNone,
-            DemoOrigin origin,
-            Cleanup cleanup,
-            Consumer<String> progress)
-            throws IOException, InterruptedException {
-        String why = whyNone;
-        if (why.isEmpty()) {
-            try {
-                List<Callable<DemoClient>> starts = new ArrayList<>();
-                for (URI mirror : mirrors) {
-                    Path own = directory.resolve("c" + (starts.size() + 1));
-                    starts.add(() -> containerd(own, mirror, origin, cleanup));
-                }
-                List<DemoClient> clients = atOnce(starts);
-                progress.accept("each daemon has a containerd of its own as its client");
-                return clients;
-            } catch (IOException e) {
-                why = "containerd does not run here: " + e.getMessage();
-            }
-        }
-        progress.accept("the built-in client pulls: " + why);
-        List<DemoClient> clients = new ArrayList<>();
-        for (URI mirror : mirrors) {
-            BuiltinClient builtin = new BuiltinClient(mirror);
-            cleanup.add(builtin::close);
-            clients.add(new DemoClient.Builtin(builtin));
-        }
-        return clients;
-    }
-
-    private static DemoClient containerd(Path directory, URI mirror, DemoOrigin origin, Cleanup cleanup)
-            throws IOException, InterruptedException {
-        Containerd containerd = Containerd.start(directory);
-        cleanup.add(containerd::close);
-        containerd.mirror(origin.image().repository().registry(), mirror, origin.endpoint());
-        return new DemoClient.OwnContainerd(containerd);
-    }
-
     /** Waits until {@code node} has learned that {@code holder} has all of the given blobs. */
     void awaitKnown(Node node, Node holder, Iterable<Digest> content) throws IOException, InterruptedException {
         for (Digest digest : content) {
@@ -174,7 +156,7 @@ final class DemoRing {
     }
 
     /** Returns the names of the members that have the complete blob, according to the given node. */
-    List<String> holders(Node node, Digest digest) throws IOException {
+    private static List<String> holders(Node node, Digest digest) throws IOException {
         return node.control.holders(digest.toString(), "").getBlobsList().stream()
                 .flatMap(blob -> blob.getHoldersList().stream())
                 .filter(HoldersReply.Holder::getComplete)

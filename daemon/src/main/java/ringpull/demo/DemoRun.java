@@ -1,8 +1,11 @@
 package ringpull.demo;
 
 import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -10,81 +13,92 @@ import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.function.Consumer;
 import ringpull.core.blob.Digest;
-import ringpull.core.blob.ImageName;
 
-/** The demo scenario: one node pulls from the origin, then all others pull concurrently from their peers. */
+/** The demo scenario: all nodes pull one image at once, without Ringpull and then with it. Not thread-safe. */
 final class DemoRun {
-    /** Tolerated origin traffic. On a busy machine a node may find its peers slow and sample the origin's speed. */
+    /** The registry's limit, 160 Mbit/s. */
+    private static final long LIMIT_BYTES_PER_SECOND = 20_000_000;
+
+    /** A larger image gets a higher limit, so that one copy takes no longer than this. */
+    private static final long COPY_SECONDS_MAX = 4;
+
+    /** Tolerated origin traffic beyond two copies. On a busy machine a node may find its peers slow and sample the origin's speed. */
     private static final long SAMPLES_BYTES = 4 << 20;
 
     private final DemoOrigin origin;
-    private final DemoRing ring;
     private final Consumer<String> progress;
     private final List<String> problems = new ArrayList<>();
+    private Optional<DemoReport.Direct> direct = Optional.empty();
 
-    DemoRun(DemoOrigin origin, DemoRing ring, Consumer<String> progress) {
+    DemoRun(DemoOrigin origin, Consumer<String> progress) {
         this.origin = origin;
-        this.ring = ring;
         this.progress = progress;
     }
 
-    DemoReport run() throws IOException, InterruptedException {
-        DemoRing.Node first = ring.nodes().getFirst();
-        List<DemoRing.Node> others = ring.nodes().subList(1, ring.nodes().size());
-        progress.accept(first.name() + " pulls " + origin.image() + " (no node has it yet)");
-        Duration firstTook = pull(first, origin.image());
-        Map<Digest, Long> content = first.client().verified();
+    /**
+     * Limits the embedded registry for this run and the next, and pulls from it directly. Call it before the daemons start, so that
+     * they take no CPU time from these pulls.
+     *
+     * @param directory for the clients, which are stopped and deleted afterwards
+     */
+    void withoutRingpull(Path directory, long imageBytes, DemoClients choice, Cleanup cleanup)
+            throws IOException, InterruptedException {
+        CountingRegistry registry = origin.counter().orElseThrow();
+        long limit = Math.max(LIMIT_BYTES_PER_SECOND, imageBytes / COPY_SECONDS_MAX);
+        registry.limit(limit);
+        progress.accept("the demo limits the origin's link to " + DemoReport.rate(limit));
+        Files.createDirectory(directory);
+        try (Cleanup own = new Cleanup()) {
+            cleanup.add(own::close);
+            List<DemoClient> clients =
+                    choice.start(directory, Collections.nCopies(DemoRing.NODES, Optional.empty()), own);
+            Duration took = Collections.max(pullAtOnce("without Ringpull", clients));
+            direct = Optional.of(new DemoReport.Direct(took, registry.bytesSent(), limit));
+        }
+        Cleanup.delete(directory);
+    }
+
+    /** Pulls through daemons that do not have the image yet, and checks what each client has received. */
+    DemoReport withRingpull(DemoRing ring) throws IOException, InterruptedException {
+        List<DemoRing.Node> nodes = ring.nodes();
+        long sentBefore = origin.counter().map(CountingRegistry::bytesSent).orElse(0L);
+        List<Duration> tooks = pullAtOnce(
+                "with Ringpull", nodes.stream().map(DemoRing.Node::client).toList());
+        Map<Digest, Long> content = nodes.getFirst().client().verified();
         checkExpected(content.keySet());
-        for (DemoRing.Node node : others) {
-            ring.awaitKnown(node, first, content.keySet());
-        }
-
-        List<Long> before = new ArrayList<>();
-        for (DemoRing.Node node : others) {
-            // The count may be nonzero already: a tag's home queries the registry on behalf of the pulling node.
-            before.add(node.received("origin"));
-        }
-        Optional<Long> sentBefore = origin.counter().map(CountingRegistry::bytesSent);
-        progress.accept("the others pull it at once");
-        long start = System.nanoTime();
-        List<Duration> tooks = pullAtOnce(others, origin.image());
-        Duration othersTook = Duration.ofNanos(System.nanoTime() - start);
-        sentBefore.ifPresent(this::checkSilent);
-
         List<DemoReport.Node> rows = new ArrayList<>();
-        rows.add(row(first, firstTook, content));
-        for (int i = 0; i < others.size(); i++) {
-            rows.add(row(others.get(i), tooks.get(i), content));
-            checkNoOrigin(rows.getLast(), before.get(i));
+        for (int i = 0; i < nodes.size(); i++) {
+            rows.add(row(nodes.get(i), tooks.get(i), content));
         }
-        showHolders(others.getLast(), content);
         long originBytes = origin.counter()
-                .map(CountingRegistry::bytesSent)
+                .map(registry -> registry.bytesSent() - sentBefore)
                 .orElseGet(() ->
                         rows.stream().mapToLong(DemoReport.Node::originBytes).sum());
         long imageBytes = content.values().stream().mapToLong(Long::longValue).sum();
-        return new DemoReport(rows, imageBytes, originBytes, ring.client(), firstTook.plus(othersTook), problems);
+        if (direct.isPresent() && originBytes > 2 * imageBytes + SAMPLES_BYTES) {
+            problems.add("the origin sent " + originBytes + " bytes for an image of " + imageBytes
+                    + ": the nodes did not share it");
+        }
+        return new DemoReport(rows, imageBytes, originBytes, ring.client(), Collections.max(tooks), direct, problems);
     }
 
-    /** Pulls an uncached image on all nodes concurrently. This exercises the swarm, which {@link #run} does not. */
-    void coldStart(ImageName image) throws IOException, InterruptedException {
-        progress.accept("all pull " + image + " at once (no node has it yet)");
-        pullAtOnce(ring.nodes(), image);
-    }
-
-    private List<Duration> pullAtOnce(List<DemoRing.Node> nodes, ImageName image)
-            throws IOException, InterruptedException {
-        return DemoRing.atOnce(nodes.stream()
-                .<Callable<Duration>>map(node -> () -> pull(node, image))
-                .toList());
-    }
-
-    private Duration pull(DemoRing.Node node, ImageName image) throws IOException, InterruptedException {
+    /** Returns the time from the common start until the end of each client's pull. */
+    private List<Duration> pullAtOnce(String way, List<DemoClient> clients) throws IOException, InterruptedException {
+        progress.accept(clients.size() + " nodes pull " + origin.image() + " at once, " + way);
         long start = System.nanoTime();
-        node.client().pull(image);
-        Duration took = Duration.ofNanos(System.nanoTime() - start);
-        progress.accept("  " + node.name() + ": pulled in " + DemoReport.seconds(took) + " s");
-        return took;
+        List<Callable<Duration>> pulls = new ArrayList<>();
+        for (DemoClient client : clients) {
+            String name = DemoRing.name(pulls.size() + 1);
+            pulls.add(() -> {
+                client.pull(origin.image());
+                Duration took = Duration.ofNanos(System.nanoTime() - start);
+                progress.accept("  " + name + ": pulled in " + DemoReport.seconds(took) + " s");
+                return took;
+            });
+        }
+        List<Duration> tooks = DemoRing.atOnce(pulls);
+        progress.accept("");
+        return tooks;
     }
 
     private DemoReport.Node row(DemoRing.Node node, Duration took, Map<Digest, Long> expected)
@@ -99,7 +113,12 @@ final class DemoRun {
             verified = false;
             problems.add(node.name() + " has wrong content: " + e.getMessage());
         }
-        return new DemoReport.Node(node.name(), took, node.received("origin"), node.received("peer"), verified);
+        DemoReport.Node row =
+                new DemoReport.Node(node.name(), took, node.received("origin"), node.received("peer"), verified);
+        if (row.originBytes() + row.peerBytes() == 0) {
+            problems.add(node.name() + " downloaded nothing: its client bypassed the daemon");
+        }
+        return row;
     }
 
     private void checkExpected(Set<Digest> content) {
@@ -109,35 +128,5 @@ final class DemoRun {
                         + expected.size());
             }
         });
-    }
-
-    private void checkSilent(long before) {
-        long more = origin.counter().map(CountingRegistry::bytesSent).orElse(before) - before;
-        if (more > SAMPLES_BYTES) {
-            problems.add("the origin sent " + more + " bytes although the first node held everything");
-        }
-    }
-
-    private void checkNoOrigin(DemoReport.Node node, long before) {
-        long more = node.originBytes() - before;
-        if (more > SAMPLES_BYTES) {
-            problems.add(node.name() + " took " + more + " bytes from the origin");
-        }
-        if (node.peerBytes() == 0) {
-            problems.add(node.name() + " downloaded nothing from other nodes: its client bypassed the daemon");
-        }
-    }
-
-    private void showHolders(DemoRing.Node node, Map<Digest, Long> content) throws IOException {
-        Digest largest = content.entrySet().stream()
-                .max(Map.Entry.comparingByValue())
-                .orElseThrow(() -> new IOException("the first node has pulled nothing"))
-                .getKey();
-        progress.accept("");
-        progress.accept("ringpull holders " + largest + "    (asked of " + node.name() + ")");
-        for (String holder : ring.holders(node, largest)) {
-            progress.accept("  " + holder);
-        }
-        progress.accept("");
     }
 }
