@@ -1,5 +1,6 @@
 package ringpull.cli;
 
+import com.google.common.util.concurrent.Uninterruptibles;
 import java.io.Console;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -148,6 +149,8 @@ public final class CommandLineApp {
     /** Registers only the named command, if there is one: building all of them takes longer than most commands run. */
     private static CommandLine commandLine(String[] arguments, DaemonStarter starter, Streams streams, Object... more) {
         String named = arguments.length == 0 ? "" : arguments[0];
+        // Reading the many options of pull takes as long as initializing Netty, so both run at once.
+        Optional<Thread> netty = named.equals("pull") ? Optional.of(Preload.netty()) : Optional.empty();
         Map<String, Supplier<Object>> commands = commands(named, starter, streams);
         CommandLine root = new CommandLine(new RingpullCommand());
         root.getHelpSectionMap().put(UsageMessageSpec.SECTION_KEY_COMMAND_LIST, CommandList::render);
@@ -168,6 +171,7 @@ public final class CommandLineApp {
                     // Help is the program's own text, with line breaks and colors. All other output is filtered.
                     Integer helped = CommandLine.executeHelpRequest(parsed);
                     root.setOut(new CommandOutput(streams.out()));
+                    netty.ifPresent(Uninterruptibles::joinUninterruptibly);
                     return helped != null ? helped : new CommandLine.RunLast().execute(parsed);
                 })
                 .setParameterExceptionHandler(wrongUsage())

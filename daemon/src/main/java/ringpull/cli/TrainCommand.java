@@ -44,6 +44,8 @@ final class TrainCommand implements Callable<Integer> {
                 "this command works only through the launcher script, and takes no arguments: ringpull train"));
         Path socket = work.resolve("control.sock");
         run("status", "--socket=" + socket);
+        String name = Reference.Published.of("train").text();
+        run("pull", "--socket=" + socket, name);
         // The rest fails without a registry, but only after it has run most of the code that starts each step of a
         // Slurm job.
         String none = work.resolve("none").toString();
@@ -59,7 +61,6 @@ final class TrainCommand implements Callable<Integer> {
                 "--user-limit=1%",
                 "image");
         try (ControlClient daemon = ControlClient.open(socket)) {
-            String name = Reference.Published.of("train").text();
             var _ = SquashfsImage.resolve(
                     daemon, ResolveRequest.newBuilder().setName(name).build(), _ -> {});
         } catch (CommandFailed e) {

@@ -1,6 +1,7 @@
 package ringpull.api.client;
 
 import java.io.IOException;
+import java.net.JarURLConnection;
 import java.net.URL;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -75,7 +76,11 @@ public final class Reconnection {
     private static void keepJarsOpen() {
         try {
             for (URL manifest : Collections.list(ClassLoader.getSystemResources(JarFile.MANIFEST_NAME))) {
-                manifest.openStream().close();
+                // Reading an entry would also verify the jar's signature, which takes longer than the rest of this
+                // loop.
+                if (manifest.openConnection() instanceof JarURLConnection jar) {
+                    var _ = jar.getJarFile();
+                }
             }
         } catch (IOException e) {
             // The command may never need that jar.

@@ -9,8 +9,8 @@ import ringpull.core.manifest.MalformedManifest;
 import ringpull.core.manifest.ManifestJson;
 
 /**
- * Initializes a library on another core, because a Slurm step that reuses its file spends most of its time on that. Two threads that
- * enter a library's static initializers at different classes can deadlock.
+ * Initializes a library on another core, because a short command, such as a Slurm step that reuses its file, spends
+ * most of its time on that. Two threads that enter a library's static initializers at different classes can deadlock.
  */
 public final class Preload {
     private Preload() {}
