@@ -19,7 +19,9 @@ public final class GeneratedPage {
             Files.writeString(page, current);
         }
         assertThat(page)
-                .as("run: ./ringpull test -Dtest=CommandReferenceTest,MetricTest,ChartKeysTest -Dpages=write")
+                .as("run: ./ringpull test"
+                        + " -Dtest=CommandReferenceTest,MetricTest,ProblemReferenceTest,ChartKeysTest"
+                        + " -Dpages=write")
                 .hasContent(current);
     }
 }

@@ -107,14 +107,17 @@ public final class ProblemEvents implements AutoCloseable {
                         "metadata", Map.of("generateName", "ringpull-"),
                         "involvedObject", Map.of("apiVersion", "v1", "kind", "Node", "name", node, "uid", node),
                         "type", "Warning",
-                        "reason",
-                                CaseFormat.UPPER_UNDERSCORE.to(
-                                        CaseFormat.UPPER_CAMEL, problem.type().name()),
+                        "reason", reason(problem.type()),
                         "message", message.substring(0, Math.min(message.length(), MESSAGE_CHARS_MAX)),
                         "source", Map.of("component", "ringpull", "host", node),
                         "count", 1,
                         "firstTimestamp", time,
                         "lastTimestamp", time));
+    }
+
+    /** The reason of a type's Events, such as {@code StoreSmall}. */
+    public static String reason(ProblemType type) {
+        return CaseFormat.UPPER_UNDERSCORE.to(CaseFormat.UPPER_CAMEL, type.name());
     }
 
     public List<Problem> problems() {
