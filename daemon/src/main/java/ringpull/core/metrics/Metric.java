@@ -41,7 +41,8 @@ enum Metric {
             Kind.GAUGE,
             "ringpull.buffers.used.bytes",
             "bytes",
-            "Memory that requests have reserved for buffers. The limit is three eighths of the heap."),
+            "Memory that requests have reserved for buffers. The limit is three eighths of the memory for network"
+                    + " buffers, or of the heap if that is smaller: 96 MiB by default."),
     SENT(Kind.COUNTER, "ringpull.mirror.sent.bytes", "bytes", "Blob bytes that the mirror sent to clients."),
     DELIVERED(
             Kind.COUNTER,
