@@ -68,13 +68,20 @@ class ReleasedInterfaceTest {
     private static void addCommands(Set<String> entries) throws IOException {
         String page = Files.readString(ROOT.resolve("docs/reference/commands.md"));
         find("(?m)^\\| +(\\d+) +\\|", page).forEach(code -> entries.add("exit code " + code.group(1)));
-        for (MatchResult section : find("(?s)\n## ringpull ([a-z -]+)\n(.*?)(?=\n## |\\z)", page)) {
+        for (MatchResult section : find("(?s)\n### ringpull ([a-z -]+)\n(.*?)(?=\n##|\\z)", page)) {
             String command = section.group(1);
             entries.add("command " + command);
             for (MatchResult names : find("(?m)^ {2,6}(-[\\w-]+(?:, -[\\w-]+)*)", section.group(2))) {
                 Stream.of(names.group(1).split(", ", -1))
                         .forEach(name -> entries.add("option " + command + " " + name));
             }
+            // Only the synopsis has the common options.
+            String synopsis = find("(?s)Synopsis:.*?\n\n", section.group(2))
+                    .getFirst()
+                    .group()
+                    .replace("[-hV]", "[-h] [--help] [-V] [--version]");
+            find("(?<=[\\s(\\[])--?\\w[\\w-]*", synopsis)
+                    .forEach(name -> entries.add("option " + command + " " + name.group()));
             for (MatchResult keys : find("(?s)Keys of --json[^:]*(:.*)```", section.group(2))) {
                 find(JSON_KEY, keys.group(1)).forEach(key -> entries.add("json " + command + " " + key.group()));
             }

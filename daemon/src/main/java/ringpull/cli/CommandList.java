@@ -12,6 +12,9 @@ final class CommandList {
     /** The title above commands that are in no group. */
     static final String UNGROUPED = "Other commands";
 
+    /** The commands that users do not run themselves. */
+    static final List<String> SERVICES = List.of("daemon", "helper", "unpacker", "csi", "untaint", "await-daemonset");
+
     private static final int NAME_WIDTH = 14;
 
     private record Group(String title, List<String> names) {}
@@ -25,9 +28,7 @@ final class CommandList {
                     "Inspect and troubleshoot",
                     List.of("status", "members", "holders", "trace", "ring", "verify", "doctor", "repair")),
             new Group("Maintain a node", List.of("reload", "pause", "drain", "resume")),
-            new Group(
-                    "Services, started by systemd or Kubernetes",
-                    List.of("daemon", "helper", "unpacker", "csi", "untaint", "await-daemonset")));
+            new Group("Services, started by systemd or Kubernetes", SERVICES));
 
     private CommandList() {}
 

@@ -15,13 +15,13 @@ import ringpull.host.helper.HelperServer;
 /** {@code ringpull helper}. */
 @Command(
         name = "helper",
-        header = "Run the root helper for NVMe over Fabrics and for repairs of containerd.",
+        header = "Run the root helper, which shares containerd's images and sets up NVMe-oF.",
         description = {
-            "Runs in the foreground as root until it receives SIGTERM. The helper performs the privileged"
-                    + " operations that the daemon's user cannot. It exports blobs through the kernel's NVMe"
-                    + " target, and connects to the exports of other nodes. It discards containerd's damaged"
-                    + " partial downloads. It also gives the daemon read access to containerd's content store, so"
-                    + " that other nodes can download images from it.",
+            "Runs in the foreground as root until it receives SIGTERM. The helper performs the privileged operations"
+                + " that the daemon's user cannot. It gives the daemon read access to containerd's content store, so"
+                + " that other nodes can download images from it. It discards containerd's damaged partial downloads."
+                + " For NVMe over Fabrics, it exports blobs through the kernel's NVMe target, and connects to the"
+                + " exports of other nodes.",
             "",
             "The helper accepts requests only from the daemon's user. When the daemon disconnects, the helper"
                     + " removes the exports and connections that it created. At startup, it removes any that an"
