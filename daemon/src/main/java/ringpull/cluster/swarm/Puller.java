@@ -12,8 +12,24 @@ import ringpull.core.blob.OriginReason;
 import ringpull.core.limits.Wait;
 
 /**
- * The state of one blob that this member is pulling, or has pulled and still serves to its neighbours. It chooses among
- * the blob's sources: holders, other pullers, and the origin.
+ * The state of one blob that this member is pulling, or has pulled and still serves to its neighbours. It chooses among the blob's
+ * sources: holders, other pullers, and the origin.
+ *
+ * <p>Other pullers are always a source, for the chunks that they announce. The {@link Mode} says where the remaining chunks come from.
+ * Without a holder, they come from the origin, in the leases that the home grants. With holders, a lone puller reads from them
+ * directly, because a lease would only add a round trip. Once the pullers outnumber the holders or exchange chunks, it reads only its
+ * leases from the holders, so that they send about one copy. {@link #chooseMode} decides this again after each change.
+ *
+ * <p>A pull has four stages. Until {@link #sized}, only the reports to the home and the first read from the origin can run. After
+ * {@link #opened}, the file exists, and {@link Transfers} moves its chunks. When all have arrived, the blob is <em>present</em>, and the
+ * download checks its digest. After {@link #verified}, the puller stays for a while if it has exchanged chunks, because neighbours may
+ * still depend on it; then {@link #isOver} lets {@link Swarm} drop it.
+ *
+ * <p>This class routes the events, and each of its parts has one concern: {@link Registration} decides when to report and to which home,
+ * {@link HolderPool} which holders are usable, {@link OriginLeases} how the leases are read, and {@link Fallback} when to give up a
+ * source. Most events end in {@link #readMore}, which starts whatever reads are possible then.
+ *
+ * <p>Part of the swarm's state machine: it runs on that thread, and emits effects instead of doing I/O. See docs/design/downloads.md.
  */
 final class Puller {
 
