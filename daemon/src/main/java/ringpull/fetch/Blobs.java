@@ -10,23 +10,18 @@ import ringpull.core.blob.ByteRange;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.Source;
 
-/** The fetcher's interface for the mirror and the control service. */
-public interface Blobs {
+/**
+ * The fetcher's interface for the mirror and the control service. It has no default methods, so that a wrapper that checks access
+ * cannot forget one.
+ */
+public interface Blobs extends BlobSupplier {
     /** The limits of {@link #downloadBatch}. */
     int BATCH_BLOBS_MAX = BatchReader.BLOBS_MAX;
 
     int BATCH_BYTES_MAX = BatchReader.BYTES_MAX;
 
-    /**
-     * Returns the blob from the store, or its shared download, which this call starts if none is running. Blocks only on the
-     * local disk, except for {@link Delivery.PassThrough} and the search for a blob without a source. Call it on a virtual thread.
-     */
-    Delivery deliver(BlobRequest request) throws InterruptedException;
-
     /** Returns a manifest for a question. Unlike {@link #deliver}, it stores nothing, and appears in no trace. Blocks. */
-    default Delivery peek(BlobRequest request) throws InterruptedException {
-        return deliver(request);
-    }
+    Delivery peek(BlobRequest request) throws InterruptedException;
 
     /**
      * Downloads as many of these small blobs as one holder sends in one response. The caller gets the others from {@link #deliver}.
@@ -34,32 +29,24 @@ public interface Blobs {
      * @param sizes of each blob
      * @return the blobs that were downloaded and stored, with the holder's name
      */
-    default Map<Digest, String> downloadBatch(Map<BlobRequest, Long> sizes) throws InterruptedException {
-        return Map.of();
-    }
+    Map<Digest, String> downloadBatch(Map<BlobRequest, Long> sizes) throws InterruptedException;
 
     /**
      * Reads a few bytes at this offset from an authenticated origin, for a client that would time out before the blob is
      * verified. Empty if there is no such origin, or only the last chunk is left. Waits for the origin without a timeout.
      */
-    default Optional<ByteBuffer> originPiece(BlobRequest request, long sizeBytes, long offset)
-            throws IOException, InterruptedException {
-        return Optional.empty();
-    }
+    Optional<ByteBuffer> originPiece(BlobRequest request, long sizeBytes, long offset)
+            throws IOException, InterruptedException;
 
     /** Reads a range from the origin for other members. Empty if no authenticated origin serves it. */
-    default Optional<Piece> piece(Digest digest, Source source, ByteRange piece) throws InterruptedException {
-        return Optional.empty();
-    }
+    Optional<Piece> piece(Digest digest, Source source, ByteRange piece) throws InterruptedException;
 
     /**
      * Reads a blob that does not fit into the store, from its holders or its origin. The bytes are not verified.
      *
      * @throws IOException if no source delivers all of it
      */
-    default void stream(BlobRequest request, long sizeBytes, Sink sink) throws IOException, InterruptedException {
-        throw new IOException("not enough space in the store for " + request.digest());
-    }
+    void stream(BlobRequest request, long sizeBytes, Sink sink) throws IOException, InterruptedException;
 
     /**
      * Reads a range of a blob that has recently not fit into the store, and passes only verified bytes. Returns false, and does nothing,
@@ -67,10 +54,8 @@ public interface Blobs {
      *
      * @throws IOException only if the sink throws it
      */
-    default boolean streamVerified(BlobRequest request, long sizeBytes, ByteRange bytes, Sink sink)
-            throws FetchFailed, IOException, InterruptedException {
-        return false;
-    }
+    boolean streamVerified(BlobRequest request, long sizeBytes, ByteRange bytes, Sink sink)
+            throws FetchFailed, IOException, InterruptedException;
 
     /**
      * Passes on an unverified range from an authenticated origin, unless a member has the blob or it is time to download it.
@@ -79,10 +64,8 @@ public interface Blobs {
      * @return false if the caller must get the range, or its rest, from {@link #deliver}
      * @throws IOException only if the sink throws it
      */
-    default boolean relay(BlobRequest request, long sizeBytes, ByteRange bytes, boolean fits, Sink sink)
-            throws IOException, InterruptedException {
-        return false;
-    }
+    boolean relay(BlobRequest request, long sizeBytes, ByteRange bytes, boolean fits, Sink sink)
+            throws IOException, InterruptedException;
 
     /** Receives a blob's bytes in order. */
     interface Sink {
@@ -94,15 +77,11 @@ public interface Blobs {
     }
 
     /** Whether this node or another member has the blob. May ask other members, and block for a second. */
-    default boolean isHeld(Digest digest) {
-        return false;
-    }
+    boolean isHeld(Digest digest);
 
     /** Whether this node has the whole blob. */
-    default boolean isStored(Digest digest) {
-        return false;
-    }
+    boolean isStored(Digest digest);
 
     /** Reports that a client received corrupt data for this blob. */
-    default void wrongBytesLeft(Digest digest, String why) {}
+    void wrongBytesLeft(Digest digest, String why);
 }

@@ -22,11 +22,11 @@ import ringpull.core.blob.Digest;
 import ringpull.core.blob.FileVersion;
 import ringpull.core.blob.Reason;
 import ringpull.fetch.BlobRequest;
-import ringpull.fetch.Blobs;
 import ringpull.fetch.Delivery;
+import ringpull.fetch.PlainBlobs;
 
 /** Delivers the blobs that the test has added, and records the requests. */
-public final class ScriptedBlobs implements Blobs, ExchangeContext.DiskVerifier {
+public final class ScriptedBlobs extends PlainBlobs implements ExchangeContext.DiskVerifier {
     public final List<Digest> announced = new CopyOnWriteArrayList<>();
     public final List<Digest> stored = new CopyOnWriteArrayList<>();
     private final Map<Digest, Source> sources = new ConcurrentHashMap<>();

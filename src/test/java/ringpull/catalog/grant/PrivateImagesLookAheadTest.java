@@ -10,6 +10,7 @@ import ringpull.core.blob.Grant;
 import ringpull.core.blob.Reason;
 import ringpull.core.blob.Repository;
 import ringpull.fetch.Delivery;
+import ringpull.fetch.PlainBlobs;
 import ringpull.transport.Await;
 
 class PrivateImagesLookAheadTest {
@@ -26,10 +27,10 @@ class PrivateImagesLookAheadTest {
     @Test
     void oneLookupRunsPerManifestAndCredentialAndFewInAll() throws Exception {
         CountDownLatch downloaded = new CountDownLatch(1);
-        PrivateImages images = new ScriptedAccess().images(_ -> {
+        PrivateImages images = new ScriptedAccess().images(PlainBlobs.of(_ -> {
             downloaded.await();
             return new Delivery.Nowhere(Reason.NOT_HELD, "");
-        });
+        }));
 
         images.lookAhead(manifest(0));
         images.lookAhead(manifest(0));

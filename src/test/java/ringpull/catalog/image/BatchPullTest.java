@@ -13,6 +13,7 @@ import ringpull.core.manifest.ContentPart;
 import ringpull.fetch.BlobRequest;
 import ringpull.fetch.Blobs;
 import ringpull.fetch.Delivery;
+import ringpull.fetch.PlainBlobs;
 
 class BatchPullTest {
     @Test
@@ -22,7 +23,7 @@ class BatchPullTest {
             parts.put(ContentPart.file(Digest.of(new byte[] {i}), 100_000), Source.RING_ONLY);
         }
         List<Integer> batches = new ArrayList<>();
-        Blobs nobody = new Blobs() {
+        Blobs nobody = new PlainBlobs() {
             @Override
             public Delivery deliver(BlobRequest request) {
                 throw new AssertionError(request);

@@ -45,9 +45,9 @@ import ringpull.core.manifest.ManifestJson;
 import ringpull.core.manifest.Platform;
 import ringpull.core.trace.Journal;
 import ringpull.fetch.BlobRequest;
-import ringpull.fetch.Blobs;
 import ringpull.fetch.Delivery;
 import ringpull.fetch.Fetch;
+import ringpull.fetch.PlainBlobs;
 import ringpull.origin.OriginStream;
 
 @Timeout(60)
@@ -335,7 +335,7 @@ class ContentPullsTest {
     }
 
     /** Has blobs as files, or what a test scripts instead. */
-    private final class Shelf implements Blobs {
+    private final class Shelf extends PlainBlobs {
         final Map<Digest, Delivery> scripted = new ConcurrentHashMap<>();
         final List<Digest> asked = new CopyOnWriteArrayList<>();
 

@@ -2,13 +2,16 @@ package ringpull.catalog.grant;
 
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.util.Map;
 import java.util.Optional;
+import ringpull.cluster.home.HomeAnswers.Piece;
 import ringpull.core.blob.BlobFile;
 import ringpull.core.blob.ByteRange;
 import ringpull.core.blob.ContentKind;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.Grant;
 import ringpull.core.blob.PrivateSource;
+import ringpull.core.blob.Source;
 import ringpull.core.layer.Sink;
 import ringpull.fetch.BlobRequest;
 import ringpull.fetch.Blobs;
@@ -64,6 +67,23 @@ public final class GrantedBlob implements Blobs, AutoCloseable {
     public Optional<ByteBuffer> originPiece(BlobRequest request, long sizeBytes, long offset)
             throws IOException, InterruptedException {
         return blobs.originPiece(internal(), sizeBytes, offset);
+    }
+
+    /** A grant is for one blob, so there is nothing to batch. */
+    @Override
+    public Map<Digest, String> downloadBatch(Map<BlobRequest, Long> sizes) {
+        return Map.of();
+    }
+
+    /** A client's credentials never serve another member's request. */
+    @Override
+    public Optional<Piece> piece(Digest digest, Source from, ByteRange piece) {
+        return Optional.empty();
+    }
+
+    @Override
+    public void stream(BlobRequest request, long sizeBytes, Sink sink) throws IOException, InterruptedException {
+        blobs.stream(internal(), sizeBytes, sink);
     }
 
     @Override

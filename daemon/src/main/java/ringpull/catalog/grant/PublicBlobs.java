@@ -31,6 +31,7 @@ import ringpull.core.limits.Timeouts;
 import ringpull.core.limits.Wait;
 import ringpull.core.manifest.ManifestType;
 import ringpull.fetch.BlobRequest;
+import ringpull.fetch.BlobSupplier;
 import ringpull.fetch.Blobs;
 import ringpull.fetch.Delivery;
 import ringpull.fetch.FetchFailed;
@@ -107,7 +108,7 @@ public final class PublicBlobs implements Blobs {
         return unlessWithdrawn(request, blobs::peek);
     }
 
-    private Delivery unlessWithdrawn(BlobRequest request, Blobs from) throws InterruptedException {
+    private Delivery unlessWithdrawn(BlobRequest request, BlobSupplier from) throws InterruptedException {
         Optional<Source> withdrawn = withdrawnFrom(request);
         if (withdrawn.isEmpty()) {
             return from.deliver(request);

@@ -29,6 +29,7 @@ import ringpull.core.manifest.ManifestJson;
 import ringpull.core.manifest.Platform;
 import ringpull.core.trace.Journal;
 import ringpull.fetch.BlobRequest;
+import ringpull.fetch.BlobSupplier;
 import ringpull.fetch.Blobs;
 import ringpull.fetch.Delivery;
 import ringpull.origin.OriginException;
@@ -90,7 +91,7 @@ public final class ContentPulls {
     }
 
     /** The same, with manifests from elsewhere. */
-    public Image describe(ImageName name, Optional<Platform> platform, Blobs manifests)
+    public Image describe(ImageName name, Optional<Platform> platform, BlobSupplier manifests)
             throws PullFailed, InterruptedException {
         return walk(name, platform, manifests, _ -> {}).image();
     }
@@ -104,7 +105,7 @@ public final class ContentPulls {
     /** Whether this node can get all blobs of an image for its platform from the ring. The origin is not asked. */
     public boolean isInRing(ImageName name, Digest root, BiPredicate<Digest, Long> isAvailable)
             throws InterruptedException {
-        Blobs held = request -> isAvailable.test(request.digest(), 0L)
+        BlobSupplier held = request -> isAvailable.test(request.digest(), 0L)
                 ? blobs.peek(request)
                 : new Delivery.Nowhere(Reason.NOT_HELD, "no node has it");
         try {
@@ -191,7 +192,7 @@ public final class ContentPulls {
 
     /** Like {@link #pullManifests}, for a caller that has resolved the name, and decides itself who may read each manifest. */
     public Pulled pullManifestsFrom(
-            Blobs granted,
+            BlobSupplier granted,
             ImageName name,
             Digest root,
             Optional<Tags.Earlier> earlier,
@@ -209,7 +210,8 @@ public final class ContentPulls {
     }
 
     /** The same for a caller that decides itself who may read it. */
-    public byte[] manifestFrom(Blobs granted, Digest digest, Source source) throws PullFailed, InterruptedException {
+    public byte[] manifestFrom(BlobSupplier granted, Digest digest, Source source)
+            throws PullFailed, InterruptedException {
         return new ManifestReader(granted, wait).bytes(digest, source);
     }
 
@@ -316,7 +318,8 @@ public final class ContentPulls {
         return () -> progress.accept(PartProgress.done(part, before, journal.of(part.digest()), ""));
     }
 
-    private ImageWalk walk(ImageName name, Optional<Platform> platform, Blobs from, Consumer<PartProgress> progress)
+    private ImageWalk walk(
+            ImageName name, Optional<Platform> platform, BlobSupplier from, Consumer<PartProgress> progress)
             throws PullFailed, InterruptedException {
         Optional<Digest> digest = Digest.tryParse(name.reference());
         ImageWalk walk = new ImageWalk(name, platform, new ManifestReader(from, wait), journal, progress);

@@ -13,26 +13,26 @@ import ringpull.core.files.FileProblem;
 import ringpull.core.limits.Timeouts;
 import ringpull.core.manifest.ManifestJson;
 import ringpull.fetch.BlobRequest;
-import ringpull.fetch.Blobs;
+import ringpull.fetch.BlobSupplier;
 import ringpull.fetch.Delivery;
 import ringpull.fetch.Fetch;
 import ringpull.origin.OriginStream;
 
 /** Reads a manifest or index into memory and verifies it. Downloads it if necessary. */
 public final class ManifestReader {
-    private final Blobs blobs;
+    private final BlobSupplier blobs;
     private final FetchWait wait;
     private final int bytesMax;
 
-    public ManifestReader(Blobs blobs, Timeouts timeouts) {
+    public ManifestReader(BlobSupplier blobs, Timeouts timeouts) {
         this(blobs, new FetchWait(timeouts));
     }
 
-    ManifestReader(Blobs blobs, FetchWait wait) {
+    ManifestReader(BlobSupplier blobs, FetchWait wait) {
         this(blobs, wait, ManifestJson.BYTES_MAX);
     }
 
-    private ManifestReader(Blobs blobs, FetchWait wait, int bytesMax) {
+    private ManifestReader(BlobSupplier blobs, FetchWait wait, int bytesMax) {
         this.blobs = blobs;
         this.wait = wait;
         this.bytesMax = bytesMax;

@@ -13,7 +13,7 @@ import ringpull.core.blob.Reason;
 import ringpull.core.blob.Repository;
 import ringpull.core.manifest.ContentPart;
 import ringpull.core.manifest.Platform;
-import ringpull.fetch.Blobs;
+import ringpull.fetch.BlobSupplier;
 import ringpull.fetch.Delivery;
 import ringpull.host.unpack.ChainIds;
 import ringpull.store.BlobSummary;
@@ -32,7 +32,7 @@ record StoredImage(ImageLayers layers, List<Digest> diffIds) {
         if (!(name.source() instanceof Repository repository)) {
             return Optional.empty();
         }
-        Blobs stored = request -> open(
+        BlobSupplier stored = request -> open(
                 services.store(),
                 granted.contains(request.digest())
                         ? nameOf(services.store(), repository, request.digest())

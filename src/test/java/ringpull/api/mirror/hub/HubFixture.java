@@ -28,7 +28,7 @@ import ringpull.core.blob.PrivateNames;
 import ringpull.core.config.Config;
 import ringpull.core.limits.Timeouts;
 import ringpull.core.limits.Wait;
-import ringpull.fetch.Blobs;
+import ringpull.fetch.BlobSupplier;
 import ringpull.fetch.Delivery;
 import ringpull.origin.OriginException;
 import ringpull.origin.http.HostileServer;
@@ -80,7 +80,7 @@ abstract class HubFixture {
         HubAccess access = new HubAccess(records);
         origin = new HubOrigin(List.of(server.url()), withoutPauses, access, HubOrigin.Keeper.NONE);
         tags = new OriginTags(origin, records, _ -> false, Duration.ofDays(1), timeouts);
-        Blobs documents = request -> {
+        BlobSupplier documents = request -> {
             try {
                 return new Delivery.PassThrough(
                         origin.open(request.source().orElseThrow(), request.kind(), request.digest(), 0));
