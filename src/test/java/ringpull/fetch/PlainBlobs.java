@@ -21,6 +21,9 @@ public abstract class PlainBlobs implements Blobs {
     }
 
     @Override
+    public void startEarly(BlobRequest request) {}
+
+    @Override
     public Delivery peek(BlobRequest request) throws InterruptedException {
         return deliver(request);
     }

@@ -48,9 +48,20 @@ class HomesTellTest extends LocalRingFixture {
             assertThat(ring.atOnce(nodes, node -> node.get(blob).body())).containsOnly(blob.bytes());
         }
 
-        for (Object reference : List.of("v1", manifest.digest(), config.digest())) {
-            assertThat(ring.registry().requests(reference)).hasSize(1);
-        }
+        assertThat(ring.registry().requests("v1")).hasSize(1);
+        assertDownloadedOnce(List.of(manifest, config));
+    }
+
+    /** The only other request is the HEAD with which the first puller finds out whether it has to log in. */
+    private void assertDownloadedOnce(List<KnownBlob> blobs) {
+        List<BlobRegistry.Request> requests = blobs.stream()
+                .flatMap(blob -> ring.registry().requests(blob.digest()).stream())
+                .toList();
+        assertThat(requests)
+                .filteredOn(request -> request.method().equals("GET"))
+                .hasSameSizeAs(blobs)
+                .doesNotHaveDuplicates();
+        assertThat(requests).hasSizeLessThanOrEqualTo(blobs.size() + 1);
     }
 
     @Test
@@ -75,9 +86,7 @@ class HomesTellTest extends LocalRingFixture {
             ring.atOnce(nodes, node -> node.pull(blob));
         }
 
-        assertThat(blobs)
-                .allSatisfy(blob ->
-                        assertThat(ring.registry().requests(blob.digest())).hasSize(1));
+        assertDownloadedOnce(blobs);
         // A member that asks a moment later may find a holder, and reads from that.
         assertThat(inlineBytes() - before).as("bytes in the answers of homes").isPositive();
     }

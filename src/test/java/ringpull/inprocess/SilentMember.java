@@ -93,6 +93,11 @@ final class SilentMember implements AutoCloseable {
         }
 
         @Override
+        public void imagePart(SwarmWish request, StreamObserver<SwarmBytes> responses) {
+            requests.incrementAndGet();
+        }
+
+        @Override
         public void substitute(SwarmWish request, StreamObserver<SwarmBytes> responses) {
             requests.incrementAndGet();
         }

@@ -77,11 +77,10 @@ class SilentSourcesTest extends LocalRingFixture {
     void oneSubstituteAsksTheRegistryForASilentHome() throws Exception {
         List<LocalNode> nodes = ring.grow(3);
         try (SilentMember silent = addSilent()) {
-            KnownBlob config = withHome(SilentMember.NAME, () -> ring.blob(300));
-            LocalRing.outcomesOf(beginAll(List.of(withHome("n1", () -> manifest(config)))));
+            KnownBlob config = ring.blob(300);
             KnownBlob manifest = withHome(SilentMember.NAME, () -> manifest(ring.blob(10)));
             String tag = tagWithHome(SilentMember.NAME);
-            ring.registry().tag(tag, withHome("n1", () -> manifest(config)).bytes());
+            ring.registry().tag(tag, manifest(config).bytes());
 
             List<Future<Integer>> resolved = ring.begin(
                     nodes,
@@ -89,16 +88,22 @@ class SilentSourcesTest extends LocalRingFixture {
                                     "HEAD",
                                     "/v2/" + LocalRing.REPOSITORY + "/manifests/" + tag + "?ns=" + LocalRing.REGISTRY)
                             .statusCode());
-            List<Future<KnownBlob>> pulls = beginAll(List.of(config, manifest));
-            silent.awaitRequests(3 * nodes.size());
+            List<Future<KnownBlob>> pulls = beginAll(List.of(manifest));
+            silent.awaitRequests(2 * nodes.size());
             assertThat(pulls).noneMatch(Future::isDone);
             ring.clock().advance(Wait.SILENCE);
-            LocalRing.outcomesOf(pulls);
+            ring.whileTimePasses(() -> {
+                LocalRing.outcomesOf(pulls);
+                assertThat(LocalRing.outcomesOf(resolved)).containsOnly(200);
+                assertThat(ring.registry().requests(tag)).hasSizeLessThan(nodes.size());
+                ring.atOnce(nodes, node -> node.resolve(tag));
+                return LocalRing.outcomesOf(beginAll(List.of(config))); // its home is the tag's
+            });
 
-            assertThat(LocalRing.outcomesOf(resolved)).containsOnly(200);
-            assertThat(ring.registry().requests(tag)).hasSizeLessThan(nodes.size());
-            assertThat(ring.registry().requests(config.digest())).hasSize(1);
             assertThat(ring.registry().requests(manifest.digest())).hasSize(1);
+            assertThat(ring.registry().requests(config.digest()))
+                    .filteredOn(request -> request.method().equals("GET"))
+                    .hasSize(1);
         }
     }
 

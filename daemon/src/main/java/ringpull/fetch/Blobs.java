@@ -20,6 +20,12 @@ public interface Blobs extends BlobSupplier {
 
     int BATCH_BYTES_MAX = BatchReader.BYTES_MAX;
 
+    /**
+     * Starts the download of a whole blob that a client is about to request. Does nothing if the blob would not be stored, and never waits
+     * for the origin.
+     */
+    void startEarly(BlobRequest request) throws InterruptedException;
+
     /** Returns a manifest for a question. Unlike {@link #deliver}, it stores nothing, and appears in no trace. Blocks. */
     Delivery peek(BlobRequest request) throws InterruptedException;
 

@@ -1,27 +1,11 @@
 package ringpull.fetch;
 
-import java.io.IOException;
 import ringpull.core.blob.BlobFile;
 import ringpull.core.blob.Reason;
 import ringpull.origin.OriginStream;
 
 /** The fetcher's result for a request. The mirror turns it into a response with an exhaustive switch. */
 public sealed interface Delivery {
-    /**
-     * Releases a delivery that only served to start a download, because a client is about to ask for the blob.
-     *
-     * @return false if the blob will not be stored
-     */
-    default boolean leaveForLater() throws IOException {
-        switch (this) {
-            case Arriving(Fetch fetch) -> fetch.willRead();
-            case Complete(BlobFile file, String _) -> file.close();
-            case PassThrough(OriginStream stream) -> stream.close();
-            case Nowhere _ -> {}
-        }
-        return this instanceof Arriving || this instanceof Complete;
-    }
-
     /** The blob is complete and verified on this node. The receiver must close the file. */
     record Complete(BlobFile file, String mediaType) implements Delivery {}
 

@@ -174,6 +174,23 @@ public final class Fetcher implements Blobs, AutoCloseable {
         if (request.source().isPresent() && storeFull.contains(digest)) {
             return pastTheStore(request);
         }
+        return download(request);
+    }
+
+    @Override
+    public void startEarly(BlobRequest request) throws InterruptedException {
+        Digest digest = request.digest();
+        if (isAllowed(digest, request.source())
+                && !isStored(digest)
+                && !storeFull.contains(digest)
+                && download(request.whole()) instanceof Delivery.Arriving(Fetch fetch)) {
+            fetch.willRead();
+        }
+    }
+
+    /** Starts or joins a blob's download. */
+    private Delivery download(BlobRequest request) throws InterruptedException {
+        Digest digest = request.digest();
         while (true) {
             BlobFetch fetch = running.get(digest);
             if (fetch == null) {

@@ -63,9 +63,14 @@ final class HomeBlobs {
                 }
                 yield received(digest, blob, trace);
             }
-            case ImagePart.NotSent.OWN -> readAsHome(digest, request.kind(), source, trace);
+            case ImagePart.NotSent.OWN -> {
+                Optional<Inline> read = readAsHome(digest, request.kind(), source, trace);
+                yield read.isPresent() || swarmClient.isHome(digest)
+                        ? read
+                        : askHomeOfDigest(digest, request.kind(), source, trace);
+            }
             case ImagePart.NotSent.DECLINED -> askHomeOfDigest(digest, request.kind(), source, trace);
-            case ImagePart.NotSent.FAILED -> Optional.empty();
+            case ImagePart.NotSent.TIMED_OUT -> Optional.empty();
         };
     }
 

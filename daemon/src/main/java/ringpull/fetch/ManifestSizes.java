@@ -148,6 +148,7 @@ final class ManifestSizes {
         for (ContentPart layer : layers) {
             if (layer.sizeBytes() <= Math.min(SMALL_LAYER_BYTES_MAX, leftBytes)
                     && !layer.hasTocDigest()
+                    && !layer.foreign()
                     && chosen.size() < SMALL_LAYERS_MAX) {
                 chosen.add(layer);
                 leftBytes -= layer.sizeBytes();

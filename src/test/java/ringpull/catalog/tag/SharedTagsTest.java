@@ -13,6 +13,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
@@ -23,6 +24,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import ringpull.cluster.home.HomeAnswers;
 import ringpull.cluster.home.HomeAnswers.Inline;
 import ringpull.cluster.home.HomeAnswers.NoDigest;
+import ringpull.cluster.home.HomeAnswers.Tag;
 import ringpull.cluster.home.HomeAnswers.TagResolution;
 import ringpull.cluster.home.SilentHome;
 import ringpull.core.blob.ByteRange;
@@ -134,6 +136,48 @@ class SharedTagsTest {
     void stop() {
         threads.shutdownNow();
         store.close();
+    }
+
+    @Test
+    void onlyTheCallerThatStartsALookupGetsTheRecordedDenial() throws Exception {
+        CountDownLatch gate = new CountDownLatch(1);
+        SharedTags home = tags(gate, HomeAnswers.NONE);
+        home.origin().access().record(REPOSITORY, false);
+
+        assertThat(home.answerPeer(TAG, Duration.ofMinutes(1))).isEqualTo(new HomeAnswers.Denied(""));
+        assertThat(home.answerPeer(TAG, Duration.ZERO)).isEqualTo(NoDigest.ASKING);
+
+        gate.countDown();
+        assertThat(home.answerPeer(TAG, Duration.ofMinutes(1))).isInstanceOf(Tag.class);
+        assertThat(questions).hasValue(1);
+    }
+
+    private static boolean expectsDenial(SharedTags tags, String tag) throws InterruptedException {
+        AtomicBoolean isExpected = new AtomicBoolean();
+        var _ = tags.resolve(new ImageName(REPOSITORY, tag), () -> isExpected.set(true));
+        return isExpected.get();
+    }
+
+    @Test
+    void aHomesDenialCountsOnlyForTheSameCredentialsAndDecidesNothing() throws Exception {
+        CountDownLatch open = new CountDownLatch(0);
+        SharedTags other = tags(open, new Memory(new HomeAnswers.Denied("abcd"), Optional.empty()));
+        SharedTags same = tags(open, new Memory(new HomeAnswers.Denied(""), Optional.empty()));
+
+        assertThat(expectsDenial(other, "absent")).isFalse();
+        assertThat(expectsDenial(same, "absent")).isTrue();
+        assertThat(same.resolve(TAG)).isInstanceOf(Tags.TagOutcome.Resolved.class);
+        assertThat(expectsDenial(same, "v1")).as("this node has been allowed").isFalse();
+    }
+
+    @Test
+    void aNodesOwnDenialNoLongerCountsOnceAHomeWithCredentialsHasResolvedATag() throws Exception {
+        Tag resolved = new Tag(HOME_DIGEST, "", -1, "abcd");
+        SharedTags tags = tags(new CountDownLatch(0), new Memory(resolved, Optional.empty()));
+        tags.origin().access().record(REPOSITORY, false);
+
+        assertThat(expectsDenial(tags, "v1")).isTrue();
+        assertThat(expectsDenial(tags, "v2")).isFalse();
     }
 
     @Test

@@ -129,10 +129,14 @@ class HomesTest {
         assertThat(homes.manifest(digest, REPOSITORY)).isPresent();
     }
 
-    /** A home that has tried the registry in vain is not followed by a second one. */
     @ParameterizedTest
-    @CsvSource({"UNIMPLEMENTED, DECLINED", "RESOURCE_EXHAUSTED, DECLINED", "NOT_FOUND, FAILED"})
-    void anOlderOrBusyHomeOfAnImageLeavesItsPartsToTheirOwnHomes(Status.Code status, NotSent expected)
+    @CsvSource({
+        "UNIMPLEMENTED, DECLINED",
+        "RESOURCE_EXHAUSTED, DECLINED",
+        "NOT_FOUND, DECLINED",
+        "DEADLINE_EXCEEDED, TIMED_OUT"
+    })
+    void anImagesHomeThatCannotHelpLeavesThePartsToTheirOwnHomes(Status.Code status, NotSent expected)
             throws InterruptedException {
         small = status.toStatus();
         Digest config = digest(-1);

@@ -213,6 +213,9 @@ abstract class TcpContract extends TransportContract {
                 (offset, bytes) -> {
                     if (offset == 0) {
                         connection.gate().setPaused(true);
+                    } else if (offset > large.length / 2) {
+                        connection.gate().setPaused(true); // the shortest possible pauses
+                        connection.gate().setPaused(false);
                     }
                     received.write(offset, bytes);
                 },

@@ -1,8 +1,8 @@
 package ringpull.catalog.grant;
 
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Future;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Predicate;
 import ringpull.catalog.tag.PinnedTags;
 import ringpull.catalog.tag.Tags;
@@ -30,23 +30,30 @@ public final class ClientTags implements Tags {
 
     @Override
     public TagOutcome resolve(ImageName tag) throws InterruptedException {
-        CountDownLatch news = new CountDownLatch(1);
-        AtomicBoolean hasEnded = new AtomicBoolean();
-        Future<TagOutcome> lookup = Tasks.start("client-tag", () -> {
+        // Completed with the first of these: the end of the lookup, or the challenge.
+        CompletableFuture<TagOutcome> outcome = new CompletableFuture<>();
+        CountDownLatch denialExpected = new CountDownLatch(1);
+        Future<Boolean> challenge = Tasks.start("client-challenge", () -> {
+            denialExpected.await();
+            return hasOneEndpoint.test(tag.repository())
+                    && grants.offersLogin(tag.repository(), tag.reference())
+                    && outcome.complete(new TagOutcome.Unresolved(
+                            Reason.DENIED, "the registry has required a login for " + tag.source()));
+        });
+        Future<Boolean> lookup = Tasks.start("client-tag", () -> {
             try {
-                return tags.resolve(tag, news::countDown);
-            } finally {
-                hasEnded.set(true);
-                news.countDown();
+                return outcome.complete(tags.resolve(tag, denialExpected::countDown));
+            } catch (InterruptedException | RuntimeException | Error e) {
+                return outcome.completeExceptionally(e);
             }
         });
-        news.await();
-        boolean logsIn = !hasEnded.get()
-                && hasOneEndpoint.test(tag.repository())
-                && grants.offersLogin(tag.repository(), tag.reference())
-                && !hasEnded.get();
-        return logsIn
-                ? new TagOutcome.Unresolved(Reason.DENIED, "the registry has required a login for " + tag.source())
-                : Tasks.result(lookup, e -> new IllegalStateException("resolving " + tag, e));
+        try {
+            return Tasks.result(outcome, e -> new IllegalStateException("resolving " + tag, e));
+        } catch (InterruptedException e) {
+            lookup.cancel(true);
+            throw e;
+        } finally {
+            challenge.cancel(true);
+        }
     }
 }

@@ -58,6 +58,10 @@ public final class GrantedBlob implements Blobs, AutoCloseable {
                 : delivery;
     }
 
+    /** Does nothing, because the client's credentials may be used only until its current request ends. */
+    @Override
+    public void startEarly(BlobRequest request) {}
+
     @Override
     public Delivery peek(BlobRequest request) throws InterruptedException {
         return blobs.peek(internal());

@@ -104,6 +104,13 @@ public final class PublicBlobs implements Blobs {
     }
 
     @Override
+    public void startEarly(BlobRequest request) throws InterruptedException {
+        if (withdrawnFrom(request).isEmpty()) {
+            blobs.startEarly(request);
+        }
+    }
+
+    @Override
     public Delivery peek(BlobRequest request) throws InterruptedException {
         return unlessWithdrawn(request, blobs::peek);
     }

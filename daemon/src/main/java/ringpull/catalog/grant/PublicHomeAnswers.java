@@ -18,7 +18,7 @@ public final class PublicHomeAnswers implements HomeAnswers {
     private final HomeAnswers home;
     private final PublicBlobs blobs;
 
-    /** The repository under which each blob was first sent. A home caches small blobs and pieces without their sources. */
+    /** The repository under which each blob was first sent. A home keeps small blobs and pieces in memory, outside the store. */
     private final Map<Digest, Source> sources = Caches.map(SOURCES_MAX);
 
     public PublicHomeAnswers(HomeAnswers home, PublicBlobs blobs) {

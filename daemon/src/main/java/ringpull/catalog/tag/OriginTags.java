@@ -2,6 +2,7 @@ package ringpull.catalog.tag;
 
 import java.time.Duration;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
@@ -13,6 +14,7 @@ import ringpull.core.blob.OriginVerdict;
 import ringpull.core.blob.Reason;
 import ringpull.core.blob.Repository;
 import ringpull.core.blob.Source;
+import ringpull.core.limits.Caches;
 import ringpull.core.limits.FoldedLog;
 import ringpull.core.limits.Tasks;
 import ringpull.core.limits.Timeouts;
@@ -27,6 +29,7 @@ import ringpull.store.TagRecords;
  */
 public final class OriginTags implements Tags, AutoCloseable {
     private static final FoldedLog log = FoldedLog.of(OriginTags.class);
+    private static final int REPOSITORIES_MAX = 4_096;
 
     private final Origin origin;
     private final Timeouts timeouts;
@@ -34,6 +37,10 @@ public final class OriginTags implements Tags, AutoCloseable {
     private final Verdicts verdicts;
     private final Predicate<ImageName> isImported;
     private final Duration staleMax;
+
+    /** The repositories of which a home with other credentials has resolved a tag. This node's own denial says little about those. */
+    private final Set<Source> openToOthers = Caches.set(REPOSITORIES_MAX);
+
     private final ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor();
 
     /** @param isImported whether a member has imported an image of this name from a file; no registry can withdraw that */
@@ -69,7 +76,7 @@ public final class OriginTags implements Tags, AutoCloseable {
 
     /** Whether another lookup will probably be denied too. A record does not say which credentials it was for, so this node must have none. */
     boolean seemsPrivate(ImageName tag) {
-        return wasDenied(tag) && verdicts.credential(tag.source()).isEmpty();
+        return wasDenied(tag) && verdicts.credential(tag.source()).isEmpty() && !openToOthers.contains(tag.source());
     }
 
     /** Whether another member's denial will probably be this node's too. */
@@ -132,6 +139,8 @@ public final class OriginTags implements Tags, AutoCloseable {
         Source repository = tag.source();
         if (repository instanceof Repository && answer.credential().equals(verdicts.credential(repository))) {
             access.reported(repository, true);
+        } else if (repository instanceof Repository) {
+            openToOthers.add(repository);
         }
         return fresh(tag, new Origin.TagAnswer(answer.digest(), answer.mediaType(), answer.sizeBytes()));
     }

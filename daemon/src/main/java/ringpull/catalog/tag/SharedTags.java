@@ -231,10 +231,12 @@ public final class SharedTags implements Tags {
 
     /**
      * Answers as the tag's home. Returns only the origin's current answer, because the caller has its own records. The exception is a
-     * recorded denial, which the caller verifies anyway. It is returned at once, while the lookup continues.
+     * recorded denial, which the caller verifies anyway. Only the caller that starts the lookup gets that at once. The others wait, so a crowd
+     * still shares one request if the repository has become public, or the origin limits requests.
      */
     public HomeAnswers.TagResolution answerPeer(ImageName tag, Duration within) throws InterruptedException {
-        boolean seemsPrivate = origin.seemsPrivate(tag);
+        Shared running = asked.get(tag);
+        boolean seemsPrivate = (running == null || running.isOld(nanoTime.getAsLong())) && origin.seemsPrivate(tag);
         String credential = origin.access().credential(tag.source());
         return switch (answer(tag, seemsPrivate ? Duration.ZERO : within).orElse(null)) {
             case TagOutcome.Resolved(var digest, var mediaType, var sizeBytes, var earlier)

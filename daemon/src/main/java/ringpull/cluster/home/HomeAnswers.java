@@ -112,11 +112,14 @@ public interface HomeAnswers {
             /** This node is the image's home. */
             OWN,
 
-            /** The caller asks the digest's home. The image is unknown, or its home is busy or runs an older release. */
+            /**
+             * The caller asks the digest's home. The image is unknown, or its home is busy, runs an older release, or was refused by the
+             * origin. Asking the origin instead would turn one member's missing credentials into a request from every member.
+             */
             DECLINED,
 
-            /** The caller asks the origin. The home could not read the blob, or does not respond. */
-            FAILED
+            /** The caller asks the origin, because no time is left for another home. */
+            TIMED_OUT
         }
     }
 

@@ -291,7 +291,7 @@ public final class HomeClient implements HomeAnswers, AutoCloseable {
                 .build();
         return homeCalls
                 .askInOrder(homes(order), home -> home.ask(Wait.HOME_CALL, false, on -> imagePart(on, request)))
-                .orElse(ImagePart.NotSent.FAILED);
+                .orElse(ImagePart.NotSent.TIMED_OUT);
     }
 
     /** A busy home is not asked again, because the digests' homes divide the load among all members. */
@@ -301,7 +301,7 @@ public final class HomeClient implements HomeAnswers, AutoCloseable {
             return new ImagePart.Sent(bytes(sent), sent.getFirst());
         } catch (StatusRuntimeException e) {
             return switch (e.getStatus().getCode()) {
-                case RESOURCE_EXHAUSTED, UNIMPLEMENTED -> ImagePart.NotSent.DECLINED;
+                case NOT_FOUND, RESOURCE_EXHAUSTED, UNIMPLEMENTED -> ImagePart.NotSent.DECLINED;
                 default -> throw e;
             };
         }

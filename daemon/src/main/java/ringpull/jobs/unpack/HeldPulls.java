@@ -140,7 +140,7 @@ public final class HeldPulls {
         return report.withSnapshots.contains(layer);
     }
 
-    private static boolean isContainerd(String userAgent) {
+    public static boolean isContainerd(String userAgent) {
         return userAgent.startsWith("containerd/");
     }
 

@@ -92,10 +92,10 @@ public final class VerifiedFile {
     }
 
     /** Starts the download for a client that is about to request the file. A shard must wait for its turn instead. */
-    public void startUnlessShard() throws IOException, InterruptedException {
+    public void startUnlessShard() throws InterruptedException {
         turn = context.turns().join(blob, sizeBytes);
         if (turn.isEmpty()) {
-            var _ = context.blobs().deliver(blob.whole()).leaveForLater();
+            context.blobs().startEarly(blob);
         }
         endTurn();
     }

@@ -202,10 +202,7 @@ final class XetExchange {
         }
         switch (route) {
             case Route.Token _ -> {
-                // The client needs about 100 ms for its next request. A grant would end before that.
-                if (!(context.blobs() instanceof GrantedBlob)) {
-                    new VerifiedFile(blob, sizeBytes, exchange, context).startUnlessShard();
-                }
+                new VerifiedFile(blob, sizeBytes, exchange, context).startUnlessShard();
                 sendToken(exchange.reply());
             }
             case Route.Reconstruction(int version, String hash) -> {

@@ -40,13 +40,9 @@ public final class ContainerdRequests {
         this.excluded = excluded;
     }
 
-    static boolean isContainerd(String userAgent) {
-        return userAgent.startsWith("containerd/");
-    }
-
     /** Notes a request for an image. */
     void mirrorAsked(String userAgent, String image) {
-        if (isContainerd(userAgent)) {
+        if (userAgent.startsWith("containerd/")) {
             synchronized (this) {
                 Instant now = clock.instant();
                 lastMirror = Optional.of(now);

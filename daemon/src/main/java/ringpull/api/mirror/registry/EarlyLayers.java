@@ -1,16 +1,15 @@
 package ringpull.api.mirror.registry;
 
-import java.io.IOException;
 import java.util.List;
 import java.util.function.BiFunction;
 import java.util.function.Predicate;
-import java.util.stream.Stream;
 import ringpull.core.blob.ContentKind;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.Repository;
 import ringpull.core.manifest.ContentPart;
 import ringpull.fetch.BlobRequest;
 import ringpull.fetch.Blobs;
+import ringpull.jobs.unpack.HeldPulls;
 
 /**
  * Starts the small layers of a public image when containerd asks for its config. containerd requests three layers at a time, and each
@@ -36,25 +35,19 @@ public final class EarlyLayers {
      *
      * @param blobs what this client may read without a grant
      */
-    void start(BlobRequest requested, String userAgent, Blobs blobs) throws IOException, InterruptedException {
-        if (!ContainerdRequests.isContainerd(userAgent)
-                || !(requested.source().orElse(null) instanceof Repository repository)) {
+    void start(BlobRequest requested, String userAgent, Blobs blobs) throws InterruptedException {
+        if (!HeldPulls.isContainerd(userAgent) || !(requested.source().orElse(null) instanceof Repository repository)) {
             return;
         }
-        List<BlobRequest> missing = smallLayers.apply(repository, requested.digest()).stream()
+        List<Digest> layers = smallLayers.apply(repository, requested.digest()).stream()
                 .map(ContentPart::digest)
-                .filter(layer -> !blobs.isStored(layer) && !isUnpacked.test(layer))
-                .map(layer -> new BlobRequest(layer, ContentKind.BLOB, requested.source()))
+                .filter(isUnpacked.negate())
                 .toList();
-        if (missing.isEmpty()) {
-            return;
+        if (!layers.isEmpty()) {
+            blobs.startEarly(requested); // first, so that it gets the connection that is already open
         }
-        // The config comes first, so that it gets the connection that is already open.
-        for (BlobRequest blob :
-                Stream.concat(Stream.of(requested.whole()), missing.stream()).toList()) {
-            if (!blobs.deliver(blob).leaveForLater()) {
-                return;
-            }
+        for (Digest layer : layers) {
+            blobs.startEarly(new BlobRequest(layer, ContentKind.BLOB, requested.source()));
         }
     }
 }

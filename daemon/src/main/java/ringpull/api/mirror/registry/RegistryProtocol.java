@@ -221,7 +221,7 @@ public final class RegistryProtocol implements Exchange.Protocol {
         }
         if (head) {
             // containerd gets a second token before it downloads anything.
-            if (kind == ContentKind.MANIFEST && ContainerdRequests.isContainerd(exchange.userAgent())) {
+            if (kind == ContentKind.MANIFEST && HeldPulls.isContainerd(exchange.userAgent())) {
                 registry.privateImages().lookAheadIfShared(grant);
             }
             sendHead(grant.digest(), grant.mediaType(), grant.sizeBytes(), Optional.empty());
