@@ -17,7 +17,7 @@ class PortOwnerTest {
     @ParameterizedTest
     @ValueSource(strings = {"127.0.0.1", "::1", "0.0.0.0"})
     void namesTheProcessThatListens(String address) throws IOException {
-        try (ReservedPort port = new ReservedPort(address)) {
+        try (ReservedPort port = new ReservedPort("0.0.0.0")) { // on all addresses, because the lookup is by number
             try (var _ = new ServerSocket(port.number(), 1, InetAddress.ofLiteral(address))) {
                 assertThat(PortOwner.of(port.number()))
                         .hasValue("pid " + ProcessHandle.current().pid() + " (java)");
