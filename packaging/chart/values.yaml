@@ -31,8 +31,9 @@ containerd:
   # Unpack images on all cores, so that containers start sooner (docs/reference/unpacking.md). This adds a container with containerd's socket
   # and snapshots, so control of the Pod gives control of the node.
   unpack: false
-  # The percentage of containerd's file system that the unpacker leaves free. Keep it above kubelet's eviction threshold.
-  unpackMinFree: 16
+  # The percentage of containerd's file system that the unpacker leaves free. If it is 0, images that are unpacked in advance leave 16 %,
+  # and a Pod's pull is unpacked as long as it fits. Any other value applies to both.
+  unpackMinFree: 0
   # containerd's socket and root directory, for shareImages and unpack. If empty, the distribution's defaults are used.
   socket: ""
   root: ""

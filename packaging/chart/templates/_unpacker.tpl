@@ -6,7 +6,9 @@ name: unpacker
 args:
   - unpacker
   - --user=root
-  - --min-free={{ .Values.containerd.unpackMinFree | default 16 }}
+  {{- with .Values.containerd.unpackMinFree }}
+  - --min-free={{ . }}
+  {{- end }}
   - --containerd=/run/containerd/{{ base $containerd.socket }}
   {{- if not (include "ringpull.unpackerReadsConfig" .) }}
   - --sync

@@ -93,9 +93,12 @@ class UnpackCostTest {
     }
 
     private String trace(Layer layer) throws IOException, InterruptedException {
-        List<String> command =
-                NodeProcess.command(List.of("trace", layer.digest().toString(), "--socket=" + node.daemon.socket()));
-        return Programs.run(disk.resolve("trace.out"), CEILING, command).output();
+        return ringpull("trace", layer.digest().toString());
+    }
+
+    private String ringpull(String name, String argument) throws IOException, InterruptedException {
+        List<String> command = NodeProcess.command(List.of(name, argument, "--socket=" + node.daemon.socket()));
+        return Programs.run(disk.resolve("command.out"), CEILING, command).output();
     }
 
     private Stream<Boolean> leftToContainerd(Layer... layers) {
@@ -106,7 +109,11 @@ class UnpackCostTest {
 
     /** Fills the disk until the unpacker may use only this much. */
     private void leaveSpare(int mib) throws IOException {
-        long excessMib = Files.getFileStore(disk).getUsableSpace() / MIB - DISK_MIB / 4 - mib;
+        leaveFree(DISK_MIB / 4 + mib);
+    }
+
+    private void leaveFree(int mib) throws IOException {
+        long excessMib = Files.getFileStore(disk).getUsableSpace() / MIB - mib;
         try (OutputStream filler = Files.newOutputStream(disk.resolve("filler"))) {
             for (long i = 0; i < excessMib; i++) {
                 filler.write(new byte[MIB]);
@@ -168,6 +175,22 @@ class UnpackCostTest {
 
         assertThat(leftToContainerd(layers)).containsExactly(false, true);
         assertThat(trace(layers[1])).contains("no_space: about ");
+    }
+
+    @Test
+    void withoutAConfiguredReserveOnlyTheStoreLimitsAPullOnANearlyFullDisk() throws Exception {
+        Layer[] layers = {layer(MIB), layer(6 * MIB), layer(11 * MIB)};
+        node.restartUnpacker();
+        try {
+            leaveFree(DISK_MIB / 8);
+
+            Cluster.outcomeOf(startPull(layers));
+
+            assertThat(leftToContainerd(layers)).containsExactly(false, false, true);
+            assertThat(ringpull("status", "--json")).contains("was left to containerd", "raise [store] quota");
+        } finally {
+            node.restartUnpacker("--min-free=25");
+        }
     }
 
     @Test

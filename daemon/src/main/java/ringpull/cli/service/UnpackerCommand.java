@@ -29,6 +29,8 @@ import ringpull.host.unpack.UnpackerServer;
         },
         footer = {"  ringpull unpacker", "", "To run it as a service: ringpull setup containerd --unpack"})
 public final class UnpackerCommand implements Callable<Integer> {
+    private static final double MIN_FREE_PERCENT = 16;
+
     @Spec
     private CommandSpec spec = CommandSpec.create();
 
@@ -70,18 +72,21 @@ public final class UnpackerCommand implements Callable<Integer> {
     @Option(
             names = "--min-free",
             paramLabel = "PERCENT",
-            description = "The share of containerd's file system that must stay free. Default:"
-                    + " 16, because kubelet evicts Pods below 15.")
-    private double minFree = 16;
+            description = "The share of containerd's file system that must stay free. Default: 16 for images that are"
+                    + " unpacked in advance, because kubelet evicts Pods below 15, and none for containerd's own"
+                    + " pulls.")
+    private Optional<Double> minFree = Optional.empty();
 
     @Override
     public Integer call() throws IOException, InterruptedException {
-        if (!(minFree >= 0 && minFree <= 100)) {
+        double percent = minFree.orElse(MIN_FREE_PERCENT);
+        if (!(percent >= 0 && percent <= 100)) {
             throw new CommandFailed(ExitCode.WRONG_USAGE, "--min-free takes a number from 0 to 100");
         }
         UnpackerServer.Settings settings = new UnpackerServer.Settings(
                 containerd.isPresent() ? containerd.get() : Setup.socket(),
-                minFree / 100,
+                percent / 100,
+                minFree.isPresent(),
                 prefetchNamespace,
                 () -> sync || SnapshotSettings.read(containerdConfig).syncs(),
                 () -> SnapshotSettings.read(containerdConfig).otherSnapshotter());

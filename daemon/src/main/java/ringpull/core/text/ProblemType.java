@@ -30,6 +30,7 @@ public enum ProblemType {
     INSECURE_REGISTRY_IGNORED(Text.PUBLIC, "Docker ignores an insecure registry"),
     IMPORTER_BYPASSED(Text.PUBLIC, "a Slurm job bypassed Ringpull"),
     UNPACKER(Text.PRIVATE, "the unpacker does not work"),
+    PULL_NOT_UNPACKED(Text.PRIVATE, "the unpacker has left a pull to containerd"),
     VERIFIER_MISSING(Text.PUBLIC, "the image verifier is missing"),
     VERIFIER_OUTDATED(Text.PUBLIC, "the image verifier is outdated"),
     VERIFIER_OTHER_RUNTIME(Text.PUBLIC, "the container runtime does not use the image verifier"),

@@ -188,11 +188,12 @@ final class ImageCommit implements AutoCloseable {
      * Starts an extractor for the other layers.
      *
      * @param syncs whether each layer is on disk before its commit, which containerd makes durable at once
+     * @param keepsReserve false if the image may use all free space
      */
-    UnpackState start(boolean syncs) throws IOException {
+    UnpackState start(boolean syncs, boolean keepsReserve) throws IOException {
         require(committer == null && declined.isEmpty() && snapshots < chain.size(), "nothing is left to start");
-        long freeBytesMin = freeBytesMin();
-        if (isFull()) {
+        long freeBytesMin = keepsReserve ? freeBytesMin() : 0;
+        if (keepsReserve && isFull()) {
             decline(Outcome.NO_SPACE, "containerd's file system is nearly full");
         } else if (!claim.takeExtractor()) {
             decline(Outcome.BUSY, "the unpacker is working on other images");

@@ -30,6 +30,8 @@ public enum Outcome {
     UNAVAILABLE,
     UNSIGNED,
     NOT_DOWNLOADED,
+    /** It does not fit into Ringpull's store. */
+    STORE_FULL,
     STALLED,
     /** The client has disconnected. */
     CANCELLED;

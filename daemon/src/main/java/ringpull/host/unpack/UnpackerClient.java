@@ -168,6 +168,11 @@ public final class UnpackerClient implements AutoCloseable {
         return parse(exchangeIfKnown("reserve " + bytes)).declined().isEmpty();
     }
 
+    /** False if this image is unpacked even without a reservation, because containerd would otherwise write the same files. */
+    public boolean needsReservation() throws IOException {
+        return value("reserved").map(Boolean::parseBoolean).orElse(true);
+    }
+
     /** Whether a folder is on the file system of the snapshots. */
     public boolean sharesDiskWith(Path folder) throws IOException {
         return exchangeIfKnown("device").equals("ok " + Files.getAttribute(folder, "unix:dev"));

@@ -104,6 +104,7 @@ final class UnpackerConnection implements AutoCloseable {
         return Optional.ofNullable(
                 switch (form) {
                     case "device 0" -> image().device();
+                    case "reserved 0" -> keepsReserve();
                     case "sync 0" -> image().sync();
                     case "evict 1" ->
                         eviction.makeSpace(containerd(), image(), Long.parseLong(words[1]), since, kept != null);
@@ -124,6 +125,10 @@ final class UnpackerConnection implements AutoCloseable {
                     }
                     default -> null;
                 });
+    }
+
+    private boolean keepsReserve() {
+        return !isHeldPull || settings.reserveBindsPulls();
     }
 
     private static Message reply(UnpackState state) {
@@ -168,7 +173,7 @@ final class UnpackerConnection implements AutoCloseable {
                 return image().reserve(Long.parseLong(words[1])) ? ACCEPTED : refuse(Outcome.NO_SPACE, "not reserved");
             }
             case "start 0" -> {
-                return image().start(!isHeldPull || settings.syncs().getAsBoolean());
+                return image().start(!isHeldPull || settings.syncs().getAsBoolean(), keepsReserve());
             }
             case "state 0" -> {
                 return image().awaitChange();

@@ -41,6 +41,7 @@ public final class UnpackerServer implements AutoCloseable {
     /**
      * @param containerd containerd's socket
      * @param freeShare the share of the file system's bytes that must stay free
+     * @param reserveBindsPulls whether that also applies to containerd's own pulls, which write no less if they are declined
      * @param keepNamespace the namespace in which snapshots may be kept without an image
      * @param syncs whether a layer of containerd's own pull must be on disk before it is committed
      * @param otherSnapshotter returns the key with which one of containerd's runtimes uses another snapshotter
@@ -48,6 +49,7 @@ public final class UnpackerServer implements AutoCloseable {
     public record Settings(
             Path containerd,
             double freeShare,
+            boolean reserveBindsPulls,
             String keepNamespace,
             BooleanSupplier syncs,
             Supplier<Optional<String>> otherSnapshotter) {

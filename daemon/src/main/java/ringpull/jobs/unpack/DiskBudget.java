@@ -28,6 +28,7 @@ final class DiskBudget {
     private final UnpackerClient unpacker;
     private final FileBlobStore store;
     private final boolean isStoresDisk;
+    private final boolean isBinding;
 
     // The bytes that each layer has yet to write to that disk.
     private final long[] files;
@@ -40,6 +41,7 @@ final class DiskBudget {
         this.unpacker = unpacker;
         this.store = store;
         isStoresDisk = unpacker.sharesDiskWith(store.directory());
+        isBinding = unpacker.needsReservation();
         files = new long[layers.size()];
         downloads = new long[layers.size()];
         for (int layer = from; layer < layers.size(); layer++) {
@@ -75,6 +77,11 @@ final class DiskBudget {
     /** Files take whole blocks. */
     private static long onDisk(long tarBytes) {
         return tarBytes + tarBytes / 8;
+    }
+
+    /** False if a failed reservation only makes cached blobs and older snapshots give way, and does not decline the image. */
+    boolean isBinding() {
+        return isBinding;
     }
 
     /** Like {@link #reserveAll}, but first evicts the cached blobs that the snapshots would displace anyway. */

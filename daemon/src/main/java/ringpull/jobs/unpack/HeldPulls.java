@@ -212,7 +212,9 @@ public final class HeldPulls {
                                 services.timeouts().of(Wait.UNPACK_HELD_STALL))
                         .start(new UnpackerClient.Purpose.Pull(config));
             }
-            return run.await(timeout).isPresent();
+            Optional<ImageRun.Result> result = run.await(timeout);
+            result.ifPresent(report::pulled);
+            return result.isPresent();
         }
 
         @Override

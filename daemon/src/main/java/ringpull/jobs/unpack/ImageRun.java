@@ -18,6 +18,7 @@ import ringpull.core.limits.FoldedLog;
 import ringpull.core.limits.Tasks;
 import ringpull.core.manifest.ContentPart;
 import ringpull.core.manifest.Platform;
+import ringpull.core.text.Quantities;
 import ringpull.host.helper.HelperClient;
 import ringpull.host.os.Descriptor;
 import ringpull.host.unpack.ChainIds;
@@ -27,6 +28,7 @@ import ringpull.host.unpack.UnpackState.Decline;
 import ringpull.host.unpack.UnpackerClient;
 import ringpull.jobs.unpack.LayerDownloads.Result.Failed;
 import ringpull.jobs.unpack.LayerDownloads.Result.Stored;
+import ringpull.store.Capacity;
 
 /**
  * Takes one image through the unpacker, on a thread of its own. The caller's thread only waits, so an unpacker that hangs cannot keep
@@ -179,7 +181,7 @@ final class ImageRun implements AutoCloseable {
                 new DiskBudget(unpacker, services.store(), image.layers().subList(0, end), present);
         if (!disk.makeSpace()) {
             evictOlderPulls(unpacker, disk);
-            if (!disk.makeSpace()) {
+            if (!disk.makeSpace() && disk.isBinding()) {
                 return Optional.of(disk.refusal());
             }
         }
@@ -240,13 +242,13 @@ final class ImageRun implements AutoCloseable {
 
     /** Returns the number of layers if none is known to be declined. */
     private int firstKnownDecline() {
-        long storeBytes = services.store().capacity().bytes();
+        Capacity store = services.store().capacity();
         int end = present;
         for (; end < diffIds.size(); end++) {
             ContentPart layer = image.layers().get(end);
             Optional<Decline> known =
-                    layer.sizeBytes() > storeBytes && !services.blobs().isStored(layer.digest())
-                            ? Optional.of(new Decline(Outcome.NOT_DOWNLOADED, "it does not fit into the store"))
+                    layer.sizeBytes() > store.bytes() && !services.blobs().isStored(layer.digest())
+                            ? Optional.of(exceedsStore(layer, store))
                             : report.knownDecline(layer, chain.get(end));
             if (known.isPresent()) {
                 notPassed.put(end, known.get());
@@ -254,6 +256,13 @@ final class ImageRun implements AutoCloseable {
             }
         }
         return end;
+    }
+
+    private static Decline exceedsStore(ContentPart layer, Capacity store) {
+        return new Decline(
+                Outcome.STORE_FULL,
+                "not enough space in the store for a layer of " + Quantities.bytes(layer.sizeBytes()) + ": "
+                        + store.advice(layer.sizeBytes()));
     }
 
     private void collect(LayerDownloads downloads, DiskBudget disk) throws IOException {
@@ -279,7 +288,7 @@ final class ImageRun implements AutoCloseable {
             if (layer == snapshots && !disk.reserveAll()) {
                 evictOlderPulls(unpacker, disk);
             }
-            if (disk.reserveAll() || (layer == snapshots && disk.reserveOnly(layer))) {
+            if (disk.reserveAll() || !disk.isBinding() || (layer == snapshots && disk.reserveOnly(layer))) {
                 pass(unpacker, layer, waiting.pollFirstEntry().getValue());
             } else if (layer == snapshots) {
                 notPassed.put(layer, disk.refusal());

@@ -87,7 +87,7 @@ final class LayerDownloads implements AutoCloseable {
         try {
             pins.awaitPin(layer, storedPrivate(layer).orElse(image.layers().get(layer)));
         } catch (StoreFull e) {
-            add(failed(layer, String.valueOf(e.getMessage())));
+            add(storeFull(layer, e));
             return false;
         }
         threads.execute(() -> {
@@ -198,7 +198,9 @@ final class LayerDownloads implements AutoCloseable {
                 return failed(layer, end.note());
             }
             return inspect(layer, name);
-        } catch (StoreFull | IOException e) {
+        } catch (StoreFull e) {
+            return storeFull(layer, e);
+        } catch (IOException e) {
             return failed(layer, String.valueOf(e.getMessage()));
         }
     }
@@ -212,6 +214,10 @@ final class LayerDownloads implements AutoCloseable {
                             layer, new Decline(Outcome.MALFORMED, "it is compressed, but its type is a plain tar"))
                     : new Result.Stored(layer, file, DiskBudget.estimate(part, blob));
         }
+    }
+
+    private static Result storeFull(int layer, StoreFull cause) {
+        return new Result.Failed(layer, new Decline(Outcome.STORE_FULL, String.valueOf(cause.getMessage())));
     }
 
     private static Result failed(int layer, String why) {

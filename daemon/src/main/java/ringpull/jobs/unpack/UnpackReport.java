@@ -10,6 +10,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.atomic.LongAdder;
+import java.util.stream.Stream;
 import ringpull.core.blob.Digest;
 import ringpull.core.limits.Caches;
 import ringpull.core.manifest.ContentPart;
@@ -28,11 +29,19 @@ final class UnpackReport {
     private static final Set<Outcome> LASTING = Set.of(Outcome.UNSUPPORTED, Outcome.LIMIT);
 
     /** These concern one layer. The other declines concern all that are missing. */
-    private static final Set<Outcome> OF_LAYER =
-            Set.of(Outcome.UNSUPPORTED, Outcome.MALFORMED, Outcome.MISMATCH, Outcome.LIMIT, Outcome.NOT_DOWNLOADED);
+    private static final Set<Outcome> OF_LAYER = Set.of(
+            Outcome.UNSUPPORTED,
+            Outcome.MALFORMED,
+            Outcome.MISMATCH,
+            Outcome.LIMIT,
+            Outcome.NOT_DOWNLOADED,
+            Outcome.STORE_FULL);
 
     private static final Set<Outcome> TROUBLE = Set.of(Outcome.OTHER_SETUP, Outcome.UNAVAILABLE);
     private static final int DECLINES_MAX = 1_024;
+
+    /** A shortage outlasts its pull, so that an operator can find out why that was slow. */
+    private static final Duration SHORTAGE_KEPT = Duration.ofHours(1);
 
     /** The bottom layers of the images in progress. */
     final Multiset<Digest> bases = ConcurrentHashMultiset.create();
@@ -43,6 +52,8 @@ final class UnpackReport {
     private final Meters meters;
     private final Map<Outcome, LongAdder> layers = new EnumMap<>(Outcome.class);
     private final Map<List<Digest>, Decline> declines = Caches.map(DECLINES_MAX, Duration.ofDays(1), System::nanoTime);
+    private final Map<Outcome, Problem> shortages =
+            Caches.map(Outcome.values().length, SHORTAGE_KEPT, System::nanoTime);
     private volatile Optional<Decline> trouble = Optional.empty();
     private volatile boolean sawDocker;
     private volatile boolean sawContainerd;
@@ -104,6 +115,28 @@ final class UnpackReport {
         }
     }
 
+    /** Reports a held pull that was declined for a shortage which an operator can end. */
+    void pulled(ImageRun.Result result) {
+        result.declined()
+                .ifPresent(why -> advice(why)
+                        .ifPresent(text -> shortages.put(
+                                why.outcome(),
+                                new Problem(
+                                        ProblemType.PULL_NOT_UNPACKED,
+                                        why.outcome().toString(),
+                                        "a pull in the last hour was left to containerd, which is slower: " + text))));
+    }
+
+    private static Optional<String> advice(Decline why) {
+        return switch (why.outcome()) {
+            case STORE_FULL -> Optional.of(why.detail());
+            case NO_SPACE ->
+                Optional.of(why.detail() + ": free space on containerd's disk, or lower the unpacker's --min-free if"
+                        + " you have set it (the chart's containerd.unpackMinFree)");
+            default -> Optional.empty();
+        };
+    }
+
     private void note(ContentPart layer, Outcome outcome, String detail) {
         layers.getOrDefault(outcome, new LongAdder()).increment();
         journal.note(layer.digest(), "unpack", "", 0, outcome + ": " + detail);
@@ -134,6 +167,11 @@ final class UnpackReport {
     }
 
     List<Problem> problems(boolean isOn) {
+        return Stream.concat(troubles(isOn), isOn ? shortages.values().stream() : Stream.empty())
+                .toList();
+    }
+
+    private Stream<Problem> troubles(boolean isOn) {
         Optional<Decline> why = trouble;
         if (why.isEmpty() && isOn && sawDocker && !sawContainerd) {
             why = Optional.of(new Decline(Outcome.OTHER_SETUP, "only Docker pulls here, and it needs the layers"));
@@ -146,7 +184,6 @@ final class UnpackReport {
                                         ? "switch it off with ringpull setup containerd --unpack --undo"
                                         : "check systemctl status ringpull-unpacker, or start it with ringpull setup"
                                                 + " containerd --unpack")
-                                + ", or with the chart's value containerd.unpack"))
-                .toList();
+                                + ", or with the chart's value containerd.unpack"));
     }
 }

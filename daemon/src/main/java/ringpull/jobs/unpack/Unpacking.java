@@ -151,6 +151,7 @@ public final class Unpacking {
         }
         String fix = switch (why.outcome()) {
             case NO_SPACE -> spaceAdvice();
+            case STORE_FULL -> "then run the command again";
             case BUSY, CANCELLED, NOT_DOWNLOADED -> "run the command again";
             case UNAVAILABLE, FAILED, STALLED -> "check the logs of the unpacker and containerd";
             case MALFORMED, MISMATCH -> "build the image again, because containerd refuses it too";
