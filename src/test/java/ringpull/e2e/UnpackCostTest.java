@@ -2,6 +2,8 @@ package ringpull.e2e;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowable;
 import static ringpull.e2e.Cluster.CEILING;
 
 import java.io.IOException;
@@ -27,10 +29,12 @@ import ringpull.core.limits.Tasks;
 import ringpull.core.limits.Timeouts;
 import ringpull.core.limits.Wait;
 import ringpull.core.tar.TestTar;
+import ringpull.demo.Containerd;
 import ringpull.demo.NodeConfig;
 import ringpull.demo.NodeProcess;
 import ringpull.demo.Programs;
 import ringpull.e2e.GatedRegistry.Layer;
+import ringpull.host.containerd.Snapshotter;
 import ringpull.host.os.TestMount;
 
 /** The unpacker downloads and writes nothing twice. The tests share one node, whose small disk has the store and the snapshots. */
@@ -190,6 +194,27 @@ class UnpackCostTest {
             assertThat(ringpull("status", "--json")).contains("was left to containerd", "raise [store] quota");
         } finally {
             node.restartUnpacker("--min-free=25");
+        }
+    }
+
+    @Test
+    void aRuntimeWithAnotherSnapshotterIsFoundWithoutContainerdsFiles() throws Exception {
+        String runtimes = "[plugins.'io.containerd.grpc.v1.cri'.containerd.runtimes.%s]\n"
+                + "runtime_type = 'io.containerd.runc.v2'\n";
+        String more = runtimes.formatted("runc") + runtimes.formatted("vm") + "snapshotter = 'native'\n";
+        try (Containerd other = Containerd.start(
+                        disk.resolve("vm"),
+                        true,
+                        List.of(),
+                        Programs.find("containerd2").orElseThrow(),
+                        more);
+                Snapshotter snapshotter = Snapshotter.open(other.socket())) {
+            Cluster.await("CRI", () -> {
+                Throwable failure = catchThrowable(snapshotter::root);
+                return failure == null || failure instanceof Snapshotter.Unsupported;
+            });
+
+            assertThatThrownBy(snapshotter::root).hasMessageContaining("the runtime vm uses native");
         }
     }
 

@@ -1,8 +1,12 @@
 package ringpull.host.containerd;
 
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
 import com.google.common.collect.Streams;
 import containerd.runtime.v1.ImageFsInfoRequest;
 import containerd.runtime.v1.ImageServiceGrpc;
+import containerd.runtime.v1.RuntimeServiceGrpc;
+import containerd.runtime.v1.StatusRequest;
 import containerd.services.content.v1.ContentGrpc;
 import containerd.services.content.v1.InfoRequest;
 import containerd.services.content.v1.ListContentRequest;
@@ -51,6 +55,7 @@ import ringpull.core.blob.Digest;
 
 /** A client for containerd's overlayfs snapshotter, and for the leases that keep its snapshots. Requires root. Thread-safe. */
 public final class Snapshotter implements AutoCloseable {
+    private static final ObjectMapper JSON = new ObjectMapper();
     private static final String OVERLAY = "overlayfs";
     private static final String PLUGIN = "io.containerd.snapshotter.v1";
 
@@ -117,7 +122,7 @@ public final class Snapshotter implements AutoCloseable {
     /**
      * Returns the snapshotter's directory.
      *
-     * @throws Unsupported for an untested version of containerd, or if kubelet's images use another snapshotter
+     * @throws Unsupported for an untested version of containerd, or if kubelet's images or one of its runtimes use another snapshotter
      */
     public Path root() throws IOException {
         Channel channel = connection.channel();
@@ -147,7 +152,27 @@ public final class Snapshotter implements AutoCloseable {
         if (!used.equals(root) && !used.endsWith(PLUGIN + "." + OVERLAY)) {
             throw new Unsupported("only the overlayfs snapshotter is supported, and CRI uses " + used);
         }
+        checkRuntimes();
         return Path.of(root);
+    }
+
+    /** A runtime with its own snapshotter unpacks from the content store, which may lack the layers. */
+    private void checkRuntimes() throws IOException {
+        StatusRequest request = StatusRequest.newBuilder().setVerbose(true).build();
+        String config = callUnless(
+                        Status.Code.UNIMPLEMENTED,
+                        () -> timed(RuntimeServiceGrpc.newBlockingStub(connection.channel()))
+                                .status(request))
+                .map(status -> status.getInfoMap().get("config"))
+                .orElse("{}");
+        for (Map.Entry<String, JsonNode> runtime :
+                JSON.readTree(config).at("/containerd/runtimes").properties()) {
+            String snapshotter = runtime.getValue().path("snapshotter").asText();
+            if (!snapshotter.isEmpty() && !snapshotter.equals(OVERLAY)) {
+                throw new Unsupported("only the overlayfs snapshotter is supported, and the runtime " + runtime.getKey()
+                        + " uses " + snapshotter);
+            }
+        }
     }
 
     public List<String> namespaces() throws IOException {

@@ -7,8 +7,8 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * The settings for containerd's snapshots that its API does not report, so they are read from its files. Their tables differ between
- * versions, and are not checked: a key that containerd ignores only makes the unpacker more careful.
+ * The settings for containerd's snapshots that its API does not report, or only while CRI is on, so they are read from its files.
+ * Their tables differ between versions, and are not checked: a key that containerd ignores only makes the unpacker more careful.
  *
  * @param syncs whether a layer is synced before its commit; true also if the files cannot be understood
  * @param otherSnapshotter the key with which a runtime uses another snapshotter than overlayfs
