@@ -218,6 +218,33 @@ class UnpackCostTest {
         }
     }
 
+    /** A containerd that is terminated writes the bytes that it has received, and one that is killed does not. */
+    @ParameterizedTest
+    @ValueSource(strings = {"", "{"})
+    void aPullThatIsRepeatedLongAfterContainerdsEndIsUnpacked(String received) throws Exception {
+        Layer layer = layer(MIB);
+        ImageName image = registry.image("team/app", layer);
+        registry.hold(layer);
+        Future<String> first = Tasks.start("pull", () -> node.pull(image));
+        Cluster.await("the download", () -> registry.reads(layer) > 0);
+        node.containerd.kill();
+        Cluster.await("the first pull to fail", first::isDone);
+        try (Stream<Path> ingests = Files.list(node.containerd.contentStore().resolve("../../ingest"))) {
+            Path ingest = ingests.findAny().orElseThrow();
+            Files.writeString(ingest.resolve("startedat"), "2020-01-01T00:00:00Z");
+            Files.writeString(ingest.resolve("data"), received);
+        }
+        node.startContainerd();
+        try (CriClient kubelet = new CriClient(node.containerd.socket())) {
+            Cluster.await("CRI", () -> catchThrowable(() -> kubelet.idOf(image.toString())) == null);
+        }
+        registry.release();
+
+        node.pull(image);
+
+        assertThat(leftToContainerd(layer)).as(trace(layer)).containsOnly(false);
+    }
+
     @Test
     void aHeldPullContinuesWithANewToken() throws Exception {
         Layer[] layers = {layer(MIB), layer(MIB)};

@@ -22,12 +22,14 @@ import ringpull.host.unpack.ChainIds;
 
 /** A node with a real containerd, unpacker and daemon, each of which a test may kill. */
 final class UnpackingNode {
-    final Containerd containerd;
+    Containerd containerd;
     NodeProcess daemon;
     Process unpacker;
 
     private final Cluster cluster;
     private final Path directory;
+    private final Path program;
+    private final String containerdConfig;
 
     UnpackingNode(Cluster cluster, Path directory, NodeConfig config) throws IOException, InterruptedException {
         this(cluster, directory, config, Programs.find("containerd").orElseThrow(), "");
@@ -37,11 +39,19 @@ final class UnpackingNode {
             throws IOException, InterruptedException {
         this.cluster = cluster;
         this.directory = Files.createDirectories(directory);
-        containerd = Containerd.start(directory.resolve("c"), true, List.of(), program, containerdConfig);
-        cluster.atEnd(containerd::close);
+        this.program = program;
+        this.containerdConfig = containerdConfig;
+        containerd = startContainerd();
         unpacker = launchUnpacker("--min-free=0");
         daemon = startDaemon(config);
         awaitUnpacker();
+    }
+
+    /** Also starts it again after it was killed. */
+    Containerd startContainerd() throws IOException, InterruptedException {
+        containerd = Containerd.start(directory.resolve("c"), true, List.of(), program, containerdConfig);
+        cluster.atEnd(containerd::close);
+        return containerd;
     }
 
     Path socket() {

@@ -190,9 +190,23 @@ public final class Snapshotter implements AutoCloseable {
                         .listStatuses(ListStatusesRequest.getDefaultInstance()))
                 .getStatusesList()
                 .stream()
-                .filter(ingest -> ingest.getRef().equals("config-" + config))
+                .filter(ingest -> ingest.getRef().equals(ingestName(config)))
                 .map(ingest -> Instant.ofEpochSecond(ingest.getStartedAt().getSeconds()))
                 .findFirst();
+    }
+
+    /** Whether a pull that began after this time has taken up the ingest of a config. An ingest keeps the start of its first pull. */
+    public boolean isIngestResumed(String namespace, Digest config, Instant after) throws IOException {
+        for (Lease lease : leases(namespace)) {
+            if (lease.created.isAfter(after) && resources(lease, "ingests").contains(ingestName(config))) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    private static String ingestName(Digest config) {
+        return "config-" + config;
     }
 
     /** Returns when containerd itself last began to download and extract a layer; empty if it has no unfinished snapshot of it. */
@@ -256,6 +270,10 @@ public final class Snapshotter implements AutoCloseable {
 
     /** The snapshots that were added to a lease. They need not exist. */
     public List<String> snapshotsOf(Lease lease) throws IOException {
+        return resources(lease, "snapshots/" + OVERLAY);
+    }
+
+    private List<String> resources(Lease lease, String type) throws IOException {
         ListResourcesRequest request =
                 ListResourcesRequest.newBuilder().setId(lease.id).build();
         return callUnless(
@@ -264,7 +282,7 @@ public final class Snapshotter implements AutoCloseable {
                                 .listResources(request))
                 .stream()
                 .flatMap(found -> found.getResourcesList().stream())
-                .filter(resource -> resource.getType().equals("snapshots/" + OVERLAY))
+                .filter(resource -> resource.getType().equals(type))
                 .map(Resource::getId)
                 .toList();
     }

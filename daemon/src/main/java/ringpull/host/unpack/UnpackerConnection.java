@@ -35,8 +35,8 @@ final class UnpackerConnection implements AutoCloseable {
     /** Docker and BuildKit need the layers in the content store, to save, push and build. */
     private static final Set<String> LEFT_ALONE = Set.of("moby", "plugins.moby", "buildkit");
 
-    /** An older ingest belongs to an abandoned pull, or to one from a slow registry, and not to the request that the mirror holds. */
-    private static final Duration INGEST_AGE_MAX = Duration.ofMinutes(1);
+    /** An older pull has been abandoned, or reads from a slow registry. It has not sent the request that the mirror holds. */
+    private static final Duration PULL_AGE_MAX = Duration.ofMinutes(1);
 
     private static final UnpackState ACCEPTED = new UnpackState(0, 0, Optional.empty());
 
@@ -195,8 +195,9 @@ final class UnpackerConnection implements AutoCloseable {
         if (waiting.size() > 1) {
             return refuse(Outcome.NOT_PULLING, "several namespaces are pulling this image");
         }
+        Instant oldest = Instant.now().minus(PULL_AGE_MAX);
         for (Map.Entry<String, Instant> one : waiting.entrySet()) {
-            if (one.getValue().plus(INGEST_AGE_MAX).isAfter(Instant.now())) {
+            if (one.getValue().isAfter(oldest) || containerd().isIngestResumed(one.getKey(), config, oldest)) {
                 return begin(one.getKey(), config);
             }
         }

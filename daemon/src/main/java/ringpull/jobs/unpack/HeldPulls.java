@@ -71,11 +71,13 @@ public final class HeldPulls {
     }
 
     /**
-     * Returns the hold for a request for a whole blob; empty if it needs none.
+     * Returns the hold for a request for a blob; empty if it needs none.
      *
+     * @param isResume whether the client has the blob's beginning, from a response that was cut or from an interrupted pull
      * @param blobs gives this client the blob
      */
-    public Optional<Hold> of(BlobRequest blob, String userAgent, Optional<String> authorization, Blobs blobs) {
+    public Optional<Hold> of(
+            BlobRequest blob, boolean isResume, String userAgent, Optional<String> authorization, Blobs blobs) {
         if (!(blob.source().orElse(null) instanceof Repository repository)) {
             return Optional.empty();
         }
@@ -87,6 +89,10 @@ public final class HeldPulls {
             }
             report.sawClient(!isContainerd);
             return isContainerd ? Optional.of(_ -> record(place, blobs)) : Optional.empty();
+        }
+        ConfigHold earlier = isContainerd && isResume ? cut.remove(place) : null;
+        if (earlier != null) {
+            return Optional.of(resume(earlier, authorization));
         }
         if (isContainerd) {
             cancelBypassed(place);
@@ -102,25 +108,17 @@ public final class HeldPulls {
     }
 
     /**
-     * Returns the hold for a request for the rest of a blob, if its response was cut for a new token.
+     * Continues the hold of a response that was cut.
      *
      * <p>Nothing in containerd's request identifies its pull, so the token may be that of another pull with the same config. That
      * opens nothing: the config fixes the diffIDs, so the work makes only snapshots that the other pull would make itself, and
      * containerd shares snapshots among all pulls.
      */
-    public Optional<Hold> resume(BlobRequest blob, String userAgent, Optional<String> authorization) {
-        ConfigHold earlier = isContainerd(userAgent)
-                        && authorization.isPresent()
-                        && blob.source().orElse(null) instanceof Repository repository
-                ? cut.remove(new Place(repository, blob.digest()))
-                : null;
-        if (earlier == null) {
-            return Optional.empty();
-        }
+    private Hold resume(ConfigHold earlier, Optional<String> authorization) {
         earlier.token.replace(authorization);
         ConfigHold resumed = new ConfigHold(earlier.image, earlier.token, earlier.blobs);
         resumed.run = earlier.run;
-        return Optional.of(resumed);
+        return resumed;
     }
 
     /** A client that requests a layer after a cut has received the config elsewhere. One that requests the config has started again. */
@@ -227,6 +225,7 @@ public final class HeldPulls {
         @Override
         public void close() {
             Place config = new Place(image.repository(), image.config().digest());
+            configs.put(config, image); // a repeated pull has the manifest, and does not request it again
             if (isCut && cut.putIfAbsent(config, this) == null) {
                 CompletableFuture.delayedExecutor(services.timeouts().nanos(Wait.UNPACK_STALL), TimeUnit.NANOSECONDS)
                         .execute(() -> cancelIfCut(config, this));

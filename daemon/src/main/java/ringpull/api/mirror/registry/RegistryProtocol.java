@@ -254,9 +254,7 @@ public final class RegistryProtocol implements Exchange.Protocol {
             throws Refusal, Abort, IOException, InterruptedException {
         Optional<HeldPulls.Hold> held = registry.holds()
                 .filter(_ -> !head && (range instanceof RequestedRange.Whole || range.isResume()))
-                .flatMap(pulls -> range instanceof RequestedRange.Whole
-                        ? pulls.of(blob, exchange.userAgent(), credentials(), from.blobs())
-                        : pulls.resume(blob, exchange.userAgent(), credentials()));
+                .flatMap(pulls -> pulls.of(blob, range.isResume(), exchange.userAgent(), credentials(), from.blobs()));
         if (held.isPresent()) {
             try (HeldPulls.Hold hold = held.get()) {
                 exchange.sendHeld(blob, age, range, headers, from, hold::await, hold::cutsResponse);
