@@ -10,6 +10,7 @@ import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
 import java.util.concurrent.Future;
@@ -144,6 +145,30 @@ class UnpackCostTest {
         Cluster.outcomeOf(second);
         assertThat(leftToContainerd(base, top)).containsExactly(baseBytes < MIB, false);
         assertThat(node.layers("unpacked") - before).isEqualTo(baseBytes < MIB ? 1 : 2);
+    }
+
+    @Test
+    void aSmallPullEndsWhileMorePullsAreHeldThanContainerdHasDownloadSlots() throws Exception {
+        Layer base = layer(MIB);
+        Layer[] tops = {layer(MIB), layer(MIB), layer(MIB)};
+        registry.hold(base);
+        List<Future<String>> held = new ArrayList<>(List.of(startPull(base)));
+        Cluster.await("the first pull", () -> registry.reads(base) > 0);
+        for (Layer top : tops) {
+            held.add(startPull(base, top));
+        }
+        for (Layer top : tops) {
+            Cluster.await("a later pull", () -> trace(top).contains("waits for another pull"));
+        }
+
+        Cluster.outcomeOf(startPull(layer(1_000)));
+
+        assertThat(held).noneMatch(Future::isDone);
+        registry.release();
+        for (Future<String> pull : held) {
+            Cluster.outcomeOf(pull);
+        }
+        assertThat(leftToContainerd(base)).containsOnly(false);
     }
 
     @Test

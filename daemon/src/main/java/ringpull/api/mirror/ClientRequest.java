@@ -81,11 +81,13 @@ record ClientRequest(Exchange exchange, Protocol protocol, ConnectionSlot slot) 
 
     private void abort(Reason reason, @Nullable String detail) {
         Digest blob = exchange.record().blob();
-        log.warn(
-                "aborted the response for {} after {} bytes: {}",
-                blob == null ? "a hub client" : blob,
-                exchange.reply().sentBytes(),
-                detail);
+        if (reason != Reason.OK) {
+            log.warn(
+                    "aborted the response for {} after {} bytes: {}",
+                    blob == null ? "a hub client" : blob,
+                    exchange.reply().sentBytes(),
+                    detail);
+        }
         exchange.record().aborted(reason, String.valueOf(detail));
     }
 }

@@ -7,13 +7,13 @@ import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import ringpull.catalog.image.ManifestReader;
 import ringpull.core.blob.ContentKind;
 import ringpull.core.blob.Digest;
+import ringpull.core.blob.Reason;
 import ringpull.core.blob.Repository;
 import ringpull.core.limits.Caches;
 import ringpull.core.limits.Tasks;
@@ -31,20 +31,22 @@ public final class HeldPulls {
 
     private static final Duration CONFIG_FOLLOWS = Duration.ofMinutes(10);
     private static final int IMAGES_MAX = 64;
-    private static final int HOLDS_MAX = 16;
 
     /** Versions before 1.6.32 and 1.7.16 do not repeat a request with a new token. */
     private static final Pattern KEEPS_TOKEN =
             Pattern.compile("containerd/v?1\\.(6\\.([12]?\\d|3[01])|7\\.(\\d|1[0-5]))(\\D.*)?");
 
+    /** These versions give each pull download slots of its own. */
+    private static final Pattern HAS_OWN_SLOTS = Pattern.compile("containerd/v?1\\..*");
+
     private final Unpacking unpacking;
     private final Unpacking.Services services;
     private final UnpackReport report;
-    private final Semaphore holds = new Semaphore(HOLDS_MAX);
+    private final DownloadSlots slots = new DownloadSlots(System::nanoTime);
     private final Map<Place, Digest> indexes = Caches.map(IMAGES_MAX, CONFIG_FOLLOWS, System::nanoTime);
     private final Map<Place, ImageLayers> configs = Caches.map(IMAGES_MAX, CONFIG_FOLLOWS, System::nanoTime);
 
-    /** The holds whose responses were cut, by their configs. They continue until the client requests the rest with a new token. */
+    /** The holds whose responses were cut, by their configs. They continue until the client requests the rest. */
     private final Map<Place, ConfigHold> cut = new ConcurrentHashMap<>();
 
     /** What a manifest says counts only in its own repository. */
@@ -52,12 +54,15 @@ public final class HeldPulls {
 
     /** Work that precedes the end of a response. It begins with the first call, when the client has been granted the blob. */
     public interface Hold extends AutoCloseable {
-        /** Returns whether the work has ended. */
+        /** Returns whether the work has ended. Returns before the timeout if the response should be cut sooner. */
         boolean await(Duration timeout) throws InterruptedException;
 
-        /** Whether the client needs a new token. After true, the caller must cut the response, and the work outlasts this hold. */
-        default boolean cutsResponse() {
-            return false;
+        /**
+         * Returns why the caller must cut the response now: {@link Reason#CHALLENGE} for a new token, or {@link Reason#OK} to free a
+         * download slot. The work then outlasts this hold.
+         */
+        default Optional<Reason> cut() {
+            return Optional.empty();
         }
 
         @Override
@@ -68,6 +73,13 @@ public final class HeldPulls {
         this.unpacking = unpacking;
         this.services = services;
         this.report = report;
+    }
+
+    /** Called for each request that does not resume a response. */
+    public void requested(String userAgent) {
+        if (isContainerd(userAgent)) {
+            slots.requested();
+        }
     }
 
     /**
@@ -103,21 +115,25 @@ public final class HeldPulls {
                         image,
                         new ClientToken(
                                 authorization, !KEEPS_TOKEN.matcher(userAgent).matches()),
-                        blobs))
+                        blobs,
+                        !HAS_OWN_SLOTS.matcher(userAgent).matches()))
                 : Optional.empty();
     }
 
     /**
      * Continues the hold of a response that was cut.
      *
-     * <p>Nothing in containerd's request identifies its pull, so the token may be that of another pull with the same config. That
+     * <p>Nothing in containerd's request identifies its pull, so a new token may be that of another pull with the same config. That
      * opens nothing: the config fixes the diffIDs, so the work makes only snapshots that the other pull would make itself, and
      * containerd shares snapshots among all pulls.
      */
     private Hold resume(ConfigHold earlier, Optional<String> authorization) {
-        earlier.token.replace(authorization);
-        ConfigHold resumed = new ConfigHold(earlier.image, earlier.token, earlier.blobs);
+        if (earlier.cutFor.equals(Optional.of(Reason.CHALLENGE))) {
+            earlier.token.replace(authorization);
+        }
+        ConfigHold resumed = new ConfigHold(earlier.image, earlier.token, earlier.blobs, earlier.sharesSlots);
         resumed.run = earlier.run;
+        resumed.spareBytes = earlier.spareBytes;
         return resumed;
     }
 
@@ -182,10 +198,16 @@ public final class HeldPulls {
         private final ImageLayers image;
         private final ClientToken token;
         private final Blobs blobs;
+        private final boolean sharesSlots;
         private @Nullable ImageRun run;
-        private boolean isCut;
+        private Optional<Reason> cutFor = Optional.empty();
 
-        ConfigHold(ImageLayers image, ClientToken token, Blobs blobs) {
+        /** The bytes of the config that early cuts may use up. The others keep the response alive. */
+        private long spareBytes;
+
+        ConfigHold(ImageLayers image, ClientToken token, Blobs blobs, boolean sharesSlots) {
+            this.sharesSlots = sharesSlots;
+            this.spareBytes = sharesSlots ? image.config().sizeBytes() / 2 : 0;
             this.image = image;
             this.token = token;
             this.blobs = blobs;
@@ -198,7 +220,7 @@ public final class HeldPulls {
                 Optional<List<Digest>> diffIds =
                         read(() -> image.diffIds(reader(blobs).document(config, image.repository(), (int)
                                 image.config().sizeBytes())));
-                if (diffIds.isEmpty() || !holds.tryAcquire()) {
+                if (diffIds.isEmpty() || !slots.tryHold()) {
                     return true;
                 }
                 run = new ImageRun(
@@ -210,15 +232,28 @@ public final class HeldPulls {
                                 services.timeouts().of(Wait.UNPACK_HELD_STALL))
                         .start(new UnpackerClient.Purpose.Pull(config));
             }
-            Optional<ImageRun.Result> result = run.await(timeout);
-            result.ifPresent(report::pulled);
-            return result.isPresent();
+            for (long turns = Math.max(1, timeout.dividedBy(DownloadSlots.TURN)); turns > 0; turns--) {
+                Optional<ImageRun.Result> result = run.await(DownloadSlots.TURN);
+                if (result.isPresent()) {
+                    report.pulled(result.get());
+                    return true;
+                }
+                if (spareBytes > 0 && slots.areAwaited()) {
+                    spareBytes--;
+                    break;
+                }
+            }
+            return false;
         }
 
         @Override
-        public boolean cutsResponse() {
-            isCut = token.isAwaited();
-            return isCut;
+        public Optional<Reason> cut() {
+            if (token.isAwaited()) {
+                cutFor = Optional.of(Reason.CHALLENGE);
+            } else if (sharesSlots && slots.areScarce()) {
+                cutFor = Optional.of(Reason.OK);
+            }
+            return cutFor;
         }
 
         /** containerd's next request may have to wait for the downloads of other pulls. */
@@ -226,7 +261,7 @@ public final class HeldPulls {
         public void close() {
             Place config = new Place(image.repository(), image.config().digest());
             configs.put(config, image); // a repeated pull has the manifest, and does not request it again
-            if (isCut && cut.putIfAbsent(config, this) == null) {
+            if (cutFor.isPresent() && cut.putIfAbsent(config, this) == null) {
                 CompletableFuture.delayedExecutor(services.timeouts().nanos(Wait.UNPACK_STALL), TimeUnit.NANOSECONDS)
                         .execute(() -> cancelIfCut(config, this));
             } else {
@@ -237,7 +272,7 @@ public final class HeldPulls {
         void end() {
             if (run != null) {
                 run.close();
-                holds.release();
+                slots.release();
             }
         }
     }

@@ -111,7 +111,6 @@ final class ImageRun implements AutoCloseable {
     }
 
     private void run(UnpackerClient.Purpose purpose) {
-        report.waiting.began(token);
         boolean mayShareLayers = report.bases.add(chain.getFirst(), 1) > 0;
         try {
             if (isSmall(purpose) && !mayShareLayers) {
@@ -140,7 +139,6 @@ final class ImageRun implements AutoCloseable {
             end(Optional.of(new Decline(Outcome.FAILED, e.toString())));
         } finally {
             report.bases.remove(chain.getFirst());
-            report.waiting.ended(token);
         }
     }
 
@@ -158,7 +156,7 @@ final class ImageRun implements AutoCloseable {
             throws IOException, InterruptedException {
         UnpackState state = unpacker.begin(purpose, diffIds);
         if (state.declined().isEmpty()) {
-            state = awaitOtherPulls(unpacker, purpose);
+            state = awaitOtherPulls(unpacker);
         }
         if (state.snapshots() == diffIds.size()
                 && !(purpose instanceof UnpackerClient.Purpose.Pull)
@@ -220,23 +218,17 @@ final class ImageRun implements AutoCloseable {
     }
 
     /** Returns when the layers that this image shares with earlier pulls have snapshots, or those pulls have ended. */
-    private UnpackState awaitOtherPulls(UnpackerClient unpacker, UnpackerClient.Purpose purpose)
-            throws IOException, InterruptedException {
+    private UnpackState awaitOtherPulls(UnpackerClient unpacker) throws IOException, InterruptedException {
         advance();
         Optional<UnpackState> claimed = unpacker.claim();
         if (claimed.isEmpty()) {
             report.waits(image);
         }
         while (claimed.isEmpty()) {
-            if (purpose instanceof UnpackerClient.Purpose.Pull && !report.waiting.mayWait(token)) {
-                return UnpackState.refused(new Decline(
-                        Outcome.BUSY, "another pull is unpacking its layers, and needs a download slot of containerd"));
-            }
             Thread.sleep(POLL_INTERVAL);
             advance();
             claimed = unpacker.claim();
         }
-        report.waiting.stoppedWaiting(token);
         return claimed.get();
     }
 

@@ -46,8 +46,6 @@ final class UnpackReport {
     /** The bottom layers of the images in progress. */
     final Multiset<Digest> bases = ConcurrentHashMultiset.create();
 
-    final WaitingPulls waiting = new WaitingPulls();
-
     private final Journal journal;
     private final Meters meters;
     private final Map<Outcome, LongAdder> layers = new EnumMap<>(Outcome.class);

@@ -105,7 +105,7 @@ public final class AnswerRecord {
         signature = verdict;
     }
 
-    /** Lets the client resume here after an abort, because only its token has expired. */
+    /** Lets the client resume here after an abort, because nothing is wrong with the blob. */
     public void allowResume() {
         resumable = true;
     }

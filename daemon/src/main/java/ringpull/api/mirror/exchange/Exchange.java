@@ -9,7 +9,7 @@ import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.Callable;
-import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
 import ringpull.core.blob.Reason;
 import ringpull.core.limits.Tasks;
 import ringpull.fetch.BlobRequest;
@@ -87,7 +87,7 @@ public record Exchange(
     /**
      * Sends a small blob, but its end only when the hold is over.
      *
-     * @param cuts whether to cut the response now, so that the client requests the rest with a new token
+     * @param cuts returns a reason to cut the response now, so that the client requests the rest
      */
     public void sendHeld(
             BlobRequest blob,
@@ -96,17 +96,19 @@ public record Exchange(
             HttpHeaders headers,
             ExchangeContext from,
             Hold hold,
-            BooleanSupplier cuts)
+            Supplier<Optional<Reason>> cuts)
             throws Refusal, Abort, IOException, InterruptedException {
         HeldBody body = new HeldBody(reply, hold, cuts);
         try {
             sendBlob(blob, age, false, range, headers, from, body);
         } catch (ClientGone e) {
-            if (!body.isCut()) {
-                throw e;
-            }
+            Reason reason = body.cutFor().orElseThrow(() -> e);
             record.allowResume();
-            throw new Abort(Reason.CHALLENGE, "the client's token has expired, and it will resume with a new one");
+            throw new Abort(
+                    reason,
+                    reason == Reason.CHALLENGE
+                            ? "the client's token has expired, and it will resume with a new one"
+                            : "the held response yields its download slot, and the client will resume");
         }
     }
 

@@ -4,9 +4,11 @@ import io.netty.handler.codec.http.HttpHeaders;
 import io.netty.handler.codec.http.HttpResponseStatus;
 import java.nio.ByteBuffer;
 import java.time.Duration;
-import java.util.function.BooleanSupplier;
+import java.util.Optional;
+import java.util.function.Supplier;
 import ringpull.core.blob.BlobFile;
 import ringpull.core.blob.ByteRange;
+import ringpull.core.blob.Reason;
 import ringpull.fetch.Delivery;
 
 /**
@@ -18,11 +20,11 @@ final class HeldBody implements ResponseSink {
 
     private final ResponseSink reply;
     private final Exchange.Hold hold;
-    private final BooleanSupplier cuts;
+    private final Supplier<Optional<Reason>> cuts;
     private boolean released;
-    private boolean isCut;
+    private Optional<Reason> cutFor = Optional.empty();
 
-    HeldBody(ResponseSink reply, Exchange.Hold hold, BooleanSupplier cuts) {
+    HeldBody(ResponseSink reply, Exchange.Hold hold, Supplier<Optional<Reason>> cuts) {
         this.cuts = cuts;
         this.reply = reply;
         this.hold = hold;
@@ -49,14 +51,14 @@ final class HeldBody implements ResponseSink {
 
     /** Called after a byte, because containerd resumes only a few responses that had none. */
     private void cutIfNeeded() throws ClientGone {
-        isCut = cuts.getAsBoolean();
-        if (isCut) {
+        cutFor = cuts.get();
+        if (cutFor.isPresent()) {
             throw new ClientGone("the response was cut", null);
         }
     }
 
-    boolean isCut() {
-        return isCut;
+    Optional<Reason> cutFor() {
+        return cutFor;
     }
 
     private boolean isHeld(long leftBytes) throws InterruptedException {

@@ -78,6 +78,7 @@ public final class RegistryProtocol implements Exchange.Protocol {
         api.pulled().ifPresent(image -> containerd.mirrorAsked(exchange.userAgent(), image));
 
         range = api.range();
+        registry.holds().filter(_ -> !range.isResume()).ifPresent(pulls -> pulls.requested(exchange.userAgent()));
         api.registry().ifPresent(name -> echoed = Map.of(ApiRequest.NAMESPACE_HEADER, name));
         api.checkMirrored(request, registry.excluded());
         try (PullTimes.Request _ = exchange.context().meters().pulls().begin(api.pulled(), reply::sentBytes)) {
@@ -257,7 +258,7 @@ public final class RegistryProtocol implements Exchange.Protocol {
                 .flatMap(pulls -> pulls.of(blob, range.isResume(), exchange.userAgent(), credentials(), from.blobs()));
         if (held.isPresent()) {
             try (HeldPulls.Hold hold = held.get()) {
-                exchange.sendHeld(blob, age, range, headers, from, hold::await, hold::cutsResponse);
+                exchange.sendHeld(blob, age, range, headers, from, hold::await, hold::cut);
             }
         } else {
             exchange.sendBlob(blob, age, head, range, headers, from);
