@@ -22,6 +22,9 @@ public enum Remedy {
             "put the CA that signed it into certs.d/REGISTRY, or set it as ca in its [[registry]] table",
             "run helm upgrade with --set-file ca=FILE, or put the CA that signed it into certs.d/REGISTRY on the"
                     + " nodes"),
+    RAISE_UNPACKER_CPU(
+            "raise CPUWeight, and remove any CPUQuota, with systemctl edit ringpull-unpacker",
+            "to unpack beside busy jobs, raise the chart's value containerd.resources.requests.cpu, for example to 1"),
     RAISE_CPU(
             "raise CPUWeight, and remove any CPUQuota, with systemctl edit ringpull",
             "raise the chart's value resources.requests.cpu, for example to 500m if every node has that much"

@@ -232,6 +232,10 @@ public final class Extractor implements AutoCloseable {
                 || activity.isWorking(replies.get());
     }
 
+    public long pid() {
+        return process.pid();
+    }
+
     /** Makes the start and all extractions fail. Extracted layers stay until {@link #close}. */
     public void kill() {
         process.destroyForcibly();

@@ -291,6 +291,10 @@ final class ImageCommit implements AutoCloseable {
         changes.release();
     }
 
+    Optional<Long> extractorPid() {
+        return launched.map(Extractor::pid);
+    }
+
     UnpackState awaitChange() {
         var _ = Uninterruptibles.tryAcquireUninterruptibly(changes, CHANGE_WAIT_MILLIS, TimeUnit.MILLISECONDS);
         if (declined.filter(why -> why.outcome() == Outcome.NO_SPACE).isPresent()) {

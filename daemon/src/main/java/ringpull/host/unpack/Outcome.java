@@ -22,6 +22,8 @@ public enum Outcome {
     SMALL,
     /** The unpacker is working on other images, or containerd on the same layer. */
     BUSY,
+    /** The unpacker gets much less CPU time than containerd would. */
+    STARVED,
     /** containerd was not seen to pull the image. */
     NOT_PULLING,
     /** The snapshotter, containerd's version or the client is not supported. */

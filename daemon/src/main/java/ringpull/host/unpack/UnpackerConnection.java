@@ -45,6 +45,7 @@ final class UnpackerConnection implements AutoCloseable {
     private final Leases leases;
     private final Claims claims;
     private final LeaseEviction eviction;
+    private final Starvation starvation = new Starvation();
     private final List<Digest> diffIds = new ArrayList<>();
     private @Nullable Snapshotter containerd;
     private @Nullable Lease lease;
@@ -127,6 +128,11 @@ final class UnpackerConnection implements AutoCloseable {
                 });
     }
 
+    /** Only a held pull has a faster alternative. After a decline, the daemon closes the connection, which ends the extractor. */
+    private Optional<Decline> starved() {
+        return isHeldPull ? starvation.poll(image().extractorPid()) : Optional.empty();
+    }
+
     private boolean keepsReserve() {
         return !isHeldPull || settings.reserveBindsPulls();
     }
@@ -152,6 +158,7 @@ final class UnpackerConnection implements AutoCloseable {
             case "ample 0" -> image().requireAmpleSpace();
             case "pull 1" -> {
                 isHeldPull = true;
+                var _ = starvation.poll(Optional.empty());
                 return pull(digest(words[1]));
             }
             case "import 2" -> {
@@ -173,10 +180,15 @@ final class UnpackerConnection implements AutoCloseable {
                 return image().reserve(Long.parseLong(words[1])) ? ACCEPTED : refuse(Outcome.NO_SPACE, "not reserved");
             }
             case "start 0" -> {
-                return image().start(!isHeldPull || settings.syncs().getAsBoolean(), keepsReserve());
+                Optional<Decline> starved = starved();
+                return starved.isPresent()
+                        ? UnpackState.refused(starved.get())
+                        : image().start(!isHeldPull || settings.syncs().getAsBoolean(), keepsReserve());
             }
             case "state 0" -> {
-                return image().awaitChange();
+                UnpackState state = image().awaitChange();
+                return new UnpackState(
+                        state.snapshots(), state.progress(), state.declined().or(this::starved));
             }
             default -> throw new IllegalArgumentException("no such request");
         }

@@ -17,6 +17,7 @@ import ringpull.core.manifest.ContentPart;
 import ringpull.core.metrics.Meters;
 import ringpull.core.text.Problem;
 import ringpull.core.text.ProblemType;
+import ringpull.core.text.Remedy;
 import ringpull.core.trace.Journal;
 import ringpull.host.unpack.Outcome;
 import ringpull.host.unpack.UnpackState.Decline;
@@ -122,7 +123,7 @@ final class UnpackReport {
                                 new Problem(
                                         ProblemType.PULL_NOT_UNPACKED,
                                         why.outcome().toString(),
-                                        "a pull in the last hour was left to containerd, which is slower: " + text))));
+                                        "a pull in the last hour was left to containerd: " + text))));
     }
 
     private static Optional<String> advice(Decline why) {
@@ -131,6 +132,7 @@ final class UnpackReport {
             case NO_SPACE ->
                 Optional.of(why.detail() + ": free space on containerd's disk, or lower the unpacker's --min-free if"
                         + " you have set it (the chart's containerd.unpackMinFree)");
+            case STARVED -> Optional.of(why.detail() + ": " + Remedy.RAISE_UNPACKER_CPU);
             default -> Optional.empty();
         };
     }
