@@ -68,7 +68,8 @@ public final class Snapshotter implements AutoCloseable {
     private static final String EXPIRY = "containerd.io/gc.expire";
     private static final int COMMITTED = 3;
 
-    private static final Pattern SUPPORTED = Pattern.compile("v?(1\\.[67]|2\\.[0-3])(\\D.*)?");
+    /** A major version keeps the API. Within it, the plugins and the mounts show whether snapshots can be made from outside. */
+    static final Pattern SUPPORTED = Pattern.compile("v?(1\\.[67]|2\\.\\d+)(\\D.*)?");
 
     /** Long, because a commit measures the disk usage of its layer. */
     private static final long ANSWER_SECONDS_MAX = 120;
@@ -122,7 +123,7 @@ public final class Snapshotter implements AutoCloseable {
     /**
      * Returns the snapshotter's directory.
      *
-     * @throws Unsupported for an untested version of containerd, or if kubelet's images or one of its runtimes use another snapshotter
+     * @throws Unsupported for an unsupported version of containerd, or if kubelet's images or one of its runtimes use another snapshotter
      */
     public Path root() throws IOException {
         Channel channel = connection.channel();
@@ -130,7 +131,7 @@ public final class Snapshotter implements AutoCloseable {
                         timed(VersionGrpc.newBlockingStub(channel)).version(VersionRequest.getDefaultInstance()))
                 .getVersion();
         if (!SUPPORTED.matcher(version).matches()) {
-            throw new Unsupported("containerd " + version + " is not supported, only 1.6 to 2.3");
+            throw new Unsupported("containerd " + version + " is not supported, only 1.6, 1.7 and 2.x");
         }
         String root = call(() ->
                         timed(IntrospectionGrpc.newBlockingStub(channel)).plugins(PluginsRequest.getDefaultInstance()))
