@@ -106,6 +106,10 @@ final class GatedRegistry implements AutoCloseable {
         token.incrementAndGet();
     }
 
+    byte[] bytes(Layer layer) {
+        return contents.getOrDefault(layer.digest, new byte[0]);
+    }
+
     /** The number of GET requests. */
     int reads(Layer layer) {
         return reads.count(layer.digest);

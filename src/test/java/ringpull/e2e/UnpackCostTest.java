@@ -12,6 +12,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.Random;
 import java.util.concurrent.Future;
 import java.util.stream.Stream;
@@ -25,6 +26,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import ringpull.BesideOthers;
 import ringpull.LongRun;
+import ringpull.core.blob.Digest;
 import ringpull.core.blob.ImageName;
 import ringpull.core.limits.Tasks;
 import ringpull.core.limits.Timeouts;
@@ -36,7 +38,11 @@ import ringpull.demo.NodeProcess;
 import ringpull.demo.Programs;
 import ringpull.e2e.GatedRegistry.Layer;
 import ringpull.host.containerd.Snapshotter;
+import ringpull.host.os.Descriptor;
 import ringpull.host.os.TestMount;
+import ringpull.host.unpack.Outcome;
+import ringpull.host.unpack.UnpackState;
+import ringpull.host.unpack.UnpackerClient;
 
 /** The unpacker downloads and writes nothing twice. The tests share one node, whose small disk has the store and the snapshots. */
 @NeedsRoot
@@ -268,6 +274,37 @@ class UnpackCostTest {
         node.pull(image);
 
         assertThat(leftToContainerd(layer)).as(trace(layer)).containsOnly(false);
+    }
+
+    @Test
+    void aLayerIsWrittenIntoTheContentStoreOnlyIfItsManifestKeepsItAndTheDiskHasSpace() throws Exception {
+        Layer[] layers = {layer(4 * MIB), layer(MIB)};
+        ImageName image = registry.image("team/app", layers);
+        node.pull(image);
+        node.ctr("content", "label", image.reference(), "containerd.io/gc.ref.content.l.1=");
+
+        assertThat(write("other", image, layers[0], layers[0])).contains(Outcome.NOT_PULLING);
+        assertThat(write("k8s.io", image, layers[1], layers[1])).contains(Outcome.NOT_PULLING);
+        assertThatThrownBy(() -> write("k8s.io", image, layers[0], layers[1])).hasMessageContaining("rejected");
+        leaveSpare(2);
+        assertThat(write("k8s.io", image, layers[0], layers[0])).contains(Outcome.NO_SPACE);
+        assertThat(leftToContainerd(layers)).containsOnly(false);
+        Files.delete(disk.resolve("filler"));
+
+        assertThat(write("k8s.io", image, layers[0], layers[0])).isEmpty();
+
+        node.collectGarbage();
+        assertThat(leftToContainerd(layers)).containsExactly(true, false);
+    }
+
+    private Optional<Outcome> write(String namespace, ImageName image, Layer layer, Layer content)
+            throws IOException, InterruptedException {
+        Path file = Files.write(disk.resolve("layer"), registry.bytes(content));
+        try (UnpackerClient unpacker = UnpackerClient.connect(node.socket());
+                Descriptor blob = Descriptor.open(file)) {
+            return unpacker.writeContent(namespace, Digest.parse(image.reference()), layer.digest(), blob)
+                    .map(UnpackState.Decline::outcome);
+        }
     }
 
     @Test

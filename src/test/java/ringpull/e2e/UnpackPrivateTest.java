@@ -11,12 +11,14 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import ringpull.BesideOthers;
+import ringpull.LongRun;
 import ringpull.cli.Ran;
 import ringpull.core.blob.ImageName;
 import ringpull.core.pki.RingSecret;
@@ -26,6 +28,7 @@ import ringpull.demo.Programs;
 import ringpull.demo.SampleImage;
 import ringpull.demo.SampleImage.Compression;
 import ringpull.demo.SampleImage.Layer;
+import ringpull.transport.Await;
 
 /** Private images are unpacked with the rights of the Pod that pulls them. */
 @NeedsRoot
@@ -100,6 +103,39 @@ class UnpackPrivateTest extends ClusterFixture {
         assertThat(into.exitCode()).as(into.toString()).isZero();
         assertThat(node.downloaded(image)).containsOnly(true);
         assertThat(node.snapshots(image)).containsOnly(true);
+    }
+
+    @Test
+    @LongRun
+    void theLayersOfAPullReachTheContentStoreLaterUnlessContainerdDiscardsThem() throws Exception {
+        tokens.allow("team", "team-password", IMAGE.repository().path());
+        SampleImage image = cluster.push(List.of(new Layer(MIB, Compression.GZIP), new Layer(MIB, Compression.ZSTD)));
+        cluster.withStandardTimeouts();
+        UnpackingNode keeping = new UnpackingNode(cluster, temp.resolve("u1"), cluster.config("n1"));
+        UnpackingNode discarding = new UnpackingNode(
+                cluster,
+                temp.resolve("u2"),
+                cluster.config("n2"),
+                Programs.find("containerd").orElseThrow(),
+                "[plugins.'io.containerd.grpc.v1.cri'.containerd]\ndiscard_unpacked_layers = true\n");
+        for (UnpackingNode node : List.of(keeping, discarding)) {
+            try (CriClient kubelet = new CriClient(node.containerd.socket())) {
+                var _ = kubelet.pull(IMAGE, "team", "team-password", CEILING);
+            }
+            assertThat(node.downloaded(image)).containsOnly(false);
+        }
+
+        SampleImage.Blob top = UnpackingNode.layersOf(image).getLast();
+        Await.until(
+                "the layers",
+                Duration.ofMinutes(3),
+                () -> !keeping.downloaded(image).contains(false));
+        Cluster.await("the decision", () -> discarding.trace(top).contains("containerd discards layers"));
+
+        keeping.awaitClean();
+        keeping.collectGarbage();
+        keeping.ctr("images", "export", temp.resolve("image.tar").toString(), IMAGE.toString());
+        assertThat(discarding.downloaded(image)).containsOnly(false);
     }
 
     @Test

@@ -11,6 +11,7 @@ import ringpull.core.metrics.ProblemList;
 import ringpull.host.containerd.ImageImport;
 import ringpull.jobs.unpack.HeldPulls;
 import ringpull.jobs.unpack.KeptImages;
+import ringpull.jobs.unpack.MissingContent;
 import ringpull.jobs.unpack.UnpackService;
 import ringpull.jobs.unpack.Unpacking;
 
@@ -35,7 +36,9 @@ final class UnpackSide {
                 fetching.signatures.map(Signatures::images),
                 node.timeouts());
         unpacking = new Unpacking(services, node.journal(), node.meters());
-        pulls = config.unpack().pulls() ? Optional.of(unpacking.pulls()) : Optional.empty();
+        MissingContent missing =
+                node.parts().add("containerd's missing layers", new MissingContent(unpacking, background));
+        pulls = config.unpack().pulls() ? Optional.of(unpacking.pulls(missing)) : Optional.empty();
         String namespace = config.containerd().namespaces().stream().findFirst().orElse(ImageImport.KUBELET);
         Supplier<PrefetchConfig> prefetch =
                 () -> node.live().of(LiveConfig.Part.PREFETCH).prefetch();

@@ -316,6 +316,8 @@ public enum Wait {
     UNPACK_READ(ofSeconds(5)),
     /** An unpacker or containerd that is restarting, while a command waits. */
     UNPACK_RESTART(ofSeconds(15)),
+    /** The start of a container, before its layers are also written into containerd's content store. */
+    UNPACK_CONTAINER_START(ofSeconds(30)),
     /** A sign that the unpacker does not hang, while a pull is held. */
     UNPACK_HELD_STALL(ofSeconds(9)),
     /** The same while no pull is waiting, and the next byte of a layer. containerd's default for a pull's progress is as long. */

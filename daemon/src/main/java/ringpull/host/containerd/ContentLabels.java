@@ -28,10 +28,7 @@ final class ContentLabels {
      */
     static Map<String, String> missing(Map<String, String> present, List<ContentPart> children, Repository from) {
         Map<String, String> missing = new LinkedHashMap<>();
-        List<String> named = new ArrayList<>(present.entrySet().stream()
-                .filter(label -> label.getKey().startsWith(REFERENCE))
-                .map(Map.Entry::getValue)
-                .toList());
+        List<String> named = new ArrayList<>(children(present));
         for (ContentPart child : children) {
             String digest = child.digest().toString();
             if (!named.contains(digest)) {
@@ -50,6 +47,14 @@ final class ContentLabels {
             }
         }
         return missing;
+    }
+
+    /** The digests of the blobs that a blob with these labels keeps. */
+    static List<String> children(Map<String, String> labels) {
+        return labels.entrySet().stream()
+                .filter(label -> label.getKey().startsWith(REFERENCE))
+                .map(Map.Entry::getValue)
+                .toList();
     }
 
     private static String free(ContentPart.Role role, Map<String, String> present, Map<String, String> missing) {

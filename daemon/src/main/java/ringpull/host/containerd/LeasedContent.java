@@ -45,7 +45,7 @@ import ringpull.core.blob.Digest;
  * retained until {@link #close}. containerd then garbage-collects those that no image references. Used by one thread,
  * but any thread may close it.
  */
-final class LeasedContent implements AutoCloseable {
+public final class LeasedContent implements AutoCloseable {
     static final Metadata.Key<String> LEASE = Metadata.Key.of("containerd-lease", Metadata.ASCII_STRING_MARSHALLER);
 
     /** Expiry of the lease in case this process is killed. containerd uses the same for its own pulls. */
@@ -64,7 +64,7 @@ final class LeasedContent implements AutoCloseable {
     private final AtomicBoolean ended = new AtomicBoolean();
 
     /** Supplies a blob's bytes. */
-    interface Source {
+    public interface Source {
         InputStream open() throws IOException, InterruptedException;
     }
 
@@ -82,7 +82,7 @@ final class LeasedContent implements AutoCloseable {
     }
 
     /** @throws IOException if containerd is unreachable, or this user may not access it */
-    static LeasedContent open(Path socket, String namespace) throws IOException {
+    public static LeasedContent open(Path socket, String namespace) throws IOException {
         String lease = "ringpull-" + UUID.randomUUID();
         LeasedContent content = new LeasedContent(ContainerdChannel.open(socket), namespace, lease);
         String end =
@@ -106,7 +106,7 @@ final class LeasedContent implements AutoCloseable {
      * @param progress receives the number of bytes written so far
      * @return whether the blob was written
      */
-    boolean write(Digest digest, long sizeBytes, Source source, LongConsumer progress)
+    public boolean write(Digest digest, long sizeBytes, Source source, LongConsumer progress)
             throws IOException, InterruptedException {
         String ref = "ringpull-" + digest;
         BlockingClientCall<WriteContentRequest, WriteContentResponse> call =

@@ -225,12 +225,23 @@ public final class Snapshotter implements AutoCloseable {
 
     /** Returns whether a config refers to a snapshot; empty if the namespace does not have that config. */
     public Optional<Boolean> refersToSnapshot(String namespace, Digest config) throws IOException {
+        return labels(namespace, config).map(labels -> labels.containsKey(REFERENCE));
+    }
+
+    /** Whether a manifest keeps a layer in the content store. With discard_unpacked_layers, containerd omits these references. */
+    public boolean refersToLayer(String namespace, Digest manifest, Digest layer) throws IOException {
+        return labels(namespace, manifest)
+                .filter(labels -> ContentLabels.children(labels).contains(layer.toString()))
+                .isPresent();
+    }
+
+    private Optional<Map<String, String>> labels(String namespace, Digest blob) throws IOException {
         InfoRequest request =
-                InfoRequest.newBuilder().setDigest(config.toString()).build();
+                InfoRequest.newBuilder().setDigest(blob.toString()).build();
         return callUnless(
                         Status.Code.NOT_FOUND,
                         () -> timed(ContentGrpc.newBlockingStub(in(namespace))).info(request))
-                .map(found -> found.getInfo().containsLabels(REFERENCE));
+                .map(found -> found.getInfo().getLabelsMap());
     }
 
     public Lease lease(String namespace, Map<String, String> labels, Duration lifetime) throws IOException {

@@ -157,6 +157,10 @@ final class ImageCommit implements AutoCloseable {
         }
     }
 
+    String namespace() {
+        return lease.namespace();
+    }
+
     /** The snapshot of the last layer, which may not exist yet. */
     Digest last() {
         return chain.getLast();

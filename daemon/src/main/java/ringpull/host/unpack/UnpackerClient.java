@@ -197,6 +197,28 @@ public final class UnpackerClient implements AutoCloseable {
         var _ = ask("layer " + layer, Optional.of(blob));
     }
 
+    /** The namespace of this connection's image; empty if the unpacker is too old to {@link #writeContent}. */
+    public Optional<String> namespace() throws IOException {
+        return value("namespace");
+    }
+
+    /**
+     * Writes a compressed layer into containerd's content store, if its manifest there refers to it and the disk has the space. It takes
+     * a connection of its own. Returns why the unpacker has not begun; empty when containerd has the layer.
+     */
+    public Optional<UnpackState.Decline> writeContent(String namespace, Digest manifest, Digest layer, Descriptor blob)
+            throws IOException, InterruptedException {
+        Optional<UnpackState.Decline> declined = ask(
+                        "content " + namespace + " " + manifest.hex() + " " + layer.hex(), Optional.of(blob))
+                .declined();
+        while (declined.isEmpty() && value("written").equals(Optional.of("false"))) {
+            if (Thread.interrupted()) {
+                throw new InterruptedException();
+            }
+        }
+        return declined;
+    }
+
     /** Waits briefly for a commit or a decline. */
     public UnpackState state() throws IOException {
         return ask("state", Optional.empty());

@@ -51,6 +51,7 @@ final class UnpackerConnection implements AutoCloseable {
     private @Nullable Lease lease;
     private @Nullable Lease kept;
     private @Nullable ImageCommit image;
+    private @Nullable ContentWrite write;
     private boolean isHeldPull;
     private Optional<Digest> renewer = Optional.empty();
     private Instant since = Instant.now();
@@ -106,6 +107,11 @@ final class UnpackerConnection implements AutoCloseable {
                 switch (form) {
                     case "device 0" -> image().device();
                     case "reserved 0" -> keepsReserve();
+                    case "namespace 0" -> image().namespace();
+                    case "written 0" ->
+                        Optional.ofNullable(write)
+                                .orElseThrow(() -> new IllegalArgumentException("this connection writes no layer"))
+                                .hasEnded();
                     case "sync 0" -> image().sync();
                     case "evict 1" ->
                         eviction.makeSpace(containerd(), image(), Long.parseLong(words[1]), since, kept != null);
@@ -176,6 +182,9 @@ final class UnpackerConnection implements AutoCloseable {
             }
             case "points 1 file" -> file.orElseThrow().close(); // a daemon of 0.5.0 passes restart points
             case "layer 1 file" -> image().layer(Integer.parseInt(words[1]), file.orElseThrow());
+            case "content 3 file" -> {
+                return content(namespace(words[1]), digest(words[2]), digest(words[3]), file.orElseThrow());
+            }
             case "reserve 1" -> {
                 return image().reserve(Long.parseLong(words[1])) ? ACCEPTED : refuse(Outcome.NO_SPACE, "not reserved");
             }
@@ -233,6 +242,23 @@ final class UnpackerConnection implements AutoCloseable {
         }
         kept = leases.forKey(containerd(), namespace, key, lifetime, renewer, since, image());
         return state;
+    }
+
+    /** Starts to write a layer that containerd would have kept. Takes ownership of the descriptor, unless it throws. */
+    private UnpackState content(String namespace, Digest manifest, Digest layer, Descriptor blob) throws IOException {
+        require(write == null && lease == null, "a connection serves one image or one layer");
+        require(blob.isFile() && blob.isReadOnly(), "a regular file that is open for reading is needed");
+        if (!containerd().refersToLayer(namespace, manifest, layer)) {
+            blob.close();
+            return refuse(Outcome.NOT_PULLING, "containerd discards layers, or the image was removed");
+        }
+        FileStore disk = Files.getFileStore(root());
+        if (disk.getUsableSpace() - blob.sizeBytes() < settings.freeBytesMin(disk)) {
+            blob.close();
+            return refuse(Outcome.NO_SPACE, "containerd's file system is nearly full");
+        }
+        write = new ContentWrite(settings.containerd(), namespace, layer, blob);
+        return ACCEPTED;
     }
 
     /** Also releases kept images when the disk is nearly full. */
@@ -296,6 +322,9 @@ final class UnpackerConnection implements AutoCloseable {
 
     @Override
     public void close() {
+        if (write != null) {
+            write.close();
+        }
         if (image != null) {
             image.close();
         }

@@ -42,6 +42,7 @@ public final class HeldPulls {
     private final Unpacking unpacking;
     private final Unpacking.Services services;
     private final UnpackReport report;
+    private final MissingContent missing;
     private final DownloadSlots slots = new DownloadSlots(System::nanoTime);
     private final Map<Place, Digest> indexes = Caches.map(IMAGES_MAX, CONFIG_FOLLOWS, System::nanoTime);
     private final Map<Place, ImageLayers> configs = Caches.map(IMAGES_MAX, CONFIG_FOLLOWS, System::nanoTime);
@@ -69,7 +70,8 @@ public final class HeldPulls {
         default void close() {}
     }
 
-    HeldPulls(Unpacking unpacking, Unpacking.Services services, UnpackReport report) {
+    HeldPulls(Unpacking unpacking, Unpacking.Services services, UnpackReport report, MissingContent missing) {
+        this.missing = missing;
         this.unpacking = unpacking;
         this.services = services;
         this.report = report;
@@ -174,7 +176,7 @@ public final class HeldPulls {
                     .limit(IMAGES_MAX / 8)
                     .forEach(child -> indexes.put(new Place(place.repository, child.digest()), root));
         }
-        ImageLayers.of(place.repository, root, parsed)
+        ImageLayers.of(place.repository, root, place.digest, parsed)
                 .ifPresent(image ->
                         configs.put(new Place(place.repository, image.config().digest()), image));
     }
@@ -229,7 +231,8 @@ public final class HeldPulls {
                                 image,
                                 diffIds.get(),
                                 token,
-                                services.timeouts().of(Wait.UNPACK_HELD_STALL))
+                                services.timeouts().of(Wait.UNPACK_HELD_STALL),
+                                missing::add)
                         .start(new UnpackerClient.Purpose.Pull(config));
             }
             for (long turns = Math.max(1, timeout.dividedBy(DownloadSlots.TURN)); turns > 0; turns--) {

@@ -25,7 +25,12 @@ import ringpull.host.unpack.UnpackerClient;
  * @param granted the digests whose private copies in the store may be read without a token
  */
 record ImageLayers(
-        Repository repository, Digest root, ContentPart config, List<ContentPart> layers, Set<Digest> granted) {
+        Repository repository,
+        Digest root,
+        Digest manifest,
+        ContentPart config,
+        List<ContentPart> layers,
+        Set<Digest> granted) {
     private static final ObjectMapper JSON = new ObjectMapper();
     private static final int CONFIG_BYTES_MAX = 1 << 20;
     private static final int GZIP = 0x088b1f;
@@ -35,18 +40,18 @@ record ImageLayers(
             + "(\\+gzip|\\+zstd)?|docker\\.image\\.rootfs\\.diff\\.tar(\\.gzip|\\.zstd)?)");
 
     /** Empty for an index or an artifact. */
-    static Optional<ImageLayers> of(Repository repository, Digest root, ManifestJson.Parsed parsed) {
+    static Optional<ImageLayers> of(Repository repository, Digest root, Digest manifest, ManifestJson.Parsed parsed) {
         return parsed instanceof ManifestJson.Parsed.Manifest(ContentPart config, var layers)
                         && config.isImageConfig()
                         && config.sizeBytes() <= CONFIG_BYTES_MAX
                         && !layers.isEmpty()
                         && layers.size() <= UnpackerClient.LAYERS_MAX
-                ? Optional.of(new ImageLayers(repository, root, config, layers, Set.of()))
+                ? Optional.of(new ImageLayers(repository, root, manifest, config, layers, Set.of()))
                 : Optional.empty();
     }
 
     ImageLayers withGranted(Set<Digest> digests) {
-        return new ImageLayers(repository, root, config, layers, digests);
+        return new ImageLayers(repository, root, manifest, config, layers, digests);
     }
 
     /** Encrypted and foreign layers are not plain. */

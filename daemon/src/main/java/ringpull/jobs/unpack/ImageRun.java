@@ -3,13 +3,14 @@ package ringpull.jobs.unpack;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.HashSet;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Optional;
-import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import ringpull.catalog.image.PullFailed;
 import ringpull.core.blob.Digest;
@@ -47,10 +48,11 @@ final class ImageRun implements AutoCloseable {
     private final List<Digest> chain;
     private final ClientToken token;
     private final Duration stallMax;
+    private final Consumer<MissingContent.Layer> onSkipped;
     private final CompletableFuture<Result> result = new CompletableFuture<>();
 
     /** The following maps belong to the run's thread. */
-    private final Set<Integer> downloaded = new HashSet<>();
+    private final Map<Integer, Path> downloaded = new HashMap<>();
 
     private final NavigableMap<Integer, Stored> waiting = new TreeMap<>();
     private final NavigableMap<Integer, Decline> notPassed = new TreeMap<>();
@@ -67,13 +69,16 @@ final class ImageRun implements AutoCloseable {
      */
     record Result(int present, int snapshots, Optional<Decline> declined) {}
 
+    /** @param onSkipped receives each layer of a held pull that containerd will not download, because this run has unpacked it */
     ImageRun(
             Unpacking.Services services,
             UnpackReport report,
             ImageLayers image,
             List<Digest> diffIds,
             ClientToken token,
-            Duration stallMax) {
+            Duration stallMax,
+            Consumer<MissingContent.Layer> onSkipped) {
+        this.onSkipped = onSkipped;
         this.services = services;
         this.report = report;
         this.image = image;
@@ -202,12 +207,22 @@ final class ImageRun implements AutoCloseable {
                     downloads.release(layer);
                     disk.committed(layer);
                     if (purpose instanceof UnpackerClient.Purpose.Pull) {
-                        report.delivered(image.layers().get(layer));
+                        delivered(layer, unpacker);
                     }
                 }
             }
         }
         return state.declined().or(() -> Optional.ofNullable(notPassed.get(snapshots)));
+    }
+
+    private void delivered(int layer, UnpackerClient unpacker) throws IOException {
+        ContentPart part = image.layers().get(layer);
+        report.delivered(part);
+        Optional<String> namespace = unpacker.namespace();
+        Path file = downloaded.get(layer);
+        if (namespace.isPresent() && file != null) {
+            onSkipped.accept(new MissingContent.Layer(namespace.get(), image.manifest(), part, file));
+        }
     }
 
     private void evictOlderPulls(UnpackerClient unpacker, DiskBudget disk) throws IOException, InterruptedException {
@@ -262,13 +277,13 @@ final class ImageRun implements AutoCloseable {
             switch (next.get()) {
                 case Stored stored -> {
                     waiting.put(stored.layer(), stored);
-                    downloaded.add(stored.layer());
+                    downloaded.put(stored.layer(), stored.file());
                     disk.downloaded(stored.layer(), stored.unpackedBytes());
                 }
                 case Failed(int layer, Decline why) -> notPassed.put(layer, why);
             }
         }
-        if (!downloaded.contains(snapshots) && downloads.hasStalled()) {
+        if (!downloaded.containsKey(snapshots) && downloads.hasStalled()) {
             notPassed.putIfAbsent(snapshots, new Decline(Outcome.STALLED, "the download does not advance"));
         }
     }

@@ -48,7 +48,7 @@ record StoredImage(ImageLayers layers, List<Digest> diffIds) {
                 .orElseThrow()
                 .digest();
         ImageLayers layers = Unpacking.parse(manifest, reader.bytes(manifest, repository))
-                .flatMap(parsed -> ImageLayers.of(repository, image.root(), parsed))
+                .flatMap(parsed -> ImageLayers.of(repository, image.root(), manifest, parsed))
                 .orElseThrow(
                         () -> new PullFailed(Reason.MALFORMED, "it has too many layers, or its config is too large"));
         ContentPart config = layers.config();

@@ -74,12 +74,11 @@ final class UnpackReport {
     }
 
     void waits(ImageLayers image) {
-        journal.note(
-                image.layers().getLast().digest(),
-                "unpack",
-                "",
-                0,
-                "waits for another pull with the same lower layers");
+        event(image.layers().getLast().digest(), "waits for another pull with the same lower layers");
+    }
+
+    void event(Digest layer, String text) {
+        journal.note(layer, "unpack", "", 0, text);
     }
 
     void unpacked(ContentPart layer, UnpackerClient.Extraction extraction) {
@@ -139,7 +138,7 @@ final class UnpackReport {
 
     private void note(ContentPart layer, Outcome outcome, String detail) {
         layers.getOrDefault(outcome, new LongAdder()).increment();
-        journal.note(layer.digest(), "unpack", "", 0, outcome + ": " + detail);
+        event(layer.digest(), outcome + ": " + detail);
     }
 
     StatusReply.Unpacker counts() {

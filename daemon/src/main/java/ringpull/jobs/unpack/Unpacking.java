@@ -64,8 +64,8 @@ public final class Unpacking {
         return Files.exists(services.socket);
     }
 
-    public HeldPulls pulls() {
-        return new HeldPulls(this, services, report);
+    public HeldPulls pulls(MissingContent missing) {
+        return new HeldPulls(this, services, report, missing);
     }
 
     /** Returns why no image can be unpacked now. */
@@ -188,7 +188,8 @@ public final class Unpacking {
                         image.layers(),
                         image.diffIds(),
                         new ClientToken(Optional.empty(), false),
-                        services.timeouts().of(Wait.UNPACK_STALL))
+                        services.timeouts().of(Wait.UNPACK_STALL),
+                        _ -> {})
                 .start(purpose)) {
             Optional<ImageRun.Result> result = Optional.empty();
             while (result.isEmpty()) {

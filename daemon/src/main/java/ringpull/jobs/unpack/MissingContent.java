@@ -1,0 +1,111 @@
+package ringpull.jobs.unpack;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.Queue;
+import java.util.Set;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.atomic.AtomicBoolean;
+import ringpull.core.blob.Digest;
+import ringpull.core.limits.Background;
+import ringpull.core.limits.Periodic;
+import ringpull.core.limits.Wait;
+import ringpull.core.manifest.ContentPart;
+import ringpull.host.os.Descriptor;
+import ringpull.host.unpack.Outcome;
+import ringpull.host.unpack.UnpackState.Decline;
+
+/**
+ * Writes the layers of held pulls into containerd's content store afterwards, because exports, pushes and scanners read them there. A
+ * layer is not pinned meanwhile, and is skipped if the store has evicted it. Thread-safe.
+ */
+public final class MissingContent implements AutoCloseable {
+    private static final int LAYERS_MAX = 1_024;
+    private static final Duration WAIT_MAX = Duration.ofDays(1);
+    private static final Set<Outcome> TEMPORARY = Set.of(Outcome.NO_SPACE, Outcome.UNAVAILABLE);
+
+    private final Unpacking unpacking;
+    private final Background background;
+    private final Queue<Waiting> queue = new LinkedBlockingQueue<>(LAYERS_MAX);
+    private final Periodic timer = Periodic.virtual("missing-content");
+    private final AtomicBoolean isStarted = new AtomicBoolean();
+
+    /**
+     * A layer that the registry has granted to a pull in this namespace.
+     *
+     * @param file the copy in the store that this pull has read
+     */
+    record Layer(String namespace, Digest manifest, ContentPart part, Path file) {}
+
+    private record Waiting(Layer layer, long sinceNanos) {}
+
+    public MissingContent(Unpacking unpacking, Background background) {
+        this.unpacking = unpacking;
+        this.background = background;
+    }
+
+    void add(Layer layer) {
+        if (!queue.offer(new Waiting(layer, System.nanoTime()))) {
+            note(layer, "was not written into containerd's content store: too many layers are waiting");
+        }
+        if (!isStarted.getAndSet(true)) {
+            timer.start(delay(), this::writeDue);
+        }
+    }
+
+    private Duration delay() {
+        return unpacking.services.timeouts().of(Wait.UNPACK_CONTAINER_START);
+    }
+
+    private void writeDue() throws InterruptedException {
+        for (Waiting next : List.copyOf(queue)) {
+            Duration waited = Duration.ofNanos(System.nanoTime() - next.sinceNanos);
+            if (waited.compareTo(delay()) < 0
+                    || !unpacking.report.bases.isEmpty()
+                    || background.obstacle(next.layer.part.sizeBytes(), waited).isPresent()) {
+                continue;
+            }
+            queue.remove(next);
+            Optional<Decline> declined = write(next.layer);
+            boolean isRepeated =
+                    declined.filter(why -> TEMPORARY.contains(why.outcome())).isPresent()
+                            && waited.compareTo(WAIT_MAX) < 0;
+            if (isRepeated && queue.offer(next)) {
+                return; // the next layer would probably fail for the same reason
+            }
+            note(
+                    next.layer,
+                    declined.map(why -> "was not written into containerd's content store: " + why.detail())
+                            .orElse("was written into containerd's content store"));
+        }
+    }
+
+    private Optional<Decline> write(Layer layer) throws InterruptedException {
+        try {
+            return unpacking.ask(unpacker -> {
+                try (Descriptor blob = Descriptor.open(layer.file)) {
+                    return unpacker.writeContent(layer.namespace, layer.manifest, layer.part.digest(), blob);
+                } catch (IOException e) {
+                    return Optional.of(new Decline(
+                            Outcome.FAILED,
+                            Files.exists(layer.file) ? String.valueOf(e.getMessage()) : "it has left the store"));
+                }
+            });
+        } catch (IOException e) {
+            return Optional.of(Unpacking.unavailable(e));
+        }
+    }
+
+    private void note(Layer layer, String text) {
+        unpacking.report.event(layer.part.digest(), "the layer " + text);
+    }
+
+    @Override
+    public void close() {
+        timer.close();
+    }
+}
