@@ -23,7 +23,8 @@ for repository in team private; do
   running "unpacked-$repository"
   layer=$(last_layer $repository/unpacked)
   (($(unpacked) > before)) || { ringpull 2 trace "$layer" >&2; fail "Ringpull has not unpacked the $repository image"; }
-  ! says "$layer" lab node 2 ctr -n k8s.io content ls -q || fail "containerd has downloaded a layer that was unpacked"
+  # Ringpull writes the layer into the content store later, but without the label that containerd's own extraction sets.
+  ! lab node 2 ctr -n k8s.io content ls | grep "^$layer.*containerd.io/uncompressed" || fail "containerd has downloaded a layer that was unpacked"
   registry "$repository/unpacked/blobs/$layer" | tar -xO ./random | same_bytes "unpacked-$repository-2" 'cat /random' ||
     fail "a Pod reads other bytes than its image has"
 done

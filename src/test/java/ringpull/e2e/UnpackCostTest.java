@@ -325,6 +325,30 @@ class UnpackCostTest {
         assertThat(Files.readString(node.daemon.log())).contains("will resume with a new one");
     }
 
+    /** The lowest priority gives about the share of a Pod that requests 10m. */
+    @Test
+    @LongRun
+    void anUnpackerThatIsStarvedByBusyJobsLeavesThePullToContainerd() throws Exception {
+        Cluster.outcomeOf(startPull(layer(MIB)));
+        Layer layer = layer(MIB);
+        List<Process> jobs = new ArrayList<>();
+        try {
+            String renice = "renice -n 19 -p $(ls /proc/" + node.unpacker.pid() + "/task)";
+            var _ = Programs.run(disk.resolve("renice.out"), CEILING, List.of("sh", "-c", renice));
+            for (int core = 0; core < Runtime.getRuntime().availableProcessors(); core++) {
+                jobs.add(new ProcessBuilder("timeout", "120", "sha256sum", "/dev/zero").start());
+            }
+
+            Cluster.outcomeOf(startPull(layer));
+        } finally {
+            jobs.forEach(Process::destroy);
+            node.restartUnpacker("--min-free=25");
+        }
+        assertThat(leftToContainerd(layer)).containsOnly(true);
+        assertThat(trace(layer)).contains("starved: ");
+        assertThat(ringpull("status", "--json")).contains("% of a core");
+    }
+
     @Test
     @LongRun
     void aSilentRegistryIsNoStallAndAStoppedExtractorIsOne() throws Exception {

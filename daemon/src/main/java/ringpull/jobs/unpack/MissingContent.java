@@ -10,6 +10,7 @@ import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.stream.Collectors;
 import ringpull.core.blob.Digest;
 import ringpull.core.limits.Background;
 import ringpull.core.limits.Periodic;
@@ -41,7 +42,11 @@ public final class MissingContent implements AutoCloseable {
      */
     record Layer(String namespace, Digest manifest, ContentPart part, Path file) {}
 
-    private record Waiting(Layer layer, long sinceNanos) {}
+    private record Waiting(Layer layer, long sinceNanos) {
+        Duration age() {
+            return Duration.ofNanos(System.nanoTime() - sinceNanos);
+        }
+    }
 
     public MissingContent(Unpacking unpacking, Background background) {
         this.unpacking = unpacking;
@@ -62,9 +67,14 @@ public final class MissingContent implements AutoCloseable {
     }
 
     private void writeDue() throws InterruptedException {
-        for (Waiting next : List.copyOf(queue)) {
-            Duration waited = Duration.ofNanos(System.nanoTime() - next.sinceNanos);
-            if (waited.compareTo(delay()) < 0
+        List<Waiting> all = List.copyOf(queue);
+        Set<Digest> starting = all.stream()
+                .filter(waiting -> waiting.age().compareTo(delay()) < 0)
+                .map(waiting -> waiting.layer.manifest)
+                .collect(Collectors.toSet());
+        for (Waiting next : all) {
+            Duration waited = next.age();
+            if (starting.contains(next.layer.manifest)
                     || !unpacking.report.bases.isEmpty()
                     || background.obstacle(next.layer.part.sizeBytes(), waited).isPresent()) {
                 continue;
