@@ -2,13 +2,17 @@ package ringpull.e2e;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowable;
 import static ringpull.e2e.Cluster.CEILING;
 
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.Random;
 import java.util.concurrent.Future;
 import java.util.stream.Stream;
@@ -22,16 +26,23 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import ringpull.BesideOthers;
 import ringpull.LongRun;
+import ringpull.core.blob.Digest;
 import ringpull.core.blob.ImageName;
 import ringpull.core.limits.Tasks;
 import ringpull.core.limits.Timeouts;
 import ringpull.core.limits.Wait;
 import ringpull.core.tar.TestTar;
+import ringpull.demo.Containerd;
 import ringpull.demo.NodeConfig;
 import ringpull.demo.NodeProcess;
 import ringpull.demo.Programs;
 import ringpull.e2e.GatedRegistry.Layer;
+import ringpull.host.containerd.Snapshotter;
+import ringpull.host.os.Descriptor;
 import ringpull.host.os.TestMount;
+import ringpull.host.unpack.Outcome;
+import ringpull.host.unpack.UnpackState;
+import ringpull.host.unpack.UnpackerClient;
 
 /** The unpacker downloads and writes nothing twice. The tests share one node, whose small disk has the store and the snapshots. */
 @NeedsRoot
@@ -93,9 +104,12 @@ class UnpackCostTest {
     }
 
     private String trace(Layer layer) throws IOException, InterruptedException {
-        List<String> command =
-                NodeProcess.command(List.of("trace", layer.digest().toString(), "--socket=" + node.daemon.socket()));
-        return Programs.run(disk.resolve("trace.out"), CEILING, command).output();
+        return ringpull("trace", layer.digest().toString());
+    }
+
+    private String ringpull(String name, String argument) throws IOException, InterruptedException {
+        List<String> command = NodeProcess.command(List.of(name, argument, "--socket=" + node.daemon.socket()));
+        return Programs.run(disk.resolve("command.out"), CEILING, command).output();
     }
 
     private Stream<Boolean> leftToContainerd(Layer... layers) {
@@ -106,7 +120,11 @@ class UnpackCostTest {
 
     /** Fills the disk until the unpacker may use only this much. */
     private void leaveSpare(int mib) throws IOException {
-        long excessMib = Files.getFileStore(disk).getUsableSpace() / MIB - DISK_MIB / 4 - mib;
+        leaveFree(DISK_MIB / 4 + mib);
+    }
+
+    private void leaveFree(int mib) throws IOException {
+        long excessMib = Files.getFileStore(disk).getUsableSpace() / MIB - mib;
         try (OutputStream filler = Files.newOutputStream(disk.resolve("filler"))) {
             for (long i = 0; i < excessMib; i++) {
                 filler.write(new byte[MIB]);
@@ -133,6 +151,30 @@ class UnpackCostTest {
         Cluster.outcomeOf(second);
         assertThat(leftToContainerd(base, top)).containsExactly(baseBytes < MIB, false);
         assertThat(node.layers("unpacked") - before).isEqualTo(baseBytes < MIB ? 1 : 2);
+    }
+
+    @Test
+    void aSmallPullEndsWhileMorePullsAreHeldThanContainerdHasDownloadSlots() throws Exception {
+        Layer base = layer(MIB);
+        Layer[] tops = {layer(MIB), layer(MIB), layer(MIB)};
+        registry.hold(base);
+        List<Future<String>> held = new ArrayList<>(List.of(startPull(base)));
+        Cluster.await("the first pull", () -> registry.reads(base) > 0);
+        for (Layer top : tops) {
+            held.add(startPull(base, top));
+        }
+        for (Layer top : tops) {
+            Cluster.await("a later pull", () -> trace(top).contains("waits for another pull"));
+        }
+
+        Cluster.outcomeOf(startPull(layer(1_000)));
+
+        assertThat(held).noneMatch(Future::isDone);
+        registry.release();
+        for (Future<String> pull : held) {
+            Cluster.outcomeOf(pull);
+        }
+        assertThat(leftToContainerd(base)).containsOnly(false);
     }
 
     @Test
@@ -171,6 +213,101 @@ class UnpackCostTest {
     }
 
     @Test
+    void withoutAConfiguredReserveOnlyTheStoreLimitsAPullOnANearlyFullDisk() throws Exception {
+        Layer[] layers = {layer(MIB), layer(6 * MIB), layer(11 * MIB)};
+        node.restartUnpacker();
+        try {
+            leaveFree(DISK_MIB / 8);
+
+            Cluster.outcomeOf(startPull(layers));
+
+            assertThat(leftToContainerd(layers)).containsExactly(false, false, true);
+            assertThat(ringpull("status", "--json")).contains("was left to containerd", "raise [store] quota");
+        } finally {
+            node.restartUnpacker("--min-free=25");
+        }
+    }
+
+    @Test
+    void aRuntimeWithAnotherSnapshotterIsFoundWithoutContainerdsFiles() throws Exception {
+        String runtimes = "[plugins.'io.containerd.grpc.v1.cri'.containerd.runtimes.%s]\n"
+                + "runtime_type = 'io.containerd.runc.v2'\n";
+        String more = runtimes.formatted("runc") + runtimes.formatted("vm") + "snapshotter = 'native'\n";
+        try (Containerd other = Containerd.start(
+                        disk.resolve("vm"),
+                        true,
+                        List.of(),
+                        Programs.find("containerd2").orElseThrow(),
+                        more);
+                Snapshotter snapshotter = Snapshotter.open(other.socket())) {
+            Cluster.await("CRI", () -> {
+                Throwable failure = catchThrowable(snapshotter::root);
+                return failure == null || failure instanceof Snapshotter.Unsupported;
+            });
+
+            assertThatThrownBy(snapshotter::root).hasMessageContaining("the runtime vm uses native");
+        }
+    }
+
+    /** A containerd that is terminated writes the bytes that it has received, and one that is killed does not. */
+    @ParameterizedTest
+    @ValueSource(strings = {"", "{"})
+    void aPullThatIsRepeatedLongAfterContainerdsEndIsUnpacked(String received) throws Exception {
+        Layer layer = layer(MIB);
+        ImageName image = registry.image("team/app", layer);
+        registry.hold(layer);
+        Future<String> first = Tasks.start("pull", () -> node.pull(image));
+        Cluster.await("the download", () -> registry.reads(layer) > 0);
+        node.containerd.kill();
+        Cluster.await("the first pull to fail", first::isDone);
+        try (Stream<Path> ingests = Files.list(node.containerd.contentStore().resolve("../../ingest"))) {
+            Path ingest = ingests.findAny().orElseThrow();
+            Files.writeString(ingest.resolve("startedat"), "2020-01-01T00:00:00Z");
+            Files.writeString(ingest.resolve("data"), received);
+        }
+        node.startContainerd();
+        try (CriClient kubelet = new CriClient(node.containerd.socket())) {
+            Cluster.await("CRI", () -> catchThrowable(() -> kubelet.idOf(image.toString())) == null);
+        }
+        registry.release();
+
+        node.pull(image);
+
+        assertThat(leftToContainerd(layer)).as(trace(layer)).containsOnly(false);
+    }
+
+    @Test
+    void aLayerIsWrittenIntoTheContentStoreOnlyIfItsManifestKeepsItAndTheDiskHasSpace() throws Exception {
+        Layer[] layers = {layer(4 * MIB), layer(MIB)};
+        ImageName image = registry.image("team/app", layers);
+        node.pull(image);
+        node.ctr("content", "label", image.reference(), "containerd.io/gc.ref.content.l.1=");
+
+        assertThat(write("other", image, layers[0], layers[0])).contains(Outcome.NOT_PULLING);
+        assertThat(write("k8s.io", image, layers[1], layers[1])).contains(Outcome.NOT_PULLING);
+        assertThatThrownBy(() -> write("k8s.io", image, layers[0], layers[1])).hasMessageContaining("rejected");
+        leaveSpare(2);
+        assertThat(write("k8s.io", image, layers[0], layers[0])).contains(Outcome.NO_SPACE);
+        assertThat(leftToContainerd(layers)).containsOnly(false);
+        Files.delete(disk.resolve("filler"));
+
+        assertThat(write("k8s.io", image, layers[0], layers[0])).isEmpty();
+
+        node.collectGarbage();
+        assertThat(leftToContainerd(layers)).containsExactly(true, false);
+    }
+
+    private Optional<Outcome> write(String namespace, ImageName image, Layer layer, Layer content)
+            throws IOException, InterruptedException {
+        Path file = Files.write(disk.resolve("layer"), registry.bytes(content));
+        try (UnpackerClient unpacker = UnpackerClient.connect(node.socket());
+                Descriptor blob = Descriptor.open(file)) {
+            return unpacker.writeContent(namespace, Digest.parse(image.reference()), layer.digest(), blob)
+                    .map(UnpackState.Decline::outcome);
+        }
+    }
+
+    @Test
     void aHeldPullContinuesWithANewToken() throws Exception {
         Layer[] layers = {layer(MIB), layer(MIB)};
         ImageName image = registry.image("private/app", layers);
@@ -186,6 +323,30 @@ class UnpackCostTest {
         }
         assertThat(leftToContainerd(layers)).containsOnly(false);
         assertThat(Files.readString(node.daemon.log())).contains("will resume with a new one");
+    }
+
+    /** The lowest priority gives about the share of a Pod that requests 10m. */
+    @Test
+    @LongRun
+    void anUnpackerThatIsStarvedByBusyJobsLeavesThePullToContainerd() throws Exception {
+        Cluster.outcomeOf(startPull(layer(MIB)));
+        Layer layer = layer(MIB);
+        List<Process> jobs = new ArrayList<>();
+        try {
+            String renice = "renice -n 19 -p $(ls /proc/" + node.unpacker.pid() + "/task)";
+            var _ = Programs.run(disk.resolve("renice.out"), CEILING, List.of("sh", "-c", renice));
+            for (int core = 0; core < Runtime.getRuntime().availableProcessors(); core++) {
+                jobs.add(new ProcessBuilder("timeout", "120", "sha256sum", "/dev/zero").start());
+            }
+
+            Cluster.outcomeOf(startPull(layer));
+        } finally {
+            jobs.forEach(Process::destroy);
+            node.restartUnpacker("--min-free=25");
+        }
+        assertThat(leftToContainerd(layer)).containsOnly(true);
+        assertThat(trace(layer)).contains("starved: ");
+        assertThat(ringpull("status", "--json")).contains("% of a core");
     }
 
     @Test

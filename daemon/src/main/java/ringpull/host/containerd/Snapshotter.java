@@ -1,8 +1,12 @@
 package ringpull.host.containerd;
 
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
 import com.google.common.collect.Streams;
 import containerd.runtime.v1.ImageFsInfoRequest;
 import containerd.runtime.v1.ImageServiceGrpc;
+import containerd.runtime.v1.RuntimeServiceGrpc;
+import containerd.runtime.v1.StatusRequest;
 import containerd.services.content.v1.ContentGrpc;
 import containerd.services.content.v1.InfoRequest;
 import containerd.services.content.v1.ListContentRequest;
@@ -51,6 +55,7 @@ import ringpull.core.blob.Digest;
 
 /** A client for containerd's overlayfs snapshotter, and for the leases that keep its snapshots. Requires root. Thread-safe. */
 public final class Snapshotter implements AutoCloseable {
+    private static final ObjectMapper JSON = new ObjectMapper();
     private static final String OVERLAY = "overlayfs";
     private static final String PLUGIN = "io.containerd.snapshotter.v1";
 
@@ -63,7 +68,8 @@ public final class Snapshotter implements AutoCloseable {
     private static final String EXPIRY = "containerd.io/gc.expire";
     private static final int COMMITTED = 3;
 
-    private static final Pattern SUPPORTED = Pattern.compile("v?(1\\.[67]|2\\.[0-3])(\\D.*)?");
+    /** A major version keeps the API. Within it, the plugins and the mounts show whether snapshots can be made from outside. */
+    static final Pattern SUPPORTED = Pattern.compile("v?(1\\.[67]|2\\.\\d+)(\\D.*)?");
 
     /** Long, because a commit measures the disk usage of its layer. */
     private static final long ANSWER_SECONDS_MAX = 120;
@@ -117,7 +123,7 @@ public final class Snapshotter implements AutoCloseable {
     /**
      * Returns the snapshotter's directory.
      *
-     * @throws Unsupported for an untested version of containerd, or if kubelet's images use another snapshotter
+     * @throws Unsupported for an unsupported version of containerd, or if kubelet's images or one of its runtimes use another snapshotter
      */
     public Path root() throws IOException {
         Channel channel = connection.channel();
@@ -125,7 +131,7 @@ public final class Snapshotter implements AutoCloseable {
                         timed(VersionGrpc.newBlockingStub(channel)).version(VersionRequest.getDefaultInstance()))
                 .getVersion();
         if (!SUPPORTED.matcher(version).matches()) {
-            throw new Unsupported("containerd " + version + " is not supported, only 1.6 to 2.3");
+            throw new Unsupported("containerd " + version + " is not supported, only 1.6, 1.7 and 2.x");
         }
         String root = call(() ->
                         timed(IntrospectionGrpc.newBlockingStub(channel)).plugins(PluginsRequest.getDefaultInstance()))
@@ -147,7 +153,27 @@ public final class Snapshotter implements AutoCloseable {
         if (!used.equals(root) && !used.endsWith(PLUGIN + "." + OVERLAY)) {
             throw new Unsupported("only the overlayfs snapshotter is supported, and CRI uses " + used);
         }
+        checkRuntimes();
         return Path.of(root);
+    }
+
+    /** A runtime with its own snapshotter unpacks from the content store, which may lack the layers. */
+    private void checkRuntimes() throws IOException {
+        StatusRequest request = StatusRequest.newBuilder().setVerbose(true).build();
+        String config = callUnless(
+                        Status.Code.UNIMPLEMENTED,
+                        () -> timed(RuntimeServiceGrpc.newBlockingStub(connection.channel()))
+                                .status(request))
+                .map(status -> status.getInfoMap().get("config"))
+                .orElse("{}");
+        for (Map.Entry<String, JsonNode> runtime :
+                JSON.readTree(config).at("/containerd/runtimes").properties()) {
+            String snapshotter = runtime.getValue().path("snapshotter").asText();
+            if (!snapshotter.isEmpty() && !snapshotter.equals(OVERLAY)) {
+                throw new Unsupported("only the overlayfs snapshotter is supported, and the runtime " + runtime.getKey()
+                        + " uses " + snapshotter);
+            }
+        }
     }
 
     public List<String> namespaces() throws IOException {
@@ -165,9 +191,23 @@ public final class Snapshotter implements AutoCloseable {
                         .listStatuses(ListStatusesRequest.getDefaultInstance()))
                 .getStatusesList()
                 .stream()
-                .filter(ingest -> ingest.getRef().equals("config-" + config))
+                .filter(ingest -> ingest.getRef().equals(ingestName(config)))
                 .map(ingest -> Instant.ofEpochSecond(ingest.getStartedAt().getSeconds()))
                 .findFirst();
+    }
+
+    /** Whether a pull that began after this time has taken up the ingest of a config. An ingest keeps the start of its first pull. */
+    public boolean isIngestResumed(String namespace, Digest config, Instant after) throws IOException {
+        for (Lease lease : leases(namespace)) {
+            if (lease.created.isAfter(after) && resources(lease, "ingests").contains(ingestName(config))) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    private static String ingestName(Digest config) {
+        return "config-" + config;
     }
 
     /** Returns when containerd itself last began to download and extract a layer; empty if it has no unfinished snapshot of it. */
@@ -185,12 +225,23 @@ public final class Snapshotter implements AutoCloseable {
 
     /** Returns whether a config refers to a snapshot; empty if the namespace does not have that config. */
     public Optional<Boolean> refersToSnapshot(String namespace, Digest config) throws IOException {
+        return labels(namespace, config).map(labels -> labels.containsKey(REFERENCE));
+    }
+
+    /** Whether a manifest keeps a layer in the content store. With discard_unpacked_layers, containerd omits these references. */
+    public boolean refersToLayer(String namespace, Digest manifest, Digest layer) throws IOException {
+        return labels(namespace, manifest)
+                .filter(labels -> ContentLabels.children(labels).contains(layer.toString()))
+                .isPresent();
+    }
+
+    private Optional<Map<String, String>> labels(String namespace, Digest blob) throws IOException {
         InfoRequest request =
-                InfoRequest.newBuilder().setDigest(config.toString()).build();
+                InfoRequest.newBuilder().setDigest(blob.toString()).build();
         return callUnless(
                         Status.Code.NOT_FOUND,
                         () -> timed(ContentGrpc.newBlockingStub(in(namespace))).info(request))
-                .map(found -> found.getInfo().containsLabels(REFERENCE));
+                .map(found -> found.getInfo().getLabelsMap());
     }
 
     public Lease lease(String namespace, Map<String, String> labels, Duration lifetime) throws IOException {
@@ -231,6 +282,10 @@ public final class Snapshotter implements AutoCloseable {
 
     /** The snapshots that were added to a lease. They need not exist. */
     public List<String> snapshotsOf(Lease lease) throws IOException {
+        return resources(lease, "snapshots/" + OVERLAY);
+    }
+
+    private List<String> resources(Lease lease, String type) throws IOException {
         ListResourcesRequest request =
                 ListResourcesRequest.newBuilder().setId(lease.id).build();
         return callUnless(
@@ -239,7 +294,7 @@ public final class Snapshotter implements AutoCloseable {
                                 .listResources(request))
                 .stream()
                 .flatMap(found -> found.getResourcesList().stream())
-                .filter(resource -> resource.getType().equals("snapshots/" + OVERLAY))
+                .filter(resource -> resource.getType().equals(type))
                 .map(Resource::getId)
                 .toList();
     }

@@ -168,6 +168,11 @@ public final class UnpackerClient implements AutoCloseable {
         return parse(exchangeIfKnown("reserve " + bytes)).declined().isEmpty();
     }
 
+    /** False if this image is unpacked even without a reservation, because containerd would otherwise write the same files. */
+    public boolean needsReservation() throws IOException {
+        return value("reserved").map(Boolean::parseBoolean).orElse(true);
+    }
+
     /** Whether a folder is on the file system of the snapshots. */
     public boolean sharesDiskWith(Path folder) throws IOException {
         return exchangeIfKnown("device").equals("ok " + Files.getAttribute(folder, "unix:dev"));
@@ -190,6 +195,28 @@ public final class UnpackerClient implements AutoCloseable {
     /** Starts the extraction of a layer. The caller keeps ownership of the descriptor. */
     public void layer(int layer, Descriptor blob) throws IOException {
         var _ = ask("layer " + layer, Optional.of(blob));
+    }
+
+    /** The namespace of this connection's image; empty if the unpacker is too old to {@link #writeContent}. */
+    public Optional<String> namespace() throws IOException {
+        return value("namespace");
+    }
+
+    /**
+     * Writes a compressed layer into containerd's content store, if its manifest there refers to it and the disk has the space. It takes
+     * a connection of its own. Returns why the unpacker has not begun; empty when containerd has the layer.
+     */
+    public Optional<UnpackState.Decline> writeContent(String namespace, Digest manifest, Digest layer, Descriptor blob)
+            throws IOException, InterruptedException {
+        Optional<UnpackState.Decline> declined = ask(
+                        "content " + namespace + " " + manifest.hex() + " " + layer.hex(), Optional.of(blob))
+                .declined();
+        while (declined.isEmpty() && value("written").equals(Optional.of("false"))) {
+            if (Thread.interrupted()) {
+                throw new InterruptedException();
+            }
+        }
+        return declined;
     }
 
     /** Waits briefly for a commit or a decline. */

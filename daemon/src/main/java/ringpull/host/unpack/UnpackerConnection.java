@@ -35,8 +35,8 @@ final class UnpackerConnection implements AutoCloseable {
     /** Docker and BuildKit need the layers in the content store, to save, push and build. */
     private static final Set<String> LEFT_ALONE = Set.of("moby", "plugins.moby", "buildkit");
 
-    /** An older ingest belongs to an abandoned pull, or to one from a slow registry, and not to the request that the mirror holds. */
-    private static final Duration INGEST_AGE_MAX = Duration.ofMinutes(1);
+    /** An older pull has been abandoned, or reads from a slow registry. It has not sent the request that the mirror holds. */
+    private static final Duration PULL_AGE_MAX = Duration.ofMinutes(1);
 
     private static final UnpackState ACCEPTED = new UnpackState(0, 0, Optional.empty());
 
@@ -45,11 +45,13 @@ final class UnpackerConnection implements AutoCloseable {
     private final Leases leases;
     private final Claims claims;
     private final LeaseEviction eviction;
+    private final Starvation starvation = new Starvation();
     private final List<Digest> diffIds = new ArrayList<>();
     private @Nullable Snapshotter containerd;
     private @Nullable Lease lease;
     private @Nullable Lease kept;
     private @Nullable ImageCommit image;
+    private @Nullable ContentWrite write;
     private boolean isHeldPull;
     private Optional<Digest> renewer = Optional.empty();
     private Instant since = Instant.now();
@@ -104,6 +106,12 @@ final class UnpackerConnection implements AutoCloseable {
         return Optional.ofNullable(
                 switch (form) {
                     case "device 0" -> image().device();
+                    case "reserved 0" -> keepsReserve();
+                    case "namespace 0" -> image().namespace();
+                    case "written 0" ->
+                        Optional.ofNullable(write)
+                                .orElseThrow(() -> new IllegalArgumentException("this connection writes no layer"))
+                                .hasEnded();
                     case "sync 0" -> image().sync();
                     case "evict 1" ->
                         eviction.makeSpace(containerd(), image(), Long.parseLong(words[1]), since, kept != null);
@@ -124,6 +132,15 @@ final class UnpackerConnection implements AutoCloseable {
                     }
                     default -> null;
                 });
+    }
+
+    /** Only a held pull has a faster alternative. After a decline, the daemon closes the connection, which ends the extractor. */
+    private Optional<Decline> starved() {
+        return isHeldPull ? starvation.poll(image().extractorPid()) : Optional.empty();
+    }
+
+    private boolean keepsReserve() {
+        return !isHeldPull || settings.reserveBindsPulls();
     }
 
     private static Message reply(UnpackState state) {
@@ -147,6 +164,7 @@ final class UnpackerConnection implements AutoCloseable {
             case "ample 0" -> image().requireAmpleSpace();
             case "pull 1" -> {
                 isHeldPull = true;
+                var _ = starvation.poll(Optional.empty());
                 return pull(digest(words[1]));
             }
             case "import 2" -> {
@@ -164,14 +182,22 @@ final class UnpackerConnection implements AutoCloseable {
             }
             case "points 1 file" -> file.orElseThrow().close(); // a daemon of 0.5.0 passes restart points
             case "layer 1 file" -> image().layer(Integer.parseInt(words[1]), file.orElseThrow());
+            case "content 3 file" -> {
+                return content(namespace(words[1]), digest(words[2]), digest(words[3]), file.orElseThrow());
+            }
             case "reserve 1" -> {
                 return image().reserve(Long.parseLong(words[1])) ? ACCEPTED : refuse(Outcome.NO_SPACE, "not reserved");
             }
             case "start 0" -> {
-                return image().start(!isHeldPull || settings.syncs().getAsBoolean());
+                Optional<Decline> starved = starved();
+                return starved.isPresent()
+                        ? UnpackState.refused(starved.get())
+                        : image().start(!isHeldPull || settings.syncs().getAsBoolean(), keepsReserve());
             }
             case "state 0" -> {
-                return image().awaitChange();
+                UnpackState state = image().awaitChange();
+                return new UnpackState(
+                        state.snapshots(), state.progress(), state.declined().or(this::starved));
             }
             default -> throw new IllegalArgumentException("no such request");
         }
@@ -190,8 +216,9 @@ final class UnpackerConnection implements AutoCloseable {
         if (waiting.size() > 1) {
             return refuse(Outcome.NOT_PULLING, "several namespaces are pulling this image");
         }
+        Instant oldest = Instant.now().minus(PULL_AGE_MAX);
         for (Map.Entry<String, Instant> one : waiting.entrySet()) {
-            if (one.getValue().plus(INGEST_AGE_MAX).isAfter(Instant.now())) {
+            if (one.getValue().isAfter(oldest) || containerd().isIngestResumed(one.getKey(), config, oldest)) {
                 return begin(one.getKey(), config);
             }
         }
@@ -215,6 +242,23 @@ final class UnpackerConnection implements AutoCloseable {
         }
         kept = leases.forKey(containerd(), namespace, key, lifetime, renewer, since, image());
         return state;
+    }
+
+    /** Starts to write a layer that containerd would have kept. Takes ownership of the descriptor, unless it throws. */
+    private UnpackState content(String namespace, Digest manifest, Digest layer, Descriptor blob) throws IOException {
+        require(write == null && lease == null, "a connection serves one image or one layer");
+        require(blob.isFile() && blob.isReadOnly(), "a regular file that is open for reading is needed");
+        if (!containerd().refersToLayer(namespace, manifest, layer)) {
+            blob.close();
+            return refuse(Outcome.NOT_PULLING, "containerd discards layers, or the image was removed");
+        }
+        FileStore disk = Files.getFileStore(root());
+        if (disk.getUsableSpace() - blob.sizeBytes() < settings.freeBytesMin(disk)) {
+            blob.close();
+            return refuse(Outcome.NO_SPACE, "containerd's file system is nearly full");
+        }
+        write = new ContentWrite(settings.containerd(), namespace, layer, blob);
+        return ACCEPTED;
     }
 
     /** Also releases kept images when the disk is nearly full. */
@@ -278,6 +322,9 @@ final class UnpackerConnection implements AutoCloseable {
 
     @Override
     public void close() {
+        if (write != null) {
+            write.close();
+        }
         if (image != null) {
             image.close();
         }

@@ -3,13 +3,14 @@ package ringpull.jobs.unpack;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.HashSet;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Optional;
-import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import ringpull.catalog.image.PullFailed;
 import ringpull.core.blob.Digest;
@@ -18,6 +19,7 @@ import ringpull.core.limits.FoldedLog;
 import ringpull.core.limits.Tasks;
 import ringpull.core.manifest.ContentPart;
 import ringpull.core.manifest.Platform;
+import ringpull.core.text.Quantities;
 import ringpull.host.helper.HelperClient;
 import ringpull.host.os.Descriptor;
 import ringpull.host.unpack.ChainIds;
@@ -27,6 +29,7 @@ import ringpull.host.unpack.UnpackState.Decline;
 import ringpull.host.unpack.UnpackerClient;
 import ringpull.jobs.unpack.LayerDownloads.Result.Failed;
 import ringpull.jobs.unpack.LayerDownloads.Result.Stored;
+import ringpull.store.Capacity;
 
 /**
  * Takes one image through the unpacker, on a thread of its own. The caller's thread only waits, so an unpacker that hangs cannot keep
@@ -45,10 +48,11 @@ final class ImageRun implements AutoCloseable {
     private final List<Digest> chain;
     private final ClientToken token;
     private final Duration stallMax;
+    private final Consumer<MissingContent.Layer> onSkipped;
     private final CompletableFuture<Result> result = new CompletableFuture<>();
 
     /** The following maps belong to the run's thread. */
-    private final Set<Integer> downloaded = new HashSet<>();
+    private final Map<Integer, Path> downloaded = new HashMap<>();
 
     private final NavigableMap<Integer, Stored> waiting = new TreeMap<>();
     private final NavigableMap<Integer, Decline> notPassed = new TreeMap<>();
@@ -65,13 +69,16 @@ final class ImageRun implements AutoCloseable {
      */
     record Result(int present, int snapshots, Optional<Decline> declined) {}
 
+    /** @param onSkipped receives each layer of a held pull that containerd will not download, because this run has unpacked it */
     ImageRun(
             Unpacking.Services services,
             UnpackReport report,
             ImageLayers image,
             List<Digest> diffIds,
             ClientToken token,
-            Duration stallMax) {
+            Duration stallMax,
+            Consumer<MissingContent.Layer> onSkipped) {
+        this.onSkipped = onSkipped;
         this.services = services;
         this.report = report;
         this.image = image;
@@ -109,7 +116,6 @@ final class ImageRun implements AutoCloseable {
     }
 
     private void run(UnpackerClient.Purpose purpose) {
-        report.waiting.began(token);
         boolean mayShareLayers = report.bases.add(chain.getFirst(), 1) > 0;
         try {
             if (isSmall(purpose) && !mayShareLayers) {
@@ -138,7 +144,6 @@ final class ImageRun implements AutoCloseable {
             end(Optional.of(new Decline(Outcome.FAILED, e.toString())));
         } finally {
             report.bases.remove(chain.getFirst());
-            report.waiting.ended(token);
         }
     }
 
@@ -156,7 +161,7 @@ final class ImageRun implements AutoCloseable {
             throws IOException, InterruptedException {
         UnpackState state = unpacker.begin(purpose, diffIds);
         if (state.declined().isEmpty()) {
-            state = awaitOtherPulls(unpacker, purpose);
+            state = awaitOtherPulls(unpacker);
         }
         if (state.snapshots() == diffIds.size()
                 && !(purpose instanceof UnpackerClient.Purpose.Pull)
@@ -179,7 +184,7 @@ final class ImageRun implements AutoCloseable {
                 new DiskBudget(unpacker, services.store(), image.layers().subList(0, end), present);
         if (!disk.makeSpace()) {
             evictOlderPulls(unpacker, disk);
-            if (!disk.makeSpace()) {
+            if (!disk.makeSpace() && disk.isBinding()) {
                 return Optional.of(disk.refusal());
             }
         }
@@ -202,12 +207,22 @@ final class ImageRun implements AutoCloseable {
                     downloads.release(layer);
                     disk.committed(layer);
                     if (purpose instanceof UnpackerClient.Purpose.Pull) {
-                        report.delivered(image.layers().get(layer));
+                        delivered(layer, unpacker);
                     }
                 }
             }
         }
         return state.declined().or(() -> Optional.ofNullable(notPassed.get(snapshots)));
+    }
+
+    private void delivered(int layer, UnpackerClient unpacker) throws IOException {
+        ContentPart part = image.layers().get(layer);
+        report.delivered(part);
+        Optional<String> namespace = unpacker.namespace();
+        Path file = downloaded.get(layer);
+        if (namespace.isPresent() && file != null) {
+            onSkipped.accept(new MissingContent.Layer(namespace.get(), image.manifest(), part, file));
+        }
     }
 
     private void evictOlderPulls(UnpackerClient unpacker, DiskBudget disk) throws IOException, InterruptedException {
@@ -218,35 +233,29 @@ final class ImageRun implements AutoCloseable {
     }
 
     /** Returns when the layers that this image shares with earlier pulls have snapshots, or those pulls have ended. */
-    private UnpackState awaitOtherPulls(UnpackerClient unpacker, UnpackerClient.Purpose purpose)
-            throws IOException, InterruptedException {
+    private UnpackState awaitOtherPulls(UnpackerClient unpacker) throws IOException, InterruptedException {
         advance();
         Optional<UnpackState> claimed = unpacker.claim();
         if (claimed.isEmpty()) {
             report.waits(image);
         }
         while (claimed.isEmpty()) {
-            if (purpose instanceof UnpackerClient.Purpose.Pull && !report.waiting.mayWait(token)) {
-                return UnpackState.refused(new Decline(
-                        Outcome.BUSY, "another pull is unpacking its layers, and needs a download slot of containerd"));
-            }
             Thread.sleep(POLL_INTERVAL);
             advance();
             claimed = unpacker.claim();
         }
-        report.waiting.stoppedWaiting(token);
         return claimed.get();
     }
 
     /** Returns the number of layers if none is known to be declined. */
     private int firstKnownDecline() {
-        long storeBytes = services.store().capacity().bytes();
+        Capacity store = services.store().capacity();
         int end = present;
         for (; end < diffIds.size(); end++) {
             ContentPart layer = image.layers().get(end);
             Optional<Decline> known =
-                    layer.sizeBytes() > storeBytes && !services.blobs().isStored(layer.digest())
-                            ? Optional.of(new Decline(Outcome.NOT_DOWNLOADED, "it does not fit into the store"))
+                    layer.sizeBytes() > store.bytes() && !services.blobs().isStored(layer.digest())
+                            ? Optional.of(exceedsStore(layer, store))
                             : report.knownDecline(layer, chain.get(end));
             if (known.isPresent()) {
                 notPassed.put(end, known.get());
@@ -256,18 +265,25 @@ final class ImageRun implements AutoCloseable {
         return end;
     }
 
+    private static Decline exceedsStore(ContentPart layer, Capacity store) {
+        return new Decline(
+                Outcome.STORE_FULL,
+                "not enough space in the store for a layer of " + Quantities.bytes(layer.sizeBytes()) + ": "
+                        + store.advice(layer.sizeBytes()));
+    }
+
     private void collect(LayerDownloads downloads, DiskBudget disk) throws IOException {
         for (var next = downloads.poll(); next.isPresent(); next = downloads.poll()) {
             switch (next.get()) {
                 case Stored stored -> {
                     waiting.put(stored.layer(), stored);
-                    downloaded.add(stored.layer());
+                    downloaded.put(stored.layer(), stored.file());
                     disk.downloaded(stored.layer(), stored.unpackedBytes());
                 }
                 case Failed(int layer, Decline why) -> notPassed.put(layer, why);
             }
         }
-        if (!downloaded.contains(snapshots) && downloads.hasStalled()) {
+        if (!downloaded.containsKey(snapshots) && downloads.hasStalled()) {
             notPassed.putIfAbsent(snapshots, new Decline(Outcome.STALLED, "the download does not advance"));
         }
     }
@@ -279,7 +295,7 @@ final class ImageRun implements AutoCloseable {
             if (layer == snapshots && !disk.reserveAll()) {
                 evictOlderPulls(unpacker, disk);
             }
-            if (disk.reserveAll() || (layer == snapshots && disk.reserveOnly(layer))) {
+            if (disk.reserveAll() || !disk.isBinding() || (layer == snapshots && disk.reserveOnly(layer))) {
                 pass(unpacker, layer, waiting.pollFirstEntry().getValue());
             } else if (layer == snapshots) {
                 notPassed.put(layer, disk.refusal());

@@ -10,12 +10,14 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.atomic.LongAdder;
+import java.util.stream.Stream;
 import ringpull.core.blob.Digest;
 import ringpull.core.limits.Caches;
 import ringpull.core.manifest.ContentPart;
 import ringpull.core.metrics.Meters;
 import ringpull.core.text.Problem;
 import ringpull.core.text.ProblemType;
+import ringpull.core.text.Remedy;
 import ringpull.core.trace.Journal;
 import ringpull.host.unpack.Outcome;
 import ringpull.host.unpack.UnpackState.Decline;
@@ -28,17 +30,23 @@ final class UnpackReport {
     private static final Set<Outcome> LASTING = Set.of(Outcome.UNSUPPORTED, Outcome.LIMIT);
 
     /** These concern one layer. The other declines concern all that are missing. */
-    private static final Set<Outcome> OF_LAYER =
-            Set.of(Outcome.UNSUPPORTED, Outcome.MALFORMED, Outcome.MISMATCH, Outcome.LIMIT, Outcome.NOT_DOWNLOADED);
+    private static final Set<Outcome> OF_LAYER = Set.of(
+            Outcome.UNSUPPORTED,
+            Outcome.MALFORMED,
+            Outcome.MISMATCH,
+            Outcome.LIMIT,
+            Outcome.NOT_DOWNLOADED,
+            Outcome.STORE_FULL);
 
     private static final Set<Outcome> TROUBLE = Set.of(Outcome.OTHER_SETUP, Outcome.UNAVAILABLE);
     private static final int DECLINES_MAX = 1_024;
     private static final int SNAPSHOTS_MAX = 4_096;
 
+    /** A shortage outlasts its pull, so that an operator can find out why that was slow. */
+    private static final Duration SHORTAGE_KEPT = Duration.ofHours(1);
+
     /** The bottom layers of the images in progress. */
     final Multiset<Digest> bases = ConcurrentHashMultiset.create();
-
-    final WaitingPulls waiting = new WaitingPulls();
 
     /** The layers that were recently seen to have a snapshot. */
     final Set<Digest> withSnapshots = Caches.set(SNAPSHOTS_MAX, Duration.ofDays(1), System::nanoTime);
@@ -47,6 +55,8 @@ final class UnpackReport {
     private final Meters meters;
     private final Map<Outcome, LongAdder> layers = new EnumMap<>(Outcome.class);
     private final Map<List<Digest>, Decline> declines = Caches.map(DECLINES_MAX, Duration.ofDays(1), System::nanoTime);
+    private final Map<Outcome, Problem> shortages =
+            Caches.map(Outcome.values().length, SHORTAGE_KEPT, System::nanoTime);
     private volatile Optional<Decline> trouble = Optional.empty();
     private volatile boolean sawDocker;
     private volatile boolean sawContainerd;
@@ -68,12 +78,11 @@ final class UnpackReport {
     }
 
     void waits(ImageLayers image) {
-        journal.note(
-                image.layers().getLast().digest(),
-                "unpack",
-                "",
-                0,
-                "waits for another pull with the same lower layers");
+        event(image.layers().getLast().digest(), "waits for another pull with the same lower layers");
+    }
+
+    void event(Digest layer, String text) {
+        journal.note(layer, "unpack", "", 0, text);
     }
 
     void unpacked(ContentPart layer, UnpackerClient.Extraction extraction) {
@@ -108,12 +117,35 @@ final class UnpackReport {
         }
     }
 
+    /** Reports a held pull that was declined for a shortage which an operator can end. */
+    void pulled(ImageRun.Result result) {
+        result.declined()
+                .ifPresent(why -> advice(why)
+                        .ifPresent(text -> shortages.put(
+                                why.outcome(),
+                                new Problem(
+                                        ProblemType.PULL_NOT_UNPACKED,
+                                        why.outcome().toString(),
+                                        "a pull in the last hour was left to containerd: " + text))));
+    }
+
+    private static Optional<String> advice(Decline why) {
+        return switch (why.outcome()) {
+            case STORE_FULL -> Optional.of(why.detail());
+            case NO_SPACE ->
+                Optional.of(why.detail() + ": free space on containerd's disk, or lower the unpacker's --min-free if"
+                        + " you have set it (the chart's containerd.unpackMinFree)");
+            case STARVED -> Optional.of(why.detail() + ": " + Remedy.RAISE_UNPACKER_CPU);
+            default -> Optional.empty();
+        };
+    }
+
     private void note(ContentPart layer, Outcome outcome, String detail) {
         if (outcome == Outcome.UNPACKED || outcome == Outcome.PRESENT) {
             withSnapshots.add(layer.digest());
         }
         layers.getOrDefault(outcome, new LongAdder()).increment();
-        journal.note(layer.digest(), "unpack", "", 0, outcome + ": " + detail);
+        event(layer.digest(), outcome + ": " + detail);
     }
 
     StatusReply.Unpacker counts() {
@@ -141,6 +173,11 @@ final class UnpackReport {
     }
 
     List<Problem> problems(boolean isOn) {
+        return Stream.concat(troubles(isOn), isOn ? shortages.values().stream() : Stream.empty())
+                .toList();
+    }
+
+    private Stream<Problem> troubles(boolean isOn) {
         Optional<Decline> why = trouble;
         if (why.isEmpty() && isOn && sawDocker && !sawContainerd) {
             why = Optional.of(new Decline(Outcome.OTHER_SETUP, "only Docker pulls here, and it needs the layers"));
@@ -153,7 +190,6 @@ final class UnpackReport {
                                         ? "switch it off with ringpull setup containerd --unpack --undo"
                                         : "check systemctl status ringpull-unpacker, or start it with ringpull setup"
                                                 + " containerd --unpack")
-                                + ", or with the chart's value containerd.unpack"))
-                .toList();
+                                + ", or with the chart's value containerd.unpack"));
     }
 }

@@ -64,8 +64,8 @@ public final class Unpacking {
         return Files.exists(services.socket);
     }
 
-    public HeldPulls pulls() {
-        return new HeldPulls(this, services, report);
+    public HeldPulls pulls(MissingContent missing) {
+        return new HeldPulls(this, services, report, missing);
     }
 
     /** Returns why no image can be unpacked now. */
@@ -151,6 +151,7 @@ public final class Unpacking {
         }
         String fix = switch (why.outcome()) {
             case NO_SPACE -> spaceAdvice();
+            case STORE_FULL -> "then run the command again";
             case BUSY, CANCELLED, NOT_DOWNLOADED -> "run the command again";
             case UNAVAILABLE, FAILED, STALLED -> "check the logs of the unpacker and containerd";
             case MALFORMED, MISMATCH -> "build the image again, because containerd refuses it too";
@@ -187,7 +188,8 @@ public final class Unpacking {
                         image.layers(),
                         image.diffIds(),
                         new ClientToken(Optional.empty(), false),
-                        services.timeouts().of(Wait.UNPACK_STALL))
+                        services.timeouts().of(Wait.UNPACK_STALL),
+                        _ -> {})
                 .start(purpose)) {
             Optional<ImageRun.Result> result = Optional.empty();
             while (result.isEmpty()) {
