@@ -54,7 +54,7 @@ public final class DemoCommand implements Callable<Integer> {
     @Option(
             names = "--size",
             paramLabel = "MIB",
-            defaultValue = "32",
+            defaultValue = "64",
             description = "Size of the sample image in MiB. Default: ${DEFAULT-VALUE}.")
     private int sizeMib;
 

@@ -16,8 +16,8 @@ import ringpull.core.blob.Digest;
 
 /** The demo scenario: all nodes pull one image at once, without Ringpull and then with it. Not thread-safe. */
 final class DemoRun {
-    /** The registry's limit, 100 Mbit/s. */
-    private static final long LIMIT_BYTES_PER_SECOND = 12_500_000;
+    /** The registry's limit, 160 Mbit/s. */
+    private static final long LIMIT_BYTES_PER_SECOND = 20_000_000;
 
     /** A larger image gets a higher limit, so that one copy takes no longer than this. */
     private static final long COPY_SECONDS_MAX = 4;
