@@ -230,9 +230,11 @@ class UnpackCostTest {
 
     @Test
     void aRuntimeWithAnotherSnapshotterIsFoundWithoutContainerdsFiles() throws Exception {
-        String runtimes = "[plugins.'io.containerd.grpc.v1.cri'.containerd.runtimes.%s]\n"
-                + "runtime_type = 'io.containerd.runc.v2'\n";
-        String more = runtimes.formatted("runc") + runtimes.formatted("vm") + "snapshotter = 'native'\n";
+        String more = """
+            [plugins.'io.containerd.grpc.v1.cri'.containerd.runtimes]
+            runc = {runtime_type = 'io.containerd.runc.v2'}
+            vm = {runtime_type = 'io.containerd.runc.v2', snapshotter = 'native'}
+            """;
         try (Containerd other = Containerd.start(
                         disk.resolve("vm"),
                         true,

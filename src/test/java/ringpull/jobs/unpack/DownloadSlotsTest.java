@@ -21,7 +21,8 @@ class DownloadSlotsTest {
 
     @Test
     void severalHeldPullsHurryOnlyAfterAnotherRequest() {
-        assertThat(slots.tryHold() && slots.tryHold()).isTrue();
+        assertThat(slots.tryHold()).isTrue();
+        assertThat(slots.tryHold()).isTrue();
         assertThat(slots.areScarce()).isTrue();
         assertThat(slots.areAwaited()).isFalse();
 
