@@ -147,6 +147,14 @@ final class BenchNode implements AutoCloseable {
         return String.join("\n", lines.subList(Math.max(0, lines.size() - LAST_LOG_LINES), lines.size()));
     }
 
+    /** Waits until the daemon knows another member, which is when its readiness probe succeeds. */
+    void awaitJoined() throws IOException, InterruptedException {
+        try (ControlClient client = ControlClient.open(process.socket())) {
+            process.await(
+                    "the ring", Duration.ofMinutes(1), () -> client.status().getMembersAlive() > 1);
+        }
+    }
+
     /** Waits until the daemon sees this many members that are alive and eligible for swarms. */
     void awaitMembers(int count) throws IOException, InterruptedException {
         long deadline = System.nanoTime() + WAIT_NANOS_MAX;

@@ -38,7 +38,8 @@ final class EverydayRing {
             "small-model",
             "shards",
             "beside-model",
-            "new-daemon");
+            "new-daemon",
+            "joined-daemon");
 
     private static final int NODES = 5;
     private static final int HOLDERS = 3;
@@ -128,7 +129,10 @@ final class EverydayRing {
             round.put("beside-model", besideModel());
         }
         if (rows.contains("new-daemon")) {
-            round.put("new-daemon", newDaemon());
+            round.put("new-daemon", newDaemon(false));
+        }
+        if (rows.contains("joined-daemon")) {
+            round.put("joined-daemon", newDaemon(true));
         }
         return round;
     }
@@ -183,10 +187,13 @@ final class EverydayRing {
         return new Comparison(idle, beside);
     }
 
-    private Comparison newDaemon() throws IOException, InterruptedException {
+    private Comparison newDaemon(boolean awaitsRing) throws IOException, InterruptedException {
         List<Image> images = twoHeldImages(SMALL);
         try (Started started = new Started()) {
             EverydayNode node = new EverydayNode(setup, Optional.of(first), started);
+            if (awaitsRing) {
+                node.daemon.awaitJoined();
+            }
             Pull firstPull = node.measure(images.getFirst(), Way.RINGPULL);
             return new Comparison(node.measure(images.getLast(), Way.RINGPULL), firstPull);
         }
