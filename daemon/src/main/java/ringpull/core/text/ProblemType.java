@@ -176,10 +176,10 @@ public enum ProblemType {
     UNPACKER(Text.PRIVATE, "the unpacker does not work"),
 
     /**
-     * Within the last hour, the unpacker has left a pull to containerd, which is slower. Either a layer did not fit into
-     * the store, or busy jobs left the unpacker almost no CPU time.
+     * Within the last hour, the unpacker has left a pull to containerd, which is slower. The store or containerd's disk
+     * lacked space, or busy jobs left the unpacker almost no CPU time.
      *
-     * <p>Fix: Raise the store's limit that the message names, or move the store to a larger disk. For more CPU time,
+     * <p>Fix: Free some space, change the limit that the message names, or move the store to a larger disk. For more CPU time,
      * raise the chart's value `containerd.resources.requests.cpu`, or the `CPUWeight` of `ringpull-unpacker`.
      */
     PULL_NOT_UNPACKED(Text.PRIVATE, "the unpacker has left a pull to containerd"),
