@@ -328,9 +328,10 @@ public final class HomeService extends SwarmGrpc.SwarmImplBase {
     private <T> void answer(String ofCluster, ByteString sender, StreamObserver<T> responses, Answer<T> answer) {
         try {
             MemberId from = SwarmDecoder.member(sender);
-            if (!ofCluster.equals(cluster)
-                    || !ControlPort.speaksAs(from)
-                    || node.member(from).isEmpty()) {
+            // A new member's first pull may arrive before the gossip about it. Its certificate is as good.
+            boolean isMember =
+                    node.member(from).isPresent() || ControlPort.caller().isPresent();
+            if (!ofCluster.equals(cluster) || !ControlPort.speaksAs(from) || !isMember) {
                 refuse(responses, Status.FAILED_PRECONDITION, "this member does not know the sender");
                 return;
             }
