@@ -2,6 +2,7 @@ package ringpull.inprocess;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static ringpull.inprocess.LocalRing.MIB;
 
 import com.sun.net.httpserver.HttpExchange;
@@ -29,8 +30,11 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
 import ringpull.cluster.home.HomeClient;
+import ringpull.cluster.swarm.wire.SwarmEncoder;
 import ringpull.core.blob.ImageName;
 import ringpull.transport.Await;
+import ringpull.v1.SwarmGrpc;
+import ringpull.v1.SwarmTag;
 
 /**
  * Bounds the requests for which a client waits in a pull from a registry with tokens. Each test has a repository of its own in one ring.
@@ -180,6 +184,29 @@ class EverydayPullTest {
         get(puller, image, image.parts.getLast(), "other");
 
         assertThat(registry.count("token")).isEqualTo(2);
+    }
+
+    @Test
+    void aHomeAnswersANewNodeBeforeGossipHasAnnouncedIt() throws Exception {
+        Image image = image(300, 1_000);
+        LocalNode newNode = ring.start(ring.config("new", registry.url())); // it has the secret, and no seed
+        try {
+            SwarmTag question = SwarmTag.newBuilder()
+                    .setCluster(LocalRing.CLUSTER)
+                    .setSender(SwarmEncoder.bytes(newNode.ring().self().id()))
+                    .setTag(LocalRing.REGISTRY + "/" + image.repository + ":" + image.tag)
+                    .build();
+            var home = SwarmGrpc.newBlockingStub(
+                    newNode.ring().channel(nodes.getFirst().ring().self()));
+
+            assertThat(home.resolve(question).getDigest()).isEqualTo(SwarmEncoder.bytes(image.manifest.digest()));
+            SwarmTag asAnother = question.toBuilder()
+                    .setSender(SwarmEncoder.bytes(nodes.getLast().ring().self().id()))
+                    .build();
+            assertThatThrownBy(() -> home.resolve(asAnother)).hasMessageStartingWith("FAILED_PRECONDITION");
+        } finally {
+            newNode.kill();
+        }
     }
 
     @Test
