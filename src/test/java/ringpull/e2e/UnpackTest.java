@@ -20,6 +20,7 @@ import java.security.KeyPairGenerator;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Base64;
+import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Future;
@@ -109,6 +110,11 @@ class UnpackTest {
 
     private SampleImage push() throws IOException {
         return cluster.pushAnother(++images, LAYERS);
+    }
+
+    /** The mirror downloads smaller layers as soon as containerd asks for the config. */
+    private SampleImage pushLarge() throws IOException {
+        return cluster.pushAnother(++images, Collections.nCopies(LAYERS.size(), new Layer(5 * MIB, Compression.NONE)));
     }
 
     /** Pushes a changed manifest of an image, with its blobs, into a repository. */
@@ -258,8 +264,8 @@ class UnpackTest {
     }
 
     @Test
-    void aClientThatOnlyClaimsToBeContainerdCausesNoDownload() throws Exception {
-        SampleImage.Platform image = push().platforms().getFirst();
+    void aClientThatOnlyClaimsToBeContainerdCausesNoLargeDownload() throws Exception {
+        SampleImage.Platform image = pushLarge().platforms().getFirst();
         try (HttpClient http = HttpClient.newHttpClient()) {
             for (String blob : List.of(
                     "manifests/" + image.manifest().digest(),
@@ -377,7 +383,7 @@ class UnpackTest {
 
     @Test
     void thePullSurvivesAKilledUnpackerWhoseSuccessorCleansUpAndRespectsTheFreeSpace() throws Exception {
-        SampleImage image = push();
+        SampleImage image = pushLarge();
         Future<String> pull = heldPull(image);
         List<ProcessHandle> extractors = node.unpacker.children().toList();
 
@@ -415,7 +421,7 @@ class UnpackTest {
 
     @Test
     void thePullSurvivesAKilledDaemon() throws Exception {
-        SampleImage image = push();
+        SampleImage image = pushLarge();
         Future<String> pull = heldPull(image);
 
         node.daemon.kill();
@@ -435,7 +441,7 @@ class UnpackTest {
         node.daemon.stop();
         cluster.withStandardTimeouts();
         node.startDaemon(config);
-        SampleImage image = push();
+        SampleImage image = pushLarge();
         Future<String> pull = heldPull(image);
 
         signal("-STOP");
@@ -460,7 +466,7 @@ class UnpackTest {
     @Test
     @LongRun
     void thePullSurvivesAKilledExtractor() throws Exception {
-        SampleImage image = push();
+        SampleImage image = pushLarge();
         Future<String> pull = heldPull(image);
 
         node.unpacker.children().forEach(ProcessHandle::destroyForcibly);

@@ -256,6 +256,21 @@ class FetcherTest extends FetchFixture {
     }
 
     @Test
+    void aBlobThatDidNotFitIsNotStartedEarly() throws Exception {
+        try (MemoryBlobStore full = MemoryBlobStore.create(TestConfig.quota(1000), InstantSource.system());
+                Fetcher tight = fetcher(full)) {
+            assertThat(finished(tight.deliver(request())).failureReason()).isEqualTo(Reason.STORE_FULL);
+            Await.until("the download's end", () -> !tight.isBusy());
+            int opens = origin.opens();
+
+            tight.startEarly(request());
+
+            Await.until("any download's end", () -> !tight.isBusy());
+            assertThat(origin.opens()).isEqualTo(opens);
+        }
+    }
+
+    @Test
     void aBlobInTheStoreIsDeliveredFromThereAndItsSourceNoted() throws Exception {
         finished(fetcher.deliver(request()));
 

@@ -29,6 +29,7 @@ import ringpull.fetch.PlainBlobs;
 public final class ScriptedBlobs extends PlainBlobs implements ExchangeContext.DiskVerifier {
     public final List<Digest> announced = new CopyOnWriteArrayList<>();
     public final List<Digest> stored = new CopyOnWriteArrayList<>();
+    public final List<Digest> startedEarly = new CopyOnWriteArrayList<>();
     private final Map<Digest, Source> sources = new ConcurrentHashMap<>();
     private final List<BlobRequest> requests = new CopyOnWriteArrayList<>();
     private final List<FileChannel> opened = new CopyOnWriteArrayList<>();
@@ -87,6 +88,11 @@ public final class ScriptedBlobs extends PlainBlobs implements ExchangeContext.D
     public Optional<ByteBuffer> originPiece(BlobRequest request, long sizeBytes, long offset)
             throws InterruptedException {
         return origin.piece(offset);
+    }
+
+    @Override
+    public void startEarly(BlobRequest request) {
+        startedEarly.add(request.digest());
     }
 
     @Override

@@ -79,6 +79,20 @@ class XetTest extends XetFixture {
                 .isEqualTo(200);
     }
 
+    @Test
+    void theRequestForATokenStartsTheDownloadUnlessTheFileIsAShard() throws Exception {
+        hubHas(WEIGHTS.digest(), 8 << 20);
+        String route = route();
+        assertThat(mirror.blobs.startedEarly).isEmpty();
+
+        assertThat(mirror.get(route.replace("weights", "weights-1-of-2")).statusCode())
+                .isEqualTo(200);
+        assertThat(mirror.blobs.startedEarly).isEmpty();
+
+        assertThat(mirror.get(route).statusCode()).isEqualTo(200);
+        assertThat(mirror.blobs.startedEarly).containsExactly(WEIGHTS.digest());
+    }
+
     private String offerTo(String version) throws Exception {
         return header(mirror.head(FILE, "User-Agent", "unknown/None; hf_hub/" + version), "x-xet-hash");
     }
