@@ -12,6 +12,7 @@ import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.MessageDigest;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.Comparator;
 import java.util.List;
@@ -31,6 +32,7 @@ import ringpull.demo.Programs;
 import ringpull.demo.SampleImage;
 import ringpull.demo.SampleImage.Compression;
 import ringpull.demo.SampleImage.Layer;
+import ringpull.transport.Await;
 
 /** What a real containerd holds is shared as it lies there, through a real root helper. */
 @NeedsRoot
@@ -119,6 +121,28 @@ class ContainerdContentTest extends ClusterFixture {
                         .isTrue();
             }
         }
+    }
+
+    @Test
+    @LongRun
+    void containerdGetsTheLayersOfAnUnpackedPullLaterAndOneCopyIsLeft() throws IOException, InterruptedException {
+        Files.createSymbolicLink(temp.resolve("c1"), temp.resolve("u/c"));
+        cluster.withStandardTimeouts();
+        NodeConfig plain = sharing("n1", "known");
+        UnpackingNode node = new UnpackingNode(
+                cluster, temp.resolve("u"), plain.more(plain.more().replace("default", "k8s.io")));
+
+        node.pull(IMAGE);
+
+        assertThat(node.layers("unpacked")).isEqualTo(platform.layers().size());
+        SampleImage.Blob layer = largest(image);
+        Await.until(
+                "the layers",
+                Duration.ofMinutes(3),
+                () -> !node.downloaded(image).contains(false));
+        Cluster.await("one copy of " + layer, () -> isOneFile(node.daemon, node.containerd, layer));
+        node.collectGarbage();
+        assertThat(node.downloaded(image)).containsOnly(true);
     }
 
     @Test

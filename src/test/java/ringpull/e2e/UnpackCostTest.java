@@ -258,10 +258,35 @@ class UnpackCostTest {
         Layer layer = layer(MIB);
         ImageName image = registry.image("team/app", layer);
         registry.hold(layer);
-        Future<String> first = Tasks.start("pull", () -> node.pull(image));
-        Cluster.await("the download", () -> registry.reads(layer) > 0);
+        interruptPull(image, received);
+        registry.release();
+
+        node.pull(image);
+
+        assertThat(leftToContainerd(layer)).as(trace(layer)).containsOnly(false);
+    }
+
+    /** containerd sees no progress in a held pull that resumes its config, and may have a short timeout for that. */
+    @Test
+    void aRepeatedPullThatEndsWhileItIsHeldIsNotHeldAgain() throws Exception {
+        Layer layer = layer(MIB);
+        ImageName image = registry.image("team/app", layer);
+        registry.hold(layer);
+        interruptPull(image, "{");
+        interruptPull(image, "{");
+        registry.release();
+
+        node.pull(image);
+
+        assertThat(leftToContainerd(layer)).as(trace(layer)).containsOnly(true);
+    }
+
+    /** Kills containerd during a held pull, and starts it again with an old ingest that has these bytes of the config. */
+    private void interruptPull(ImageName image, String received) throws Exception {
+        Future<String> pull = Tasks.start("pull", () -> node.pull(image));
+        Cluster.await("the hold", node::isExtracting);
         node.containerd.kill();
-        Cluster.await("the first pull to fail", first::isDone);
+        Cluster.await("the pull to fail", () -> pull.isDone() && !node.isExtracting());
         try (Stream<Path> ingests = Files.list(node.containerd.contentStore().resolve("../../ingest"))) {
             Path ingest = ingests.findAny().orElseThrow();
             Files.writeString(ingest.resolve("startedat"), "2020-01-01T00:00:00Z");
@@ -271,11 +296,6 @@ class UnpackCostTest {
         try (CriClient kubelet = new CriClient(node.containerd.socket())) {
             Cluster.await("CRI", () -> catchThrowable(() -> kubelet.idOf(image.toString())) == null);
         }
-        registry.release();
-
-        node.pull(image);
-
-        assertThat(leftToContainerd(layer)).as(trace(layer)).containsOnly(false);
     }
 
     @Test
@@ -293,10 +313,19 @@ class UnpackCostTest {
         assertThat(leftToContainerd(layers)).containsOnly(false);
         Files.delete(disk.resolve("filler"));
 
-        assertThat(write("k8s.io", image, layers[0], layers[0])).isEmpty();
+        Path settings = disk.resolve("u/c/config.toml");
+        String plain = Files.readString(settings);
+        Files.writeString(settings, plain + "\n[plugins.cri.containerd.runtimes.added]\nsnapshotter = 'native'\n");
+        try {
+            assertThat(write("k8s.io", image, layers[0], layers[0])).isEmpty();
+        } finally {
+            Files.writeString(settings, plain);
+        }
 
         node.collectGarbage();
         assertThat(leftToContainerd(layers)).containsExactly(true, false);
+        assertThat(node.ctr("content", "ls", "digest==" + layers[0].digest()))
+                .contains("containerd.io/distribution.source." + Cluster.REGISTRY + "=team/app");
     }
 
     private Optional<Outcome> write(String namespace, ImageName image, Layer layer, Layer content)

@@ -318,6 +318,8 @@ public enum Wait {
     UNPACK_RESTART(ofSeconds(15)),
     /** The start of a container, before its layers are also written into containerd's content store. */
     UNPACK_CONTAINER_START(ofSeconds(30)),
+    /** The unpacking for a pull that repeats an interrupted one. containerd 2 cancels such a pull after five minutes by default. */
+    UNPACK_RETRY(ofMinutes(4)),
     /** A sign that the unpacker does not hang, while a pull is held. */
     UNPACK_HELD_STALL(ofSeconds(9)),
     /** The same while no pull is waiting, and the next byte of a layer. containerd's default for a pull's progress is as long. */

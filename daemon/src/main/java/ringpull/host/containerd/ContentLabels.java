@@ -49,6 +49,13 @@ final class ContentLabels {
         return missing;
     }
 
+    /** Returns the source labels of a manifest for the registries that its layer's labels do not name. */
+    static Map<String, String> missingSources(Map<String, String> layer, Map<String, String> manifest) {
+        Map<String, String> missing = new LinkedHashMap<>(manifest);
+        missing.keySet().removeIf(key -> !key.startsWith(SOURCE) || layer.containsKey(key));
+        return missing;
+    }
+
     /** The digests of the blobs that a blob with these labels keeps. */
     static List<String> children(Map<String, String> labels) {
         return labels.entrySet().stream()

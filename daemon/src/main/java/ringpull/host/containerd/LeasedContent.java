@@ -48,7 +48,7 @@ import ringpull.core.blob.Digest;
 public final class LeasedContent implements AutoCloseable {
     static final Metadata.Key<String> LEASE = Metadata.Key.of("containerd-lease", Metadata.ASCII_STRING_MARSHALLER);
 
-    /** Expiry of the lease in case this process is killed. containerd uses the same for its own pulls. */
+    /** The lifetime that containerd gives the leases of its own pulls. */
     private static final Duration LEASE_MAX = Duration.ofHours(24);
 
     private static final long ANSWER_SECONDS_MAX = 30;
@@ -83,10 +83,15 @@ public final class LeasedContent implements AutoCloseable {
 
     /** @throws IOException if containerd is unreachable, or this user may not access it */
     public static LeasedContent open(Path socket, String namespace) throws IOException {
+        return open(socket, namespace, LEASE_MAX);
+    }
+
+    /** @param lifetime of the lease, in case this process is killed */
+    public static LeasedContent open(Path socket, String namespace, Duration lifetime) throws IOException {
         String lease = "ringpull-" + UUID.randomUUID();
         LeasedContent content = new LeasedContent(ContainerdChannel.open(socket), namespace, lease);
         String end =
-                Instant.now().plus(LEASE_MAX).truncatedTo(ChronoUnit.SECONDS).toString();
+                Instant.now().plus(lifetime).truncatedTo(ChronoUnit.SECONDS).toString();
         try {
             var _ = content.call(() -> withDeadline(LeasesGrpc.newBlockingV2Stub(content.channel))
                     .create(CreateRequest.newBuilder()
@@ -191,6 +196,18 @@ public final class LeasedContent implements AutoCloseable {
                 .getLabelsMap();
     }
 
+    /**
+     * Ends the lease of a layer that a manifest keeps. The layer gets the manifest's source repositories, as in a pull. Nothing is left
+     * to delete, so containerd need not collect garbage.
+     */
+    public void handOver(Digest layer, Digest manifest) throws IOException {
+        Map<String, String> sources = ContentLabels.missingSources(labels(layer), labels(manifest));
+        if (!sources.isEmpty()) {
+            label(layer, sources);
+        }
+        end(false);
+    }
+
     /** Adds labels, replacing any that have the same keys. */
     void label(Digest digest, Map<String, String> labels) throws IOException {
         FieldMask.Builder mask = FieldMask.newBuilder();
@@ -250,6 +267,10 @@ public final class LeasedContent implements AutoCloseable {
     /** Releases the lease, and waits until containerd has deleted the unreferenced content. */
     @Override
     public void close() throws IOException {
+        end(true);
+    }
+
+    private void end(boolean collects) throws IOException {
         if (ended.getAndSet(true)) {
             return;
         }
@@ -257,7 +278,7 @@ public final class LeasedContent implements AutoCloseable {
             call(() -> withDeadline(LeasesGrpc.newBlockingV2Stub(channel))
                     .delete(DeleteRequest.newBuilder()
                             .setId(lease)
-                            .setSync(true)
+                            .setSync(collects)
                             .build()));
         } finally {
             connection.close();

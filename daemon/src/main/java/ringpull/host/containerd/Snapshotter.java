@@ -133,15 +133,7 @@ public final class Snapshotter implements AutoCloseable {
         if (!SUPPORTED.matcher(version).matches()) {
             throw new Unsupported("containerd " + version + " is not supported, only 1.6, 1.7 and 2.x");
         }
-        String root = call(() ->
-                        timed(IntrospectionGrpc.newBlockingStub(channel)).plugins(PluginsRequest.getDefaultInstance()))
-                .getPluginsList()
-                .stream()
-                .filter(plugin ->
-                        plugin.getType().equals(PLUGIN) && plugin.getId().equals(OVERLAY) && !plugin.hasInitErr())
-                .flatMap(plugin -> Stream.ofNullable(plugin.getExportsMap().get("root")))
-                .findFirst()
-                .orElseThrow(() -> new Unsupported("containerd has no working overlayfs snapshotter"));
+        String root = directory();
         String used = callUnless(
                         Status.Code.UNIMPLEMENTED,
                         () -> timed(ImageServiceGrpc.newBlockingStub(channel))
@@ -155,6 +147,19 @@ public final class Snapshotter implements AutoCloseable {
         }
         checkRuntimes();
         return Path.of(root);
+    }
+
+    /** Returns the snapshotter's directory, whoever uses it. */
+    public String directory() throws IOException {
+        return call(() -> timed(IntrospectionGrpc.newBlockingStub(connection.channel()))
+                        .plugins(PluginsRequest.getDefaultInstance()))
+                .getPluginsList()
+                .stream()
+                .filter(plugin ->
+                        plugin.getType().equals(PLUGIN) && plugin.getId().equals(OVERLAY) && !plugin.hasInitErr())
+                .flatMap(plugin -> Stream.ofNullable(plugin.getExportsMap().get("root")))
+                .findFirst()
+                .orElseThrow(() -> new Unsupported("containerd has no working overlayfs snapshotter"));
     }
 
     /** A runtime with its own snapshotter unpacks from the content store, which may lack the layers. */

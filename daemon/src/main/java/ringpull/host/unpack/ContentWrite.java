@@ -16,26 +16,32 @@ import ringpull.host.os.Descriptor;
 final class ContentWrite implements AutoCloseable {
     private static final Duration END_WAIT = Duration.ofSeconds(1);
 
+    /** If the unpacker is killed, its lease keeps the partial blob for this long. */
+    private static final Duration WRITE_MAX = Duration.ofHours(2);
+
     private final CompletableFuture<Boolean> result = new CompletableFuture<>();
     private final Thread thread;
 
     /** Takes ownership of the descriptor. */
-    ContentWrite(Path containerd, String namespace, Digest layer, Descriptor blob) {
+    ContentWrite(Path containerd, String namespace, Digest manifest, Digest layer, Descriptor blob) {
         thread = Thread.ofPlatform().daemon().name("content").start(() -> {
             try {
-                result.complete(write(containerd, namespace, layer, blob));
+                result.complete(write(containerd, namespace, manifest, layer, blob));
             } catch (IOException | InterruptedException | RuntimeException e) {
                 result.completeExceptionally(e);
             }
         });
     }
 
-    private static boolean write(Path containerd, String namespace, Digest layer, Descriptor blob)
+    private static boolean write(Path containerd, String namespace, Digest manifest, Digest layer, Descriptor blob)
             throws IOException, InterruptedException {
         try (blob;
-                LeasedContent content = LeasedContent.open(containerd, namespace)) {
+                LeasedContent content = LeasedContent.open(containerd, namespace, WRITE_MAX)) {
             try {
-                return content.write(layer, blob.sizeBytes(), () -> Files.newInputStream(blob.path()), _ -> {});
+                boolean isNew =
+                        content.write(layer, blob.sizeBytes(), () -> Files.newInputStream(blob.path()), _ -> {});
+                content.handOver(layer, manifest);
+                return isNew;
             } finally {
                 var _ = Thread.interrupted(); // or the lease would keep the partial blob
             }

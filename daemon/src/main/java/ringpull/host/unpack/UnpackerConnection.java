@@ -252,12 +252,13 @@ final class UnpackerConnection implements AutoCloseable {
             blob.close();
             return refuse(Outcome.NOT_PULLING, "containerd discards layers, or the image was removed");
         }
-        FileStore disk = Files.getFileStore(root());
+        // A runtime with another snapshotter may have been added since the pull, and needs the layer all the more.
+        FileStore disk = Files.getFileStore(Path.of(containerd().directory()));
         if (disk.getUsableSpace() - blob.sizeBytes() < settings.freeBytesMin(disk)) {
             blob.close();
             return refuse(Outcome.NO_SPACE, "containerd's file system is nearly full");
         }
-        write = new ContentWrite(settings.containerd(), namespace, layer, blob);
+        write = new ContentWrite(settings.containerd(), namespace, manifest, layer, blob);
         return ACCEPTED;
     }
 

@@ -21,6 +21,8 @@ import ringpull.core.limits.Wait;
 import ringpull.core.manifest.ManifestJson;
 import ringpull.fetch.BlobRequest;
 import ringpull.fetch.Blobs;
+import ringpull.host.unpack.Outcome;
+import ringpull.host.unpack.UnpackState.Decline;
 import ringpull.host.unpack.UnpackerClient;
 
 /**
@@ -105,7 +107,9 @@ public final class HeldPulls {
             return isContainerd ? Optional.of(_ -> record(place, blobs)) : Optional.empty();
         }
         ConfigHold earlier = isContainerd && isResume ? cut.remove(place) : null;
-        if (earlier != null) {
+        if (earlier != null && earlier.hasFailed()) {
+            earlier.end(); // perhaps because containerd was restarted, and this is a new pull
+        } else if (earlier != null) {
             return Optional.of(resume(earlier, authorization));
         }
         if (isContainerd) {
@@ -118,7 +122,8 @@ public final class HeldPulls {
                         new ClientToken(
                                 authorization, !KEEPS_TOKEN.matcher(userAgent).matches()),
                         blobs,
-                        !HAS_OWN_SLOTS.matcher(userAgent).matches()))
+                        !HAS_OWN_SLOTS.matcher(userAgent).matches(),
+                        isResume))
                 : Optional.empty();
     }
 
@@ -133,17 +138,23 @@ public final class HeldPulls {
         if (earlier.cutFor.equals(Optional.of(Reason.CHALLENGE))) {
             earlier.token.replace(authorization);
         }
-        ConfigHold resumed = new ConfigHold(earlier.image, earlier.token, earlier.blobs, earlier.sharesSlots);
+        ConfigHold resumed =
+                new ConfigHold(earlier.image, earlier.token, earlier.blobs, earlier.sharesSlots, earlier.looksStalled);
+        resumed.startNanos = earlier.startNanos;
         resumed.run = earlier.run;
         resumed.spareBytes = earlier.spareBytes;
         return resumed;
     }
 
-    /** A client that requests a layer after a cut has received the config elsewhere. One that requests the config has started again. */
+    /**
+     * A client that requests a layer instead of a new token has received the config elsewhere. One that requests the config has started
+     * again. After a cut for a download slot, a request for a layer is probably that of another pull.
+     */
     private void cancelBypassed(Place blob) {
         cut.forEach((config, hold) -> {
             if (config.equals(blob)
-                    || (config.repository.equals(blob.repository)
+                    || (hold.cutFor.equals(Optional.of(Reason.CHALLENGE))
+                            && config.repository.equals(blob.repository)
                             && hold.image.layers().stream()
                                     .anyMatch(layer -> layer.digest().equals(blob.digest)))) {
                 cancelIfCut(config, hold);
@@ -206,14 +217,23 @@ public final class HeldPulls {
         private final ClientToken token;
         private final Blobs blobs;
         private final boolean sharesSlots;
+
+        /**
+         * containerd 2 counts no single bytes as progress. It ends a pull for that only if its ingest has bytes, which an interrupted pull
+         * has left there.
+         */
+        private final boolean looksStalled;
+
+        private long startNanos = services.timeouts().clock().getAsLong();
         private @Nullable ImageRun run;
         private Optional<Reason> cutFor = Optional.empty();
 
         /** The bytes of the config that early cuts may use up. The others keep the response alive. */
         private long spareBytes;
 
-        ConfigHold(ImageLayers image, ClientToken token, Blobs blobs, boolean sharesSlots) {
+        ConfigHold(ImageLayers image, ClientToken token, Blobs blobs, boolean sharesSlots, boolean isRetry) {
             this.sharesSlots = sharesSlots;
+            this.looksStalled = sharesSlots && isRetry;
             this.spareBytes = sharesSlots ? image.config().sizeBytes() / 2 : 0;
             this.image = image;
             this.token = token;
@@ -239,6 +259,12 @@ public final class HeldPulls {
                                 services.timeouts().of(Wait.UNPACK_HELD_STALL),
                                 missing::add)
                         .start(new UnpackerClient.Purpose.Pull(config));
+            }
+            if (looksStalled
+                    && services.timeouts().clock().getAsLong() - startNanos
+                            > services.timeouts().nanos(Wait.UNPACK_RETRY)) {
+                run.abort(
+                        new Decline(Outcome.STALLED, "containerd would cancel this repeated pull if it waited longer"));
             }
             for (long turns = Math.max(1, timeout.dividedBy(DownloadSlots.TURN)); turns > 0; turns--) {
                 Optional<ImageRun.Result> result = run.await(DownloadSlots.TURN);
@@ -268,13 +294,40 @@ public final class HeldPulls {
         @Override
         public void close() {
             Place config = new Place(image.repository(), image.config().digest());
-            configs.put(config, image); // a repeated pull has the manifest, and does not request it again
+            if (looksStalled && cutFor.isEmpty() && isRunning()) {
+                configs.remove(
+                        config); // its timeout may be shorter than the default, and would end each further attempt too
+            } else {
+                configs.put(config, image); // a repeated pull has the manifest, and does not request it again
+            }
             if (cutFor.isPresent() && cut.putIfAbsent(config, this) == null) {
-                CompletableFuture.delayedExecutor(services.timeouts().nanos(Wait.UNPACK_STALL), TimeUnit.NANOSECONDS)
-                        .execute(() -> cancelIfCut(config, this));
+                cancelLater(config);
             } else {
                 end();
             }
+        }
+
+        private void cancelLater(Place config) {
+            CompletableFuture.delayedExecutor(services.timeouts().nanos(Wait.UNPACK_STALL), TimeUnit.NANOSECONDS)
+                    .execute(() -> {
+                        if (cutFor.equals(Optional.of(Reason.OK)) && equals(cut.get(config)) && isRunning()) {
+                            cancelLater(config);
+                        } else {
+                            cancelIfCut(config, this);
+                        }
+                    });
+        }
+
+        private boolean isRunning() {
+            return run != null && run.result().isEmpty();
+        }
+
+        boolean hasFailed() {
+            return run != null
+                    && run.result()
+                            .flatMap(ImageRun.Result::declined)
+                            .filter(why -> why.outcome() == Outcome.UNAVAILABLE || why.outcome() == Outcome.FAILED)
+                            .isPresent();
         }
 
         void end() {

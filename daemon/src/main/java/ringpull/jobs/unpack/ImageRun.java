@@ -111,6 +111,11 @@ final class ImageRun implements AutoCloseable {
         return Optional.of(result.resultNow());
     }
 
+    /** Empty while the run continues. */
+    Optional<Result> result() {
+        return result.isDone() ? Optional.of(result.resultNow()) : Optional.empty();
+    }
+
     private void advance() {
         progressNanos = services.timeouts().clock().getAsLong();
     }
@@ -349,7 +354,7 @@ final class ImageRun implements AutoCloseable {
         return result.complete(end);
     }
 
-    private void abort(Decline why) {
+    void abort(Decline why) {
         if (end(Optional.of(why))) {
             Optional.ofNullable(thread).ifPresent(Thread::interrupt);
             Optional.ofNullable(client).ifPresent(UnpackerClient::close);

@@ -26,14 +26,18 @@ import ringpull.host.unpack.UnpackState.Decline;
  */
 public final class MissingContent implements AutoCloseable {
     private static final int LAYERS_MAX = 1_024;
+    private static final int FAILURES_MAX = 3;
     private static final Duration WAIT_MAX = Duration.ofDays(1);
-    private static final Set<Outcome> TEMPORARY = Set.of(Outcome.NO_SPACE, Outcome.UNAVAILABLE);
+    private static final Set<Outcome> TEMPORARY = Set.of(Outcome.NO_SPACE, Outcome.UNAVAILABLE, Outcome.FAILED);
 
     private final Unpacking unpacking;
     private final Background background;
     private final Queue<Waiting> queue = new LinkedBlockingQueue<>(LAYERS_MAX);
     private final Periodic timer = Periodic.virtual("missing-content");
     private final AtomicBoolean isStarted = new AtomicBoolean();
+
+    /** The end of the last write. Belongs to the timer's thread. */
+    private long writeNanos = System.nanoTime();
 
     /**
      * A layer that the registry has granted to a pull in this namespace.
@@ -42,7 +46,8 @@ public final class MissingContent implements AutoCloseable {
      */
     record Layer(String namespace, Digest manifest, ContentPart part, Path file) {}
 
-    private record Waiting(Layer layer, long sinceNanos) {
+    /** @param failures the writes that began and broke off, for example because containerd was restarted */
+    private record Waiting(Layer layer, long sinceNanos, int failures) {
         Duration age() {
             return Duration.ofNanos(System.nanoTime() - sinceNanos);
         }
@@ -54,7 +59,7 @@ public final class MissingContent implements AutoCloseable {
     }
 
     void add(Layer layer) {
-        if (!queue.offer(new Waiting(layer, System.nanoTime()))) {
+        if (!queue.offer(new Waiting(layer, System.nanoTime(), 0))) {
             note(layer, "was not written into containerd's content store: too many layers are waiting");
         }
         if (!isStarted.getAndSet(true)) {
@@ -73,7 +78,7 @@ public final class MissingContent implements AutoCloseable {
                 .map(waiting -> waiting.layer.manifest)
                 .collect(Collectors.toSet());
         for (Waiting next : all) {
-            Duration waited = next.age();
+            Duration waited = Duration.ofNanos(Math.min(next.age().toNanos(), System.nanoTime() - writeNanos));
             if (starting.contains(next.layer.manifest)
                     || !unpacking.report.bases.isEmpty()
                     || background.obstacle(next.layer.part.sizeBytes(), waited).isPresent()) {
@@ -81,10 +86,15 @@ public final class MissingContent implements AutoCloseable {
             }
             queue.remove(next);
             Optional<Decline> declined = write(next.layer);
-            boolean isRepeated =
-                    declined.filter(why -> TEMPORARY.contains(why.outcome())).isPresent()
-                            && waited.compareTo(WAIT_MAX) < 0;
-            if (isRepeated && queue.offer(next)) {
+            Optional<Outcome> outcome = declined.map(Decline::outcome);
+            if (outcome.isEmpty()) {
+                writeNanos = System.nanoTime();
+            }
+            int failures = next.failures + (outcome.equals(Optional.of(Outcome.FAILED)) ? 1 : 0);
+            boolean isRepeated = outcome.filter(TEMPORARY::contains).isPresent()
+                    && failures < FAILURES_MAX
+                    && next.age().compareTo(WAIT_MAX) < 0;
+            if (isRepeated && queue.offer(new Waiting(next.layer, next.sinceNanos, failures))) {
                 return; // the next layer would probably fail for the same reason
             }
             note(
@@ -100,9 +110,10 @@ public final class MissingContent implements AutoCloseable {
                 try (Descriptor blob = Descriptor.open(layer.file)) {
                     return unpacker.writeContent(layer.namespace, layer.manifest, layer.part.digest(), blob);
                 } catch (IOException e) {
-                    return Optional.of(new Decline(
-                            Outcome.FAILED,
-                            Files.exists(layer.file) ? String.valueOf(e.getMessage()) : "it has left the store"));
+                    return Optional.of(
+                            Files.exists(layer.file)
+                                    ? new Decline(Outcome.FAILED, String.valueOf(e.getMessage()))
+                                    : new Decline(Outcome.NOT_DOWNLOADED, "it has left the store"));
                 }
             });
         } catch (IOException e) {
