@@ -118,6 +118,13 @@ class UnpackCostTest {
                         node.containerd.contentStore().resolve(layer.digest().hex())));
     }
 
+    /** Waits for the unpacker or containerd. A read of the registry proves neither, because the mirror starts small layers early. */
+    private void awaitExtraction() throws IOException, InterruptedException {
+        Cluster.await(
+                "an extraction",
+                () -> node.isExtracting() || node.ctr("snapshots", "ls").contains("extract-"));
+    }
+
     /** Fills the disk until the unpacker may use only this much. */
     private void leaveSpare(int mib) throws IOException {
         leaveFree(DISK_MIB / 4 + mib);
@@ -141,7 +148,7 @@ class UnpackCostTest {
         long before = node.layers("unpacked");
         registry.hold(base);
         Future<String> first = startPull(base);
-        Cluster.await("the first pull", () -> registry.reads(base) > 0);
+        awaitExtraction();
         Future<String> second = startPull(base, top);
         Cluster.await("the second pull", () -> trace(top).contains("waits for another pull"));
 
@@ -159,7 +166,7 @@ class UnpackCostTest {
         Layer[] tops = {layer(MIB), layer(MIB), layer(MIB)};
         registry.hold(base);
         List<Future<String>> held = new ArrayList<>(List.of(startPull(base)));
-        Cluster.await("the first pull", () -> registry.reads(base) > 0);
+        awaitExtraction();
         for (Layer top : tops) {
             held.add(startPull(base, top));
         }
@@ -203,12 +210,12 @@ class UnpackCostTest {
 
     @Test
     void aLayerThatTurnsOutTooLargeIsNotBegunAndThoseBelowItAreKept() throws Exception {
-        Layer[] layers = {layer(MIB), registry.layer(noise(1).file("zeros", "\0".repeat(60 * MIB)))};
-        leaveSpare(22);
+        Layer[] layers = {layer(MIB), registry.layer(noise(5 * MIB).file("zeros", "\0".repeat(60 * MIB)))};
+        leaveSpare(40);
 
         Cluster.outcomeOf(startPull(layers));
 
-        assertThat(leftToContainerd(layers)).containsExactly(false, true);
+        assertThat(leftToContainerd(layers)).as(trace(layers[0])).containsExactly(false, true);
         assertThat(trace(layers[1])).contains("no_space: about ");
     }
 
