@@ -55,8 +55,13 @@ on_all installation
 on node-1 ringpull secret --file /shared/ring.secret
 for node in node-{1,2,3}; do
   machine=${pid_of[$node]}
-  in_machine ringpull join node-1 node-2 --secret-file /shared/ring.secret > "$work/$node.join" || { cat "$work/$node.join"; fail "$node does not join"; }
+  options=(--unpack)
+  [[ $node != node-1 ]] || options=() # it follows the advice of join later
+  in_machine ringpull join node-1 node-2 --secret-file /shared/ring.secret "${options[@]}" > "$work/$node.join" || { cat "$work/$node.join"; fail "$node does not join"; }
 done
+root_services() { on "$1" systemctl is-active ringpull-unpacker ringpull-helper | xargs || true; }
+[[ $(root_services node-1) = 'inactive inactive' ]] || fail "join has started a root service without --unpack"
+[[ $(root_services node-3) = 'active active' ]] || fail "join --unpack has not started the root services"
 [[ $(on node-2 stat -c %U:%a /etc/ringpull/secret) = ringpull:600 ]] || fail "others than the daemon can read the secret"
 sees_all() { on "$1" curl -sf 127.0.0.1:7748/metrics | grep -x 'ringpull_members_eligible 3.0'; }
 for node in node-{1,2,3}; do eventually "$node does not see all nodes" sees_all "$node"; done
@@ -111,6 +116,7 @@ in_machine rm -r /etc/containerd/certs.d/quay.example
 
 say "leave"
 in_machine ringpull leave || fail "node-3 does not leave"
+[[ $(root_services node-3) = 'inactive inactive' ]] || fail "leave has not stopped the root services"
 in_machine grep -r ringpull /etc/containerd && fail "containerd's configuration still mentions Ringpull"
 [[ $(checksums node-3) = "$original" ]] || { diff <(echo "$original") <(checksums node-3); fail "containerd's configuration was not restored"; }
 

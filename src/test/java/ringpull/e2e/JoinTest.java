@@ -15,37 +15,50 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import ringpull.BesideOthers;
+import ringpull.core.blob.Digest;
 import ringpull.core.pki.RingSecret;
+import ringpull.demo.Containerd;
 import ringpull.demo.NodeProcess;
 import ringpull.demo.Programs;
 
 /** {@code ringpull join} and {@code ringpull leave} on hosts with real daemons, which a small supervisor runs. */
 @NeedsRoot
-@NeedsPrograms({"ip", "unshare", "nsenter", "containerd", "iptables"})
+@NeedsPrograms({"ip", "unshare", "nsenter", "containerd", "ctr", "iptables"})
 @BesideOthers
 class JoinTest {
     private static final Duration CEILING = Duration.ofMinutes(4);
 
-    /** What the commands need of systemctl, for one service: the command in the file {@code start} beside it. */
+    /** What the commands need of systemctl. A service is the command in the file {@code UNIT.start} beside it. */
     private static final String SYSTEMCTL = """
         #!/bin/sh
         cd "$(dirname "$0")" || exit
+        [ "$1" != --quiet ] || shift
         [ "$1" != daemon-reload ] || exec touch units-reloaded
         for unit; do :; done
-        [ "$unit" = ringpull ] || exit 4
-        [ "$1" = restart ] || { echo loaded; exit; }
-        if [ -e pid ]; then
-          kill "$(cat pid)"
-          while kill -0 "$(cat pid)"; do sleep 0.1; done 2> /dev/null
+        [ -e "$unit.start" ] || exit 4
+        wants=etc-systemd/system/multi-user.target.wants
+        case $1 in
+          show) echo loaded; exit ;;
+          enable) mkdir -p $wants; ln -sf "$PWD/$unit.start" "$wants/$unit.service"; [ ! -e "$unit.pid" ] || exit 0 ;;
+          disable) rm -f "$wants/$unit.service" ;;
+        esac
+        if [ -e "$unit.pid" ]; then
+          kill "$(cat "$unit.pid")"
+          while kill -0 "$(cat "$unit.pid")"; do sleep 0.1; done 2> /dev/null
+          rm "$unit.pid"
         fi
-        : > log # before the fork, or grep may find the previous daemon's line
-        sh ./start > log 2>&1 < /dev/null &
-        echo $! > pid
-        until grep -q ^ready: log; do
-          kill -0 $! 2> /dev/null || { tail -n 1 log; exit 1; }
+        [ "$1" != disable ] || exit 0
+        : > "$unit.log" # before the fork, or grep may find the previous process's line
+        sh "./$unit.start" > "$unit.log" 2>&1 < /dev/null &
+        echo $! > "$unit.pid"
+        until grep -q ^ready: "$unit.log"; do
+          kill -0 $! 2> /dev/null || { tail -n 1 "$unit.log"; exit 1; }
           sleep 0.1
         done
         """;
+
+    private static final String UNPACKER = "ringpull-unpacker";
+    private static final String HELPER = "ringpull-helper";
 
     private static final String CONTAINERD = """
         version = 2
@@ -114,6 +127,65 @@ class JoinTest {
         leaves(second);
     }
 
+    @Test
+    void unpackEnablesTheRootServicesUntilTheNodeLeaves() throws IOException, InterruptedException {
+        Node node = new Node(lan.host());
+        Path secret = Files.writeString(
+                directory.resolve("ring.secret"), RingSecret.create().text());
+        List<String> join = List.of("join", node.host.address(), "--secret-file", secret.toString());
+        List<String> unpack =
+                Stream.concat(join.stream(), Stream.of("--unpack")).toList();
+        Path toml = node.directory.resolve("ringpull.toml");
+        Files.writeString(toml, node.toml + "[containerd]\nshare = \"all\"\n");
+        Path home = directory.resolve("c");
+        node.addRootServices(home);
+
+        assertThat(node.succeed(unpack)).containsOnlyOnce("nothing is unpacked on this node");
+        assertThat(node.enabled()).isEmpty();
+
+        try (var _ = Containerd.start(home, true, node.host.enter())) {
+            Files.writeString(
+                    node.directory.resolve("etc-containerd/config.toml"),
+                    Files.readString(home.resolve("config.toml")));
+            Path blob = Files.writeString(directory.resolve("blob"), "a blob that only containerd has");
+            Digest digest = Digest.of(Files.readAllBytes(blob));
+            lan.run(node.host, """
+                ctr -a %1$s/c.sock -n k8s.io content ingest blob < %2$s
+                ctr -a %1$s/c.sock -n k8s.io content label %3$s containerd.io/gc.root=kept
+                """.formatted(home, blob, digest));
+
+            assertThat(node.succeed(unpack))
+                    .contains("containerd used this node's mirror", "--containerd-root " + home.resolve("root"))
+                    .doesNotContain("restarted: ", "already enabled");
+            assertThat(node.enabled()).containsExactly(UNPACKER, HELPER);
+            assertThat(node.ask("status")).containsPattern("unpacker +on");
+            Cluster.await(
+                    "containerd's blob is shared",
+                    () -> node.ask("trace", digest.toString()).contains("linked"));
+
+            assertThat(node.succeed(unpack)).contains("already enabled: " + UNPACKER, "already enabled: " + HELPER);
+            assertThat(node.succeed(join)).doesNotContain(HELPER);
+            assertThat(node.enabled()).containsExactly(UNPACKER, HELPER);
+
+            assertThat(node.succeed(List.of("leave"))).contains("disabled: " + UNPACKER, "disabled: " + HELPER);
+            assertThat(node.enabled()).isEmpty();
+            assertThat(toml).content().contains("share = \"all\"");
+
+            keepsTheOperatorsChoices(node, unpack);
+        }
+    }
+
+    private void keepsTheOperatorsChoices(Node node, List<String> unpack) throws IOException, InterruptedException {
+        Files.writeString(node.directory.resolve("ringpull.toml"), node.toml + "[containerd]\nshare = \"off\"\n");
+        lan.run(node.host, node.directory + "/systemctl enable " + UNPACKER);
+
+        assertThat(node.succeed(unpack)).contains("share is \"off\"");
+        assertThat(node.enabled()).containsExactly(UNPACKER);
+
+        assertThat(node.succeed(List.of("leave"))).doesNotContain("disabled: ");
+        assertThat(node.enabled()).containsExactly(UNPACKER);
+    }
+
     private static void enablesRdmaAndSaysThatItLacksAnAdapter(Node node, List<String> join)
             throws IOException, InterruptedException {
         Path dropIn = node.directory.resolve("etc-systemd/system/ringpull.service.d/rdma.conf");
@@ -128,8 +200,7 @@ class JoinTest {
                 .containsOnlyOnce("restarted: ringpull");
         assertThat(dropIn).exists();
         assertThat(node.directory.resolve("units-reloaded")).exists();
-        List<String> status = NodeProcess.command(List.of("status", "--socket", node.directory + "/r.sock"));
-        assertThat(node.enter(status).output()).contains("  - RDMA ");
+        assertThat(node.ask("status")).contains("  - RDMA ");
     }
 
     private static void restartsOnlyForKeysThatNeedIt(Node node, List<String> join)
@@ -146,8 +217,7 @@ class JoinTest {
                 .doesNotContain("reloaded: ", "restarted: ");
 
         Files.writeString(file, joined.replace("seeds = [", "seeds = [\"" + node.host.address() + "\", "));
-        List<String> reload = NodeProcess.command(List.of("reload", "--socket", node.directory + "/r.sock"));
-        assertThat(node.enter(reload).output()).contains("[ring] seeds");
+        assertThat(node.ask("reload")).contains("[ring] seeds");
         List<String> twoSeeds = new ArrayList<>(join);
         twoSeeds.add(1, node.host.address());
         assertThat(node.ringpull(twoSeeds).output()).contains("nothing to change", "restarted: ringpull");
@@ -221,17 +291,56 @@ class JoinTest {
 
                 [mirror]
                 port = 330
+
+                [helper]
+                socket = "%2$s/h.sock"
+
+                [unpack]
+                socket = "%2$s/u.sock"
                 """.formatted(host.name(), directory);
             Files.writeString(directory.resolve("ringpull.toml"), toml);
             Files.createDirectories(directory.resolve("etc-containerd"));
             Files.createDirectories(directory.resolve("etc-systemd"));
             Files.writeString(directory.resolve("etc-containerd/config.toml"), CONTAINERD);
-            List<String> daemon = NodeProcess.command(List.of("daemon", "--config", directory + "/ringpull.toml"));
-            Files.writeString(directory.resolve("start"), "exec " + String.join(" ", daemon));
+            addService("ringpull", "daemon --config " + directory + "/ringpull.toml");
             Path systemctl = Files.writeString(directory.resolve("systemctl"), SYSTEMCTL);
             Files.setPosixFilePermissions(systemctl, PosixFilePermissions.fromString("rwxr-xr-x"));
             Programs.Outcome started = enter(List.of(systemctl.toString(), "restart", "ringpull"));
             assertThat(started.exit()).as(started.output()).isZero();
+        }
+
+        /** Adds the services for a containerd in this directory, without enabling them. */
+        void addRootServices(Path containerd) throws IOException {
+            String options = " --user root --containerd " + containerd + "/c.sock --socket " + directory;
+            addService(UNPACKER, "unpacker" + options + "/u.sock --containerd-config " + containerd + "/config.toml");
+            addService(HELPER, "helper" + options + "/h.sock --containerd-root " + containerd + "/root");
+        }
+
+        private void addService(String unit, String arguments) throws IOException {
+            Files.writeString(
+                    directory.resolve(unit + ".start"),
+                    "exec " + String.join(" ", NodeProcess.command(List.of(arguments.split(" ", -1)))));
+        }
+
+        /** Returns the root services that are enabled. */
+        List<String> enabled() {
+            Path wants = directory.resolve("etc-systemd/system/multi-user.target.wants");
+            return Stream.of(UNPACKER, HELPER)
+                    .filter(unit -> Files.exists(wants.resolve(unit + ".service")))
+                    .toList();
+        }
+
+        /** Returns the output of a command that talks to the daemon. */
+        String ask(String... arguments) throws IOException, InterruptedException {
+            List<String> all = new ArrayList<>(List.of(arguments));
+            all.addAll(List.of("--socket", directory + "/r.sock"));
+            return enter(NodeProcess.command(all)).output();
+        }
+
+        String succeed(List<String> arguments) throws IOException, InterruptedException {
+            Programs.Outcome ran = ringpull(arguments);
+            assertThat(ran.exit()).as(ran.output()).isZero();
+            return ran.output();
         }
 
         Programs.Outcome ringpull(List<String> arguments) throws IOException, InterruptedException {

@@ -183,7 +183,7 @@ public final class CommandLineApp {
         Optional<Thread> netty = named.equals("importer") ? Optional.of(Preload.netty()) : Optional.empty();
         Map<String, Supplier<Object>> commands = new LinkedHashMap<>();
         commands.put("daemon", () -> new DaemonCommand(starter));
-        commands.put("join", JoinCommand::new);
+        commands.put("join", () -> new JoinCommand(LocalContainerd.Installation.find()));
         commands.put("leave", () -> new LeaveCommand(LocalContainerd.Installation.find()));
         commands.put("status", () -> new StatusCommand(streams.terminal(), streams.pod()));
         commands.put("members", MembersCommand::new);

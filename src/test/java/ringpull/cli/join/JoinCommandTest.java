@@ -108,7 +108,8 @@ class JoinCommandTest {
         String config = "--config=" + joinedNode(seed);
 
         try (var _ = loneDaemon()) {
-            Ran alone = Ran.command(new JoinCommand(Duration.ZERO), seed, config, "--no-containerd", "--no-docker");
+            Ran alone = Ran.command(
+                    new JoinCommand(containerd(), Duration.ZERO), seed, config, "--no-containerd", "--no-docker");
 
             assertThat(alone.exitCode()).as("%s", alone).isEqualTo(3);
             assertThat(alone.out()).contains("nothing to change", "action needed: the daemon sees no other member");
@@ -118,11 +119,7 @@ class JoinCommandTest {
     @Test
     void leavingNeedsActionWhileAHostsTomlNamesTheMirror() throws IOException {
         String config = "--config=" + joinedNode("127.0.0.1");
-        Installation containerd = new Installation(
-                directory.resolve("certs.d"),
-                directory.resolve("containerd.toml"),
-                Optional.empty(),
-                new DockerPaths(directory, directory));
+        Installation containerd = containerd();
         Path hosts = Files.createDirectories(directory.resolve("certs.d/registry.example"))
                 .resolve("hosts.toml");
         Files.writeString(hosts, "[host.\"http://127.0.0.1:7745\"]\n  capabilities = [\"pull\", \"resolve\"]\n");
@@ -136,6 +133,64 @@ class JoinCommandTest {
             assertThat(blocked.out()).contains("action needed: ", hosts.toString());
             assertThat(done.exitCode()).as("%s", done).isZero();
         }
+    }
+
+    @Test
+    void aNodeWithoutContainerdJoinsAndUnpacksNothing() throws IOException {
+        Path socket = directory.resolve("containerd.sock");
+        Files.writeString(containerd().config(), "version = 2\n[grpc]\naddress = \"" + socket + "\"\n");
+
+        assertThat(joinToUnpack("--no-containerd"))
+                .singleElement()
+                .asString()
+                .contains("containerd does not run at " + socket, "run this command again");
+    }
+
+    @Test
+    void aNodeWithOnlyDockerJoinsAndUnpacksNothing() throws IOException {
+        Path socket = Files.createFile(directory.resolve("containerd.sock"));
+        Files.writeString(
+                containerd().config(), "disabled_plugins = [\"cri\"]\n[grpc]\naddress = \"" + socket + "\"\n");
+        Path program = Files.createSymbolicLink(directory.resolve("dockerd"), Path.of("/bin/sh"));
+        Process dockerd = new ProcessBuilder(program.toString()).start();
+        try {
+            Files.writeString(directory.resolve("docker.pid"), Long.toString(dockerd.pid()));
+
+            assertThat(joinToUnpack()).singleElement().asString().contains("Docker unpacks its images itself");
+        } finally {
+            dockerd.destroy();
+        }
+    }
+
+    /** Repeats the join of a first seed, which must succeed and change no file. Returns the lines about the root services. */
+    private List<String> joinToUnpack(String... options) throws IOException {
+        String seed = "127.0.0.1:" + closed.number();
+        Path config = joinedNode(seed);
+        String toml = Files.readString(config).replace("[peer]", "[peer]\ncontrol_port = " + closed.number())
+                + "[unpack]\nsocket = \"" + directory.resolve("unpacker.sock") + "\"\n";
+        Files.writeString(config, toml);
+        List<String> arguments = new ArrayList<>(List.of(seed, "--config=" + config, "--unpack", "--no-docker"));
+        arguments.addAll(List.of(options));
+
+        try (var _ = loneDaemon()) {
+            Ran ran = Ran.command(new JoinCommand(containerd(), Duration.ZERO), arguments.toArray(String[]::new));
+
+            assertThat(ran.exitCode()).as("%s", ran).isZero();
+            assertThat(config).hasContent(toml);
+            assertThat(directory).isDirectoryNotContaining("glob:**.joined");
+            return ran.out()
+                    .lines()
+                    .filter(line -> line.matches(".*(?:unpack|helper).*"))
+                    .toList();
+        }
+    }
+
+    private Installation containerd() {
+        return new Installation(
+                directory.resolve("certs.d"),
+                directory.resolve("containerd.toml"),
+                Optional.empty(),
+                new DockerPaths(directory, directory));
     }
 
     /** Writes the files of a node that has already joined, and returns its configuration file. */

@@ -20,7 +20,6 @@ import ringpull.api.client.CommandFailed;
 import ringpull.api.client.ExitCode;
 import ringpull.cli.join.LocalContainerd.Installation;
 import ringpull.cli.join.SeedReport.Way;
-import ringpull.core.config.Config;
 import ringpull.core.config.ConfigFile;
 import ringpull.core.files.TextFile;
 import ringpull.core.pki.RingSecret;
@@ -49,7 +48,7 @@ import ringpull.host.setup.SetupFailed;
         },
         footer = {
             "  ringpull secret --file ring.secret",
-            "  ringpull join node-1 node-2 --secret-file ring.secret",
+            "  ringpull join node-1 node-2 --secret-file ring.secret --unpack",
             "  pass show ring | ringpull join node-1 node-2 --secret -"
         })
 public final class JoinCommand implements Callable<Integer> {
@@ -107,6 +106,14 @@ public final class JoinCommand implements Callable<Integer> {
     private List<String> rdma = new ArrayList<>();
 
     @Option(
+            names = "--unpack",
+            description = "Also enable two root services: the unpacker, which unpacks images on all cores, and the"
+                    + " helper, which shares containerd's images unless [containerd] share is \"off\". Neither is"
+                    + " enabled if containerd does not run, or serves only Docker. A later join without this option"
+                    + " leaves them on.")
+    private boolean unpack;
+
+    @Option(
             names = "--no-containerd",
             description = "Do not configure containerd. For nodes without containerd, or where another tool"
                     + " configures it.")
@@ -126,14 +133,16 @@ public final class JoinCommand implements Callable<Integer> {
             description = "The daemon's configuration file. Default: ${DEFAULT-VALUE}.")
     private Path config = ConfigFile.STANDARD;
 
+    private final Installation containerd;
     private final Duration timeout;
 
-    public JoinCommand() {
-        this(JOIN_TIMEOUT);
+    public JoinCommand(Installation containerd) {
+        this(containerd, JOIN_TIMEOUT);
     }
 
     /** @param timeout how long to wait for the daemon to see another member */
-    JoinCommand(Duration timeout) {
+    JoinCommand(Installation containerd, Duration timeout) {
+        this.containerd = containerd;
         this.timeout = timeout;
     }
 
@@ -171,10 +180,13 @@ public final class JoinCommand implements Callable<Integer> {
         Duration wait = report.way() == Way.NONE ? timeout.dividedBy(REJOIN_ONE_IN) : timeout;
         boolean met =
                 report.way() == Way.FIRST ? daemon.meets(1, wait) : daemon.meets(2, wait) && daemon.isReachable(wait);
-        boolean done = LocalRuntimes.of(Installation.find(), plan.config(), out)
-                .use(daemon.socket(), !withoutContainerd, !withoutDocker);
-        if (!withoutContainerd) {
-            SharingAdvice.of(plan.config()).ifPresent(out::println);
+        LocalRuntimes runtimes = LocalRuntimes.of(containerd, plan.config(), out);
+        boolean done = runtimes.use(daemon.socket(), !withoutContainerd, !withoutDocker);
+        RootServices services = RootServices.of(files, out);
+        if (unpack) {
+            done &= services.enable(runtimes.containerd());
+        } else if (!withoutContainerd) {
+            services.suggestHelper();
         }
         boolean rdmaWorks = rdma.isEmpty() || daemon.canUseRdma(plan.config());
         out.println();
@@ -215,20 +227,5 @@ public final class JoinCommand implements Callable<Integer> {
 
     private static CommandFailed usage(String message) {
         return new CommandFailed(ExitCode.WRONG_USAGE, message);
-    }
-
-    /** Tells how to share the images that containerd already has. {@code join} does not do that itself, because it needs a root service. */
-    private static final class SharingAdvice {
-        private SharingAdvice() {}
-
-        /** Returns nothing if the root helper runs, or if sharing is off. */
-        static Optional<String> of(Config config) {
-            return config.containerd().share() == Config.Sharing.OFF
-                            || Files.exists(config.helper().socket())
-                    ? Optional.empty()
-                    : Optional.of(
-                            "to also share the images that containerd already has, start the root helper: systemctl"
-                                    + " enable --now ringpull-helper");
-        }
     }
 }

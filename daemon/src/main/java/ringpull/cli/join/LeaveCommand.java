@@ -20,8 +20,8 @@ import ringpull.host.setup.SetupFailed;
         description = {
             "Undoes \"ringpull join\", and needs root. containerd and Docker pull directly from the registries again,"
                 + " [ring] seeds and [peer] secret_file are removed from ringpull.toml, and the daemon restarts as a"
-                + " single node. Stored blobs are kept. The secret file is deleted only if \"ringpull join\" wrote"
-                + " it.",
+                + " single node. Stored blobs are kept. The secret file is deleted only if \"ringpull join\" wrote it."
+                + " The unpacker and the root helper are disabled only if \"ringpull join --unpack\" enabled them.",
             "",
             "The command is safe to repeat. Exits with code 3 if a hosts.toml that Ringpull did not write still"
                     + " names the mirror."
@@ -57,6 +57,7 @@ public final class LeaveCommand implements Callable<Integer> {
             return ExitCode.ACTION_NEEDED;
         }
         boolean released = LocalRuntimes.of(containerd, files.config(), out).leave();
+        RootServices.of(files, out).disable();
         files.write(plan).forEach(out::println);
         boolean alone = daemon.follow(files.file(), false);
         files.deleteSecret().forEach(out::println);

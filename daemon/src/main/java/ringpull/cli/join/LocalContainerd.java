@@ -81,8 +81,13 @@ public record LocalContainerd(Installation installation, URI mirror, Precedence 
         return outcome.findings().isEmpty();
     }
 
-    boolean lacksCri() throws SetupFailed {
-        return setup().lacksCri();
+    /** Whether this node's containers are Docker's, and its containerd, if it has one, serves no kubelet. */
+    boolean isOnlyForDocker() throws SetupFailed {
+        return installation.docker().isRunning() && setup().lacksCri();
+    }
+
+    Setup.Locations locations() throws IOException {
+        return setup().locations();
     }
 
     private Setup setup() {

@@ -27,7 +27,7 @@ record LocalRuntimes(LocalContainerd containerd, PrintWriter out) {
     boolean use(Path daemon, boolean withContainerd, boolean withDocker)
             throws IOException, InterruptedException, SetupFailed {
         DockerPaths paths = containerd.installation().docker();
-        boolean done = !withContainerd || (paths.isRunning() && containerd.lacksCri()) || containerd.use(daemon);
+        boolean done = !withContainerd || containerd.isOnlyForDocker() || containerd.use(daemon);
         if (withDocker && DockerSetup.isWanted(paths)) {
             done &= report(docker().apply(containerd.precedence()));
         }

@@ -1,6 +1,8 @@
 package ringpull.cli.setup;
 
 import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -14,6 +16,8 @@ import ringpull.core.limits.Subprocess;
 public record Service(String name) {
     public static final Service RINGPULL = new Service("ringpull");
     public static final Service CONTAINERD = new Service("containerd");
+    public static final Service UNPACKER = new Service("ringpull-unpacker");
+    public static final Service HELPER = new Service("ringpull-helper");
 
     private static final int OUTPUT_BYTES_MAX = 64 << 10;
 
@@ -41,6 +45,15 @@ public record Service(String name) {
             throw new IOException(
                     name + " does not start: " + e.getMessage() + ". See its log: journalctl -u " + name, e);
         }
+    }
+
+    /** The link that systemd creates when one of Ringpull's services is enabled. */
+    public Path link() {
+        return Path.of("/etc/systemd/system/multi-user.target.wants", name + ".service");
+    }
+
+    public boolean isEnabled() {
+        return Files.isSymbolicLink(link());
     }
 
     /** Enables and starts the service, or disables and stops it. */

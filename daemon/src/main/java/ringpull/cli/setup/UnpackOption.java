@@ -13,11 +13,13 @@ import ringpull.host.unpack.Outcome;
 import ringpull.host.unpack.UnpackerClient;
 
 /** The option {@code --unpack} of {@code setup containerd}, which enables or disables the unpacker's service. */
-final class UnpackOption {
-    private static final Service UNPACKER = new Service("ringpull-unpacker");
+public final class UnpackOption {
+    public static final SetupFinding NO_UNIT = new SetupFinding(
+            "images are not unpacked: systemd does not know ringpull-unpacker.service",
+            "install Ringpull's package, or run as root: ringpull unpacker");
 
-    /** The link that systemd creates for the enabled service. */
-    private static final Path LINK = Path.of("/etc/systemd/system/multi-user.target.wants/ringpull-unpacker.service");
+    private static final Service UNPACKER = Service.UNPACKER;
+    private static final Path LINK = UNPACKER.link();
 
     @Option(
             names = "--unpack",
@@ -31,18 +33,20 @@ final class UnpackOption {
 
     SetupOutcome enable(Path hosts, boolean dryRun) throws IOException, InterruptedException {
         if (!UNPACKER.isKnown()) {
-            SetupFinding finding = new SetupFinding(
-                    "images are not unpacked: systemd does not know ringpull-unpacker.service",
-                    "install Ringpull's package, or run as root: ringpull unpacker");
-            return outcome(hosts, List.of(), Set.of(), List.of(), List.of(finding));
+            return outcome(hosts, List.of(), Set.of(), List.of(), List.of(NO_UNIT));
         }
-        Set<Path> changed = Files.isSymbolicLink(LINK) ? Set.of() : Set.of(LINK);
+        Set<Path> changed = UNPACKER.isEnabled() ? Set.of() : Set.of(LINK);
         if (dryRun) {
             return outcome(hosts, List.of(LINK), changed, List.of(), List.of());
         }
         UNPACKER.enable(true);
-        try (UnpackerClient unpacker = UnpackerClient.connect(UnpackerClient.SOCKET)) {
-            List<SetupFinding> findings = unpacker.probe().stream()
+        return outcome(hosts, List.of(LINK), changed, List.of(), probe(UnpackerClient.SOCKET));
+    }
+
+    /** Asks the running unpacker why it cannot make snapshots on this node. Returns nothing if it can. */
+    public static List<SetupFinding> probe(Path socket) throws IOException {
+        try (UnpackerClient unpacker = UnpackerClient.connect(socket)) {
+            return unpacker.probe().stream()
                     .map(why -> new SetupFinding(
                             "images are not unpacked: " + why.detail(),
                             why.outcome() == Outcome.OTHER_SETUP
@@ -50,13 +54,12 @@ final class UnpackOption {
                                     : "start containerd, or name its socket in the unpacker's option --containerd:"
                                             + " systemctl edit ringpull-unpacker"))
                     .toList();
-            return outcome(hosts, List.of(LINK), changed, List.of(), findings);
         }
     }
 
     /** Snapshots that were made stay with their images. */
     SetupOutcome disable(Path hosts, boolean dryRun) throws IOException, InterruptedException {
-        boolean isEnabled = (Files.isSymbolicLink(LINK) || Files.exists(UnpackerClient.SOCKET)) && UNPACKER.isKnown();
+        boolean isEnabled = (UNPACKER.isEnabled() || Files.exists(UnpackerClient.SOCKET)) && UNPACKER.isKnown();
         if (isEnabled && !dryRun) {
             UNPACKER.enable(false);
         }

@@ -46,8 +46,6 @@ record EffectiveConfig(
             "max_concurrent_downloads",
             3L);
 
-    private static final Path SOCKET = Path.of("/run/containerd/containerd.sock");
-
     static EffectiveConfig of(Path file, Optional<Path> containerd) throws IOException {
         ContainerdConfig files = ContainerdConfig.read(file);
         if (containerd.isEmpty()) {
@@ -157,16 +155,23 @@ record EffectiveConfig(
     }
 
     Path socket() {
+        return path(ADDRESSES).orElse(Setup.Locations.STANDARD.socket());
+    }
+
+    Path root() {
+        return path(List.of(List.of("root"))).orElse(Setup.Locations.STANDARD.root());
+    }
+
+    private Optional<Path> path(List<List<String>> keys) {
         List<TomlTable> known = dump.map(List::of)
                 .orElseGet(() -> files.documents().stream()
                         .map(document -> (TomlTable) document.toml())
                         .toList());
         return known.stream()
-                .flatMap(toml -> ADDRESSES.stream().flatMap(key -> Optional.ofNullable(toml.getString(key)).stream()))
-                .filter(address -> !address.isEmpty())
+                .flatMap(toml -> keys.stream().flatMap(key -> Optional.ofNullable(toml.getString(key)).stream()))
+                .filter(path -> !path.isEmpty())
                 .findFirst()
-                .map(Path::of)
-                .orElse(SOCKET);
+                .map(Path::of);
     }
 
     /**

@@ -41,6 +41,12 @@ public record Setup(
 
     private static final Pattern MIRROR = Pattern.compile("http://[A-Za-z0-9.:\\[\\]-]+:\\d{1,5}/?");
 
+    /** The socket and the root directory of a containerd. */
+    public record Locations(Path socket, Path root) {
+        public static final Locations STANDARD =
+                new Locations(Path.of("/run/containerd/containerd.sock"), Path.of("/var/lib/containerd"));
+    }
+
     /** Finds the containerd binary on the PATH, or in the usual directories. */
     public static Optional<Path> installed() {
         return ContainerdProgram.find();
@@ -62,6 +68,13 @@ public record Setup(
         } catch (IOException e) {
             return List.of();
         }
+    }
+
+    /** Reads the locations from containerd's configuration. */
+    public Locations locations() throws IOException {
+        EffectiveConfig config = ContainerdPaths.of(ROOT, hostsDirectory, containerdConfig, containerd)
+                .config();
+        return new Locations(config.socket(), config.root());
     }
 
     /** Whether containerd serves no kubelet, as when Docker's packages installed it. */
