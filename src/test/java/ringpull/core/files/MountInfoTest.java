@@ -19,7 +19,7 @@ class MountInfoTest {
 
         assertThat(MountInfo.read(table))
                 .containsExactly(
-                        new MountInfo("8:1", "/a\\b", "/mnt/x - y", "ext4", "/dev/sda1", "rw"),
-                        new MountInfo("0:9", "/", "/mnt/\uFFFD\r", "tmpfs", "", "rw,size=4k"));
+                        new MountInfo("8:1", "/a\\b", "/mnt/x - y", false, "ext4", "/dev/sda1", "rw"),
+                        new MountInfo("0:9", "/", "/mnt/\uFFFD\r", true, "tmpfs", "", "rw,size=4k"));
     }
 }

@@ -38,7 +38,10 @@ import ringpull.v1.StatusReply;
             "",
             "Problems include every lasting reason why containerd or Docker pulls past the mirror. Run the command as"
                 + " root to check files that the daemon cannot read. In a Kubernetes Pod, the advice refers to kubectl"
-                + " and the chart's values."
+                + " and the chart's values.",
+            "",
+            "The line \"larger disk\" names a local disk that is at least four times as large as the store's. It is"
+                    + " only a hint, so it does not change the exit code, and --json omits it."
         },
         footer = {
             "  ringpull status",
@@ -172,6 +175,10 @@ public final class StatusCommand extends ControlCommand {
             out.println("space for mounts     " + Text.bytes(status.getStoreAvailableBytes())
                     + " more can be mounted or pinned, limited by " + limit(status, pod));
         }
+        LargerDisk.find(status.getStoreDirectory(), pod).ifPresent(disk -> {
+            String line = "larger disk          " + disk.hint(pod);
+            out.println(terminal ? Text.wrapped(line) : line);
+        });
         out.println("hasher               " + status.getHasher());
         int others = status.getMembersAlive() + status.getMembersSuspect() + status.getMembersDead() - 1;
         out.println("members              " + status.getMembersAlive() + " alive, " + status.getMembersSuspect()

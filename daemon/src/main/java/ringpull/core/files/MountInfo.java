@@ -14,15 +14,17 @@ import java.util.stream.Stream;
  *
  * @param device as {@code major:minor}
  * @param root the folder of the file system that appears at the mount point
+ * @param readOnly whether this mount is read-only; other mounts of the file system may be writable
  * @param options those of the file system, with the kernel's escapes
  */
-public record MountInfo(String device, String root, String point, String type, String source, String options) {
+public record MountInfo(
+        String device, String root, String point, boolean readOnly, String type, String source, String options) {
     /** The table of this process. */
     public static final Path OWN = Path.of("/proc/self/mountinfo");
 
     /** The kernel escapes only spaces, tabs, line feeds and backslashes. A source may be empty. */
     private static final Pattern LINE =
-            Pattern.compile("(?s)\\d+ \\d+ (\\d+:\\d+) ([^ ]+) ([^ ]+) .*? - ([^ ]+) ([^ ]*) (.*)");
+            Pattern.compile("(?s)\\d+ \\d+ (\\d+:\\d+) ([^ ]+) ([^ ]+) (r[ow]).*? - ([^ ]+) ([^ ]*) (.*)");
 
     private static final Pattern ESCAPE = Pattern.compile("\\\\([0-3][0-7]{2})");
 
@@ -39,9 +41,10 @@ public record MountInfo(String device, String root, String point, String type, S
                         line.group(1),
                         unescape(line.group(2)),
                         unescape(line.group(3)),
-                        line.group(4),
-                        unescape(line.group(5)),
-                        line.group(6)))
+                        line.group(4).equals("ro"),
+                        line.group(5),
+                        unescape(line.group(6)),
+                        line.group(7)))
                 .toList();
     }
 
