@@ -13,6 +13,7 @@ import java.util.Optional;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import ringpull.EndToEnd;
 import ringpull.cli.Ran;
 import ringpull.cli.ScriptedControl;
 import ringpull.cli.join.LocalContainerd.Installation;
@@ -147,6 +148,7 @@ class JoinCommandTest {
     }
 
     @Test
+    @EndToEnd
     void aNodeWithOnlyDockerJoinsAndUnpacksNothing() throws IOException {
         Path socket = Files.createFile(directory.resolve("containerd.sock"));
         Files.writeString(

@@ -181,11 +181,12 @@ public final class JoinCommand implements Callable<Integer> {
         boolean met =
                 report.way() == Way.FIRST ? daemon.meets(1, wait) : daemon.meets(2, wait) && daemon.isReachable(wait);
         LocalRuntimes runtimes = LocalRuntimes.of(containerd, plan.config(), out);
-        boolean done = runtimes.use(daemon.socket(), !withoutContainerd, !withoutDocker);
         RootServices services = RootServices.of(files, out);
-        if (unpack) {
-            done &= services.enable(runtimes.containerd());
-        } else if (!withoutContainerd) {
+        // The services come first, because containerd may have no socket for a moment after the next step has restarted
+        // it.
+        boolean done = !unpack || services.enable(runtimes.containerd());
+        done &= runtimes.use(daemon.socket(), !withoutContainerd, !withoutDocker);
+        if (!unpack && !withoutContainerd) {
             services.suggestHelper();
         }
         boolean rdmaWorks = rdma.isEmpty() || daemon.canUseRdma(plan.config());
