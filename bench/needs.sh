@@ -13,6 +13,7 @@ declare -A needs_of=(
   [clients]=''
   [everyday]='curl tc containerd-2.2 ctr'
   [start]='nginx containerd ctr'
+  [slow-disk]='nginx containerd-2.0 ctr mkfs.ext4 losetup /usr/include/fuse3/fuse.h /dev/fuse'
   [squashfs]='nginx curl mksquashfs squashfuse zstd /dev/fuse'
   [rivals]='nginx curl tc containerd ctr'
   [dead]='containerd ctr'
@@ -43,7 +44,7 @@ declare -A needs_of=(
 declare -A package_of=(
   [mvn]=maven [cc]=build-essential [ip]=iproute2 [tc]=iproute2 [rdma]=iproute2 [ps]=procps [kill]=procps [nginx]=nginx-light
   [ctr]=containerd [igzip]=isal [aria2c]=aria2 [mksquashfs]=squashfs-tools [setfattr]=attr [rsync-3.2.4]=rsync [pip]=python3-pip
-  [qemu-system-x86_64]=qemu-system-x86 [depmod]=kmod [xz]=xz-utils [fincore]=util-linux-extra
+  [qemu-system-x86_64]=qemu-system-x86 [depmod]=kmod [xz]=xz-utils [fincore]=util-linux-extra [mkfs.ext4]=e2fsprogs [losetup]=mount
   [/usr/include/openssl/ssl.h]=libssl-dev [/usr/include/fuse3/fuse.h]=libfuse3-dev [/usr/include/infiniband/verbs.h]=libibverbs-dev
   [/usr/include/rdma/rdma_cma.h]=librdmacm-dev [/etc/libibverbs.d/rxe.driver]=ibverbs-providers
   [/etc/ssl/certs/ca-certificates.crt]=ca-certificates

@@ -1,7 +1,7 @@
 /*
- * Stands in for a file server: a read-only FUSE file system without a cache, whose readers share one link.
- *   server FOLDER MOUNT_POINT MBIT_PER_SECOND COUNTER
- * COUNTER is a file of eight bytes, with the number of bytes read so far.
+ * Stands in for a file server or a slow disk: a FUSE file system without a cache, whose reads and writes share one link.
+ *   server FOLDER MOUNT_POINT MBIT_PER_SECOND COUNTER ro|rw
+ * COUNTER is a file of eight bytes, with the number of bytes transferred so far. With rw, existing files can be overwritten.
  */
 #define FUSE_USE_VERSION 31
 #include <dirent.h>
@@ -45,7 +45,7 @@ static int on_readdir(const char *path, void *buffer, fuse_fill_dir_t fill, off_
 }
 
 static int on_open(const char *path, struct fuse_file_info *file) {
-  int number = openat(folder, relative(path), O_RDONLY);
+  int number = openat(folder, relative(path), file->flags & O_ACCMODE);
   file->fh = number;
   return number < 0 ? -errno : 0;
 }
@@ -53,8 +53,7 @@ static int on_open(const char *path, struct fuse_file_info *file) {
 static int on_release(const char *path, struct fuse_file_info *file) { return close(file->fh); }
 
 /* The link may catch up a few milliseconds, so a single reader also gets the whole rate. */
-static int on_read(const char *path, char *buffer, size_t length, off_t offset, struct fuse_file_info *file) {
-  ssize_t bytes = pread(file->fh, buffer, length, offset);
+static int transfer(ssize_t bytes) {
   if (bytes < 0) return -errno;
   struct timespec time;
   clock_gettime(CLOCK_MONOTONIC, &time);
@@ -68,15 +67,24 @@ static int on_read(const char *path, char *buffer, size_t length, off_t offset, 
   return bytes;
 }
 
+static int on_read(const char *path, char *buffer, size_t length, off_t offset, struct fuse_file_info *file) {
+  return transfer(pread(file->fh, buffer, length, offset));
+}
+
+static int on_write(const char *path, const char *buffer, size_t length, off_t offset, struct fuse_file_info *file) {
+  return transfer(pwrite(file->fh, buffer, length, offset));
+}
+
 int main(int count, char **arguments) {
-  if (count != 5) return 2;
+  if (count != 6) return 2;
   folder = open(arguments[1], O_RDONLY | O_DIRECTORY);
   mbit = atol(arguments[3]);
   counter = mmap(NULL, sizeof *counter, PROT_READ | PROT_WRITE, MAP_SHARED, open(arguments[4], O_RDWR), 0);
   if (folder < 0 || mbit <= 0 || counter == MAP_FAILED) return 1;
   static const struct fuse_operations operations = {
-      .init = on_init, .getattr = on_getattr, .readdir = on_readdir, .open = on_open, .release = on_release, .read = on_read};
+      .init = on_init, .getattr = on_getattr, .readdir = on_readdir, .open = on_open, .release = on_release,
+      .read = on_read, .write = on_write};
   /* Requests for attributes must not wait for a thread behind the reads. */
-  char *options[] = {arguments[0], "-o", "ro,max_threads=256", arguments[2], NULL};
-  return fuse_main(4, options, &operations, NULL);
+  char *options[] = {arguments[0], "-o", arguments[5], "-o", "max_threads=256", arguments[2], NULL};
+  return fuse_main(6, options, &operations, NULL);
 }

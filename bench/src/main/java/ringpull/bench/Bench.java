@@ -24,6 +24,7 @@ public final class Bench {
                 case "clients" -> new Clients(run).measure();
                 case "everyday" -> new Everyday(run).measure();
                 case "start" -> new StartBench(run).measure();
+                case "slow-disk" -> new SlowDiskBench(run).measure();
                 case "squashfs" -> new SquashfsBench(run).measure();
                 case "rivals" -> new Rivals(run).measure();
                 case "handoff" -> new HandoffBench(run).measure();

@@ -129,6 +129,19 @@ final class BenchNode implements AutoCloseable {
         }
     }
 
+    boolean isLinked(String blob) {
+        return Files.isSymbolicLink(stored(blob));
+    }
+
+    /** Waits until containerd has a blob, and the store has replaced its own copy with a link to that file. */
+    void awaitLinked(String blob) throws IOException, InterruptedException {
+        process.await("containerd's file of " + blob, Duration.ofNanos(WAIT_NANOS_MAX), () -> isLinked(blob));
+    }
+
+    double unpackedLayers() throws IOException, InterruptedException {
+        return process.metric("ringpull_unpack_layers_total", Map.of("result", "unpacked"));
+    }
+
     void kill() throws InterruptedException {
         process.kill();
     }

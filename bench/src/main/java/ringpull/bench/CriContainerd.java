@@ -15,25 +15,36 @@ import ringpull.e2e.CriClient;
 final class CriContainerd {
     private static final Duration WAIT = Duration.ofMinutes(2);
 
+    final Path directory;
     final Containerd containerd;
     final CriClient kubelet;
 
     private final Run run;
 
-    /**
-     * @param enter the command prefix that enters its host; may be empty
-     * @param usesIgzip whether it decompresses with igzip instead of its own decoder
-     */
-    CriContainerd(Run run, Path directory, List<String> enter, boolean usesIgzip, Started started)
+    enum Setting {
+        DEFAULTS,
+        /** It decompresses with igzip instead of its own decoder. */
+        IGZIP,
+        /** It syncs each layer's files. */
+        SYNC
+    }
+
+    /** @param enter the command prefix that enters its host; may be empty */
+    CriContainerd(Run run, Path directory, List<String> enter, Setting setting, Started started)
             throws IOException, InterruptedException {
         this.run = run;
+        this.directory = directory;
         List<String> prefix = new ArrayList<>(enter);
         prefix.addAll(List.of(
                 "env",
                 "CONTAINERD_SUPPRESS_DEPRECATION_WARNINGS=true",
                 "CONTAINERD_DISABLE_PIGZ=true",
-                "CONTAINERD_DISABLE_IGZIP=" + !usesIgzip));
-        containerd = started.add(Containerd.start(directory, true, prefix));
+                "CONTAINERD_DISABLE_IGZIP=" + (setting != Setting.IGZIP)));
+        String table = setting == Setting.SYNC
+                ? "[plugins.'io.containerd.cri.v1.images']\nimage_pull_with_sync_fs = true\n"
+                : "";
+        Path program = Programs.find("containerd").orElseThrow();
+        containerd = started.add(Containerd.start(directory, true, prefix, program, table));
         kubelet = started.add(new CriClient(containerd.socket()));
         run.await("containerd's CRI service", this::isReady);
     }

@@ -14,6 +14,7 @@ import ringpull.bench.Timeline.Pull;
 final class Everyday {
     private static final int ROUNDS = 3;
     private static final int MINUTES = 9;
+    private static final int INSTALLED_MINUTES = 14;
 
     private final Run run;
     private final List<String> rows;
@@ -28,7 +29,8 @@ final class Everyday {
 
     String measure() throws IOException, InterruptedException {
         String version = run.measured(List.of("containerd", "--version")).split(" +", -1)[2];
-        Rounds rounds = run.rounds(ROUNDS, Duration.ofMinutes(run.number("--minutes", MINUTES)));
+        long minutes = run.number("--minutes", run.has("--installed") ? INSTALLED_MINUTES : MINUTES);
+        Rounds rounds = run.rounds(ROUNDS, Duration.ofMinutes(minutes));
         List<Map<String, Comparison>> measured = new ArrayList<>();
         try (Started started = new Started()) {
             EverydayRing ring = new EverydayRing(run, rows, started);
@@ -47,17 +49,20 @@ final class Everyday {
         Bench.print(
                 "containerd %s, medians of %d rounds; each pair is the baseline and Ringpull",
                 version, measured.size());
-        System.out.println("row                  seconds   ratio       trips    requests   ratio of each round");
+        if (run.has("--installed")) {
+            System.out.println("in the rows that end in -installed, the baseline is the mirror alone");
+        }
+        System.out.println(
+                "row                           seconds   ratio    spread %       trips    requests   ratio of each"
+                        + " round");
         List<String> json = new ArrayList<>();
         boolean isNoisy = rounds.cutShort();
-        for (String row : rows) {
+        for (String row : measured.getFirst().keySet()) {
             List<Comparison> all = measured.stream()
                     .map(round -> Objects.requireNonNull(round.get(row)))
                     .toList();
             json.add(report(row, all));
-            isNoisy |= Measure.spread(
-                            all.stream().map(one -> one.baseline().seconds()).toList())
-                    > Measure.NOISE;
+            isNoisy |= baselineSpread(all) > Measure.NOISE;
         }
         return Bench.format(
                 "{\"rows\":[%s],\"containerd\":\"%s\",\"rounds\":%d,\"noisy\":%b}",
@@ -76,6 +81,11 @@ final class Everyday {
         pull.lines().forEach(System.out::println);
     }
 
+    private static double baselineSpread(List<Comparison> rounds) {
+        return Measure.spread(
+                rounds.stream().map(round -> round.baseline().seconds()).toList());
+    }
+
     private static String report(String row, List<Comparison> rounds) {
         List<Double> ratios = rounds.stream()
                 .map(round -> round.pull().seconds() / round.baseline().seconds())
@@ -84,15 +94,22 @@ final class Everyday {
         Medians trips = Medians.of(rounds, Pull::trips);
         Medians requests = Medians.of(rounds, Pull::requests);
         Medians bytes = Medians.of(rounds, Pull::bytes);
+        double spread = Measure.spread(
+                rounds.stream().map(round -> round.pull().seconds()).toList());
+        double baselineSpread = baselineSpread(rounds);
+        double unpacked =
+                rounds.stream().mapToDouble(Comparison::unpacked).min().orElseThrow();
         long fallbacks = rounds.stream()
                 .filter(round -> round.pull().containerdRequests() > 0)
                 .count();
         Bench.print(
-                "%-14s %6.2f %6.2f %7.2f %6.0f %4.0f %6.0f %4.0f   %s%s",
+                "%-23s %6.2f %6.2f %7.2f %6.0f %4.0f %6.0f %4.0f %6.0f %4.0f   %s%s%s",
                 row,
                 seconds.baseline,
                 seconds.pull,
                 Measure.median(ratios),
+                100 * baselineSpread,
+                100 * spread,
                 trips.baseline,
                 trips.pull,
                 requests.baseline,
@@ -102,15 +119,20 @@ final class Everyday {
                         ratios.stream()
                                 .map(ratio -> Bench.format("%.2f", ratio))
                                 .toList()),
+                unpacked == 0 ? "" : Bench.format("; unpacked layers: %.0f", unpacked),
                 fallbacks == 0 ? "" : "; containerd fell back to the registry in " + fallbacks);
         return Bench.format(
-                "{\"name\":\"%s\",%s,\"ratio\":%.3f,%s,%s,%s,\"fallbacks\":%d}",
+                "{\"name\":\"%s\",%s,\"ratio\":%.3f,\"spread\":%.3f,\"direct_spread\":%.3f,%s,%s,%s,"
+                        + "\"unpacked_layers\":%.0f,\"fallbacks\":%d}",
                 row,
                 seconds.json("seconds", "%.3f"),
                 Measure.median(ratios),
+                spread,
+                baselineSpread,
                 trips.json("trips", "%.0f"),
                 requests.json("requests", "%.0f"),
                 bytes.json("origin_bytes", "%.0f"),
+                unpacked,
                 fallbacks);
     }
 

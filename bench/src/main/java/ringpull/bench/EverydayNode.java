@@ -27,21 +27,33 @@ final class EverydayNode {
     final BenchNode daemon;
 
     private final Setup setup;
+    private final boolean isInstalled;
     private final CriContainerd runtime;
 
-    /** Starts the daemon last, and returns as soon as it is ready. */
-    EverydayNode(Setup setup, Optional<EverydayNode> seed, Started started) throws IOException, InterruptedException {
+    /**
+     * Starts the daemon last, and returns as soon as it is ready.
+     *
+     * @param isInstalled whether it also has the unpacker, and shares containerd's images
+     */
+    EverydayNode(Setup setup, Optional<EverydayNode> seed, boolean isInstalled, Started started)
+            throws IOException, InterruptedException {
         this.setup = setup;
+        this.isInstalled = isInstalled;
         host = setup.lab.host();
         Path directory = setup.run.file(host.name());
         List<String> enter = List.of(host.command("env", "SSL_CERT_FILE=" + setup.caFile));
-        runtime = new CriContainerd(setup.run, directory.resolve("c"), enter, false, started);
+        runtime = new CriContainerd(setup.run, directory.resolve("c"), enter, CriContainerd.Setting.DEFAULTS, started);
+        RootServices services = new RootServices(setup.run, runtime, started);
+        if (isInstalled) {
+            services.startUnpacker(Runtime.getRuntime().availableProcessors(), List.of());
+            services.startHelper();
+        }
         NodeConfig config = NodeConfig.first(
                         directory, host.name(), List.of(NodeConfig.Registry.open(FarRegistry.NAME, FarRegistry.URL)))
                 .joining(seed.stream().map(node -> node.daemon.control()).toArray(String[]::new))
                 .peer("address = '" + host.address() + "'", "secret_file = '" + setup.secret + "'")
                 .quota("8 GiB")
-                .more("[limits]\nback_off = false\n[hub]\nendpoints = ['" + FarHub.URL + "']");
+                .more(services.tables() + "[limits]\nback_off = false\n[hub]\nendpoints = ['" + FarHub.URL + "']");
         daemon = started.add(BenchNode.start(setup.run, config, enter));
     }
 
@@ -71,6 +83,9 @@ final class EverydayNode {
         configure(Way.RINGPULL);
         for (Image image : images) {
             pull(image);
+        }
+        if (isInstalled) {
+            daemon.awaitLinked(images.getFirst().layers().getFirst().hex());
         }
         runtime.empty();
     }

@@ -41,6 +41,9 @@ final class EverydayRing {
             "new-daemon",
             "joined-daemon");
 
+    /** The suffix of a row that compares the guide's installation with the mirror alone. */
+    private static final String INSTALLED = "-installed";
+
     private static final int NODES = 5;
     private static final int HOLDERS = 3;
     private static final int MB = 1_000_000;
@@ -55,8 +58,16 @@ final class EverydayRing {
     /** The ring reuses a tag's resolution for a second, which would spare a pull its round trips. */
     private static final Duration TAG_EXPIRY = Duration.ofMillis(1_200);
 
-    /** A pull, and the pull by which its time is divided. */
-    record Comparison(Pull baseline, Pull pull) {}
+    /**
+     * A pull, and the pull by which its time is divided.
+     *
+     * @param unpacked the pull's layers that the unpacker took
+     */
+    record Comparison(Pull baseline, Pull pull, double unpacked) {
+        Comparison(Pull baseline, Pull pull) {
+            this(baseline, pull, 0);
+        }
+    }
 
     private final Run run;
     private final List<String> rows;
@@ -75,6 +86,9 @@ final class EverydayRing {
     /** Pulls from other nodes. */
     private final EverydayNode last;
 
+    /** With {@code --installed}, the node that has the guide's installation. It has no other task. */
+    private final Optional<EverydayNode> installed;
+
     EverydayRing(Run run, List<String> rows, Started started) throws IOException, InterruptedException {
         this.run = run;
         this.rows = rows;
@@ -90,13 +104,15 @@ final class EverydayRing {
         RingSecret.create().write(secret);
         setup = new EverydayNode.Setup(run, lab, origin, certificate.ca(), secret);
         while (nodes.size() < NODES) {
-            nodes.add(new EverydayNode(setup, nodes.stream().findFirst(), started));
+            boolean isInstalled = run.has("--installed") && nodes.size() == HOLDERS;
+            nodes.add(new EverydayNode(setup, nodes.stream().findFirst(), isInstalled, started));
         }
         for (EverydayNode node : nodes) {
             node.daemon.awaitMembers(NODES);
         }
         first = nodes.getFirst();
         last = nodes.getLast();
+        installed = Optional.of(nodes.get(HOLDERS)).filter(_ -> run.has("--installed"));
     }
 
     /** Each node pulls an image of its own and one of its neighbour, and a model if a row has one. */
@@ -126,15 +142,31 @@ final class EverydayRing {
         model(round, "small-model", 1, 20 * MB);
         model(round, "shards", 4, 64 * MB);
         if (rows.contains("beside-model")) {
-            round.put("beside-model", besideModel());
+            put(round, "beside-model", besideModel(last), node -> besideModel(node).pull);
         }
         if (rows.contains("new-daemon")) {
-            round.put("new-daemon", newDaemon(false));
+            put(round, "new-daemon", newDaemon(false, false), _ -> newDaemon(false, true).pull);
         }
         if (rows.contains("joined-daemon")) {
-            round.put("joined-daemon", newDaemon(true));
+            put(round, "joined-daemon", newDaemon(true, false), _ -> newDaemon(true, true).pull);
         }
         return round;
+    }
+
+    private interface Repeat {
+        Pull on(EverydayNode node) throws IOException, InterruptedException;
+    }
+
+    /** Adds an image's row, and repeats its pull with the guide's installation, with other content of the same size. */
+    private void put(Map<String, Comparison> round, String row, Comparison mirror, Repeat repeat)
+            throws IOException, InterruptedException {
+        round.put(row, mirror);
+        if (installed.isPresent()) {
+            EverydayNode node = installed.get();
+            double before = node.daemon.unpackedLayers();
+            Pull pull = repeat.on(node);
+            round.put(row + INSTALLED, new Comparison(mirror.pull, pull, node.daemon.unpackedLayers() - before));
+        }
     }
 
     /** The row of a new image and that of the same image on other nodes share the direct pull. */
@@ -148,15 +180,33 @@ final class EverydayRing {
         sync();
         Pull direct = first.measure(image, Way.DIRECT);
         if (rows.contains(row)) {
-            round.put(row, new Comparison(direct, first.measure(image, Way.RINGPULL)));
+            put(
+                    round,
+                    row,
+                    new Comparison(direct, pullNew(first, image)),
+                    node -> pullNew(node, registry.publish(sizes, isPrivate)));
         } else {
             first.hold(image);
         }
         if (rows.contains(heldRow)) {
-            onAll(nodes.subList(1, HOLDERS), node -> node.hold(image));
-            awaitHolders(List.of(image), HOLDERS);
-            round.put(heldRow, new Comparison(direct, last.measure(image, Way.RINGPULL)));
+            put(round, heldRow, new Comparison(direct, pullHeld(last, image)), node -> {
+                Image other = registry.publish(sizes, isPrivate);
+                first.hold(other);
+                return pullHeld(node, other);
+            });
         }
+    }
+
+    private Pull pullNew(EverydayNode node, Image image) throws IOException, InterruptedException {
+        sync();
+        return node.measure(image, Way.RINGPULL);
+    }
+
+    /** The first node must have the image. */
+    private Pull pullHeld(EverydayNode node, Image image) throws IOException, InterruptedException {
+        onAll(nodes.subList(1, HOLDERS), holder -> holder.hold(image));
+        awaitHolders(node, List.of(image), HOLDERS);
+        return node.measure(image, Way.RINGPULL);
     }
 
     private void model(Map<String, Comparison> round, String row, int shards, int shardBytes)
@@ -168,29 +218,29 @@ final class EverydayRing {
         }
     }
 
-    private Comparison besideModel() throws IOException, InterruptedException {
+    private Comparison besideModel(EverydayNode node) throws IOException, InterruptedException {
         String model = largeModel.get();
         first.daemon.command("pull", model);
-        List<Image> images = twoHeldImages(BESIDE_MODEL);
+        List<Image> images = twoHeldImages(node, BESIDE_MODEL);
         setup.lab().limitSending(first.host, HOLDER_MBIT);
-        Pull idle = last.measure(images.getFirst(), Way.RINGPULL);
+        Pull idle = node.measure(images.getFirst(), Way.RINGPULL);
         long sent = Lab.sentBy(List.of(first.host));
-        Process download = run.start(NodeProcess.command(List.of("pull", "--socket=" + last.daemon.socket(), model))
+        Process download = run.start(NodeProcess.command(List.of("pull", "--socket=" + node.daemon.socket(), model))
                 .toArray(String[]::new));
         run.await("the model's download", () -> Lab.sentBy(List.of(first.host)) > sent + 30 * MB);
-        Pull beside = last.measure(images.getLast(), Way.RINGPULL);
+        Pull beside = node.measure(images.getLast(), Way.RINGPULL);
         setup.lab().unlimitSending(first.host);
         if (download.waitFor() != 0) {
             throw new IOException("the model's download failed: " + Files.readString(run.log()));
         }
-        last.daemon.removeNamed(model);
+        node.daemon.removeNamed(model);
         return new Comparison(idle, beside);
     }
 
-    private Comparison newDaemon(boolean awaitsRing) throws IOException, InterruptedException {
-        List<Image> images = twoHeldImages(SMALL);
+    private Comparison newDaemon(boolean awaitsRing, boolean isInstalled) throws IOException, InterruptedException {
+        List<Image> images = twoHeldImages(last, SMALL);
         try (Started started = new Started()) {
-            EverydayNode node = new EverydayNode(setup, Optional.of(first), started);
+            EverydayNode node = new EverydayNode(setup, Optional.of(first), isInstalled, started);
             if (awaitsRing) {
                 node.daemon.awaitJoined();
             }
@@ -199,22 +249,23 @@ final class EverydayRing {
         }
     }
 
-    private List<Image> twoHeldImages(List<Integer> sizes) throws IOException, InterruptedException {
+    private List<Image> twoHeldImages(EverydayNode node, List<Integer> sizes) throws IOException, InterruptedException {
         List<Image> images = List.of(registry.publish(sizes, false), registry.publish(sizes, false));
         for (Image image : images) {
             first.hold(image);
         }
-        awaitHolders(images, 1);
+        awaitHolders(node, images, 1);
         return images;
     }
 
     /** A private layer cannot be looked up by its digest, so the pause is all the time that its announcements get. */
-    private void awaitHolders(List<Image> images, int count) throws IOException, InterruptedException {
+    private void awaitHolders(EverydayNode node, List<Image> images, int count)
+            throws IOException, InterruptedException {
         sync();
         Thread.sleep(TAG_EXPIRY);
         for (Image image : images) {
             for (Digest layer : image.isPrivate() ? List.<Digest>of() : image.layers()) {
-                last.daemon.awaitHolders(layer.hex(), count);
+                node.daemon.awaitHolders(layer.hex(), count);
             }
         }
     }

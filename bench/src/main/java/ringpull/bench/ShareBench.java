@@ -1,8 +1,6 @@
 package ringpull.bench;
 
 import java.io.IOException;
-import java.nio.ByteBuffer;
-import java.nio.ByteOrder;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -49,7 +47,7 @@ final class ShareBench {
         long fileBytes = run.size("--size", "128MiB") / run.number("--files", 4);
         List<Round> measured = new ArrayList<>();
         try (Started started = new Started()) {
-            startServer();
+            FileServer.start(run, exported, mounted, mbit(), "ro");
             startRing(Lab.open(run), started);
             Rounds rounds = run.rounds(Rounds.DEFAULT, TIME_MAX);
             while (rounds.next()) {
@@ -96,25 +94,6 @@ final class ShareBench {
 
     private long mbit() throws IOException {
         return run.mbit("--rate", "50mbit");
-    }
-
-    /** The server goes into the background when it has mounted, and ends with the benchmark's namespaces. */
-    private void startServer() throws IOException, InterruptedException {
-        String program = run.file("server").toString();
-        run.seconds(
-                "sh", "-c", "exec ${CC:-cc} -O2 -I/usr/include/fuse3 -o \"$0\" bench/share/server.c -lfuse3", program);
-        run.seconds(
-                program,
-                Files.createDirectory(exported).toString(),
-                Files.createDirectory(mounted).toString(),
-                Long.toString(mbit()),
-                Files.write(run.file("counter"), new byte[Long.BYTES]).toString());
-    }
-
-    private long sentBytes() throws IOException {
-        return ByteBuffer.wrap(Files.readAllBytes(run.file("counter")))
-                .order(ByteOrder.nativeOrder())
-                .getLong();
     }
 
     private void startRing(Lab lab, Started started) throws IOException, InterruptedException {
@@ -164,12 +143,13 @@ final class ShareBench {
             List<String> command = copy.command(nodes.get(i), mounted.resolve(folder.name), targets.get(i));
             commands.add(() -> run.seconds(command.toArray(String[]::new)));
         }
-        long sentBefore = sentBytes();
+        long sentBefore = FileServer.bytes(run);
         long start = System.nanoTime();
         try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
             var _ = ColdStart.all(threads, commands);
         }
-        Result result = new Result(Measure.secondsSince(start), (double) (sentBytes() - sentBefore) / folder.bytes);
+        Result result =
+                new Result(Measure.secondsSince(start), (double) (FileServer.bytes(run) - sentBefore) / folder.bytes);
         for (Path target : targets) {
             run.seconds("diff", "-rq", "-x", ".*", exported.resolve(folder.name).toString(), target.toString());
             run.seconds("rm", "-r", target.toString());

@@ -21,6 +21,8 @@ final class StartBench {
     /** The scenario may take ten minutes. The remainder is for the sampled round. */
     private static final int MINUTES = 6;
 
+    private static final List<Way> WAYS =
+            List.of(Way.CONTAINERD, Way.TUNED, Way.MIRROR, Way.UNPACK_FIRST, Way.ROLLED_OUT);
     private static final int CORES = 32;
     private static final int STAGES_PRINTED = 4;
 
@@ -31,14 +33,10 @@ final class StartBench {
 
     StartBench(Run run) throws IOException {
         this.run = run;
-        List<String> chosen =
-                run.choice("--ways", Stream.of(Way.values()).map(Way::toString).toList());
         if (run.number("--rounds", 1) < 1) {
             throw new IOException("--rounds takes at least 1");
         }
-        Stream.of(Way.values())
-                .filter(way -> way == Way.CONTAINERD || chosen.contains(way.toString()))
-                .forEach(way -> rows.add(new Row(way)));
+        Way.chosen(run, WAYS).forEach(way -> rows.add(new Row(way)));
     }
 
     /** @param cpu the CPU seconds of each process */
@@ -72,13 +70,18 @@ final class StartBench {
             List<StartImage> images = StartImage.serve(run, registry.www());
             StartImage image = images.getLast();
             int cores = Runtime.getRuntime().availableProcessors();
-            Rounds rounds = time(new StartNode.Setup(run, certificates, registry, images, cores));
+            Rounds rounds = time(new StartNode.Setup(run, certificates, registry, images, cores, run.directory()));
             for (Row row : rows) {
                 if (!run.has("--no-sampling") && row.way != Way.ROLLED_OUT) {
                     sample(
                             row,
                             new StartNode.Setup(
-                                    run, certificates, registry, List.of(image), run.number("--cores", CORES)));
+                                    run,
+                                    certificates,
+                                    registry,
+                                    List.of(image),
+                                    run.number("--cores", CORES),
+                                    run.directory()));
                 }
             }
             Bench.print(

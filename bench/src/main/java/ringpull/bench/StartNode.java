@@ -16,7 +16,7 @@ import ringpull.demo.Containerd;
 import ringpull.demo.NodeConfig;
 import ringpull.v1.TraceReply;
 
-/** The processes of one way to pull in {@link StartBench}: containerd, and perhaps a daemon, its warm neighbour and an unpacker. */
+/** The processes of one way to pull in {@link StartBench} and {@link SlowDiskBench}: containerd, and perhaps a daemon, its warm neighbour and root services. */
 final class StartNode {
     static final String UNPACKER = "unpacker";
 
@@ -35,14 +35,47 @@ final class StartNode {
         TUNED,
         MIRROR,
         UNPACK_FIRST,
-        ROLLED_OUT;
+        ROLLED_OUT,
+        SHARING,
+        INSTALLED,
+        CONTAINERD_SYNC,
+        INSTALLED_SYNC;
+
+        /** Returns the first way, which is the baseline, and those that {@code --ways} names. */
+        static List<Way> chosen(Run run, List<Way> all) throws IOException {
+            List<String> names =
+                    run.choice("--ways", all.stream().map(Way::toString).toList());
+            return all.stream()
+                    .filter(way -> way == all.getFirst() || names.contains(way.toString()))
+                    .toList();
+        }
 
         boolean hasDaemons() {
-            return this == MIRROR || unpacks();
+            return this == MIRROR || unpacks() || shares();
         }
 
         boolean unpacks() {
-            return this == UNPACK_FIRST || this == ROLLED_OUT;
+            return this == UNPACK_FIRST || this == ROLLED_OUT || this == INSTALLED || this == INSTALLED_SYNC;
+        }
+
+        boolean shares() {
+            return this == SHARING || this == INSTALLED || this == INSTALLED_SYNC;
+        }
+
+        CriContainerd.Setting setting() {
+            return switch (this) {
+                case TUNED -> CriContainerd.Setting.IGZIP;
+                case CONTAINERD_SYNC -> CriContainerd.Setting.SYNC;
+                default -> CriContainerd.Setting.DEFAULTS;
+            };
+        }
+
+        List<String> unpackerOptions() {
+            return switch (this) {
+                case INSTALLED -> List.of();
+                case INSTALLED_SYNC -> List.of("--sync");
+                default -> List.of("--min-free=0");
+            };
         }
 
         @Override
@@ -51,8 +84,12 @@ final class StartNode {
         }
     }
 
-    /** @param cores how many processors Ringpull's JVMs report */
-    record Setup(Run run, BenchCertificates certificates, Nginx registry, List<StartImage> images, long cores) {}
+    /**
+     * @param cores how many processors Ringpull's JVMs report
+     * @param disk the folder for the files of containerd and its daemon, but not of the neighbour
+     */
+    record Setup(
+            Run run, BenchCertificates certificates, Nginx registry, List<StartImage> images, long cores, Path disk) {}
 
     private final Setup setup;
     private final Run run;
@@ -69,45 +106,34 @@ final class StartNode {
         this.setup = setup;
         this.run = setup.run;
         this.way = way;
-        this.directory = run.file(name);
+        this.directory = setup.disk.resolve(name);
         started.add(() -> run.seconds("rm", "-rf", directory.toString()));
-        runtime = new CriContainerd(run, directory.resolve("c"), List.of(), way == Way.TUNED, started);
+        runtime = new CriContainerd(run, directory.resolve("c"), List.of(), way.setting(), started);
         containerd = runtime.containerd;
         pids.put("registry", setup.registry.pid());
         pids.put("containerd", containerd.pid());
         containerd.direct(BenchNode.REGISTRY, setup.registry.url(false));
+        RootServices services = new RootServices(run, runtime, started);
         if (way.unpacks()) {
-            startUnpacker(started);
+            pids.put(UNPACKER, services.startUnpacker(setup.cores, way.unpackerOptions()));
+        }
+        if (way.shares()) {
+            pids.put("helper", services.startHelper());
         }
         if (way.hasDaemons()) {
-            startDaemons(name, started);
+            startDaemons(name, services.tables() + "min_size = '1 MiB'", started);
         }
     }
 
-    private void startUnpacker(Started started) throws IOException, InterruptedException {
-        String options = System.getenv().getOrDefault("RINGPULL_JAVA_OPTS", "");
-        Process unpacker = run.start(
-                "env",
-                "RINGPULL_JAVA_OPTS=-XX:ActiveProcessorCount=" + setup.cores + " " + options,
-                "./ringpull",
-                "unpacker",
-                "--user=root",
-                "--min-free=0",
-                "--socket=" + directory.resolve("u.sock"),
-                "--containerd=" + containerd.socket(),
-                "--containerd-config=" + directory.resolve("c/config.toml"));
-        started.add(() -> unpacker.destroyForcibly().waitFor());
-        run.await(
-                "the unpacker", () -> Files.readString(run.log()).contains("unpacker=" + directory.resolve("u.sock")));
-        pids.put(UNPACKER, unpacker.pid());
-    }
-
-    private void startDaemons(String name, Started started) throws IOException, InterruptedException {
-        neighbour = started.add(BenchNode.start(run, config(name + "n", false), List.of(), setup.cores));
+    private void startDaemons(String name, String tables, Started started) throws IOException, InterruptedException {
+        Path other = run.file(name + "n");
+        started.add(() -> run.seconds("rm", "-rf", other.toString()));
+        NodeConfig off = config(other).more("[unpack]\nsocket = '" + other.resolve("off") + "'");
+        neighbour = started.add(BenchNode.start(run, off, List.of(), setup.cores));
         for (StartImage image : setup.images) {
             neighbour.command("pull", image.name().toString());
         }
-        NodeConfig config = config(name + "d", way.unpacks()).joining(neighbour.control());
+        NodeConfig config = config(directory.resolve(name + "d")).more(tables).joining(neighbour.control());
         daemon = started.add(BenchNode.start(run, config, List.of(), setup.cores));
         daemon.awaitMembers(2);
         for (String blob : neighbour.storedBlobs()) {
@@ -118,13 +144,13 @@ final class StartNode {
         pids.put("daemon", daemon.pid());
     }
 
-    private NodeConfig config(String name, boolean unpacks) throws IOException {
+    private NodeConfig config(Path folder) throws IOException {
+        String name = folder.getFileName().toString();
         NodeConfig.Certificates own = setup.certificates.of(name);
         NodeConfig.Registry registry = NodeConfig.Registry.open(BenchNode.REGISTRY, setup.registry.url(false));
-        return NodeConfig.first(directory.resolve(name), name, List.of(registry))
+        return NodeConfig.first(folder, name, List.of(registry))
                 .quota(4 * (setup.images.stream().mapToLong(StartImage::bytes).sum() >> 20) + 64 + " MiB")
-                .certificates(own.cert(), own.key(), own.ca())
-                .more("[unpack]\nmin_size = '1 MiB'\nsocket = '" + directory.resolve(unpacks ? "u.sock" : "off") + "'");
+                .certificates(own.cert(), own.key(), own.ca());
     }
 
     /** The registry's address is unreachable, so that containerd cannot bypass the daemon. */
@@ -197,6 +223,19 @@ final class StartNode {
         }
     }
 
+    /** Without the unpacker, containerd has the layers when the pull returns, and a sharing daemon must adopt them. */
+    void checkShared(StartImage image) throws IOException, InterruptedException {
+        if (way == Way.SHARING) {
+            awaitShared(image);
+        }
+    }
+
+    void awaitShared(StartImage image) throws IOException, InterruptedException {
+        for (Digest layer : image.layers()) {
+            daemon.awaitLinked(layer.hex());
+        }
+    }
+
     /** Returns a checksum of the files that a container of the image sees. */
     String tree(StartImage image) throws IOException, InterruptedException {
         Path point = Files.createDirectories(directory.resolve("mnt"));
@@ -218,7 +257,13 @@ final class StartNode {
     void reset(StartImage image) throws IOException, InterruptedException {
         runtime.empty();
         if (way.hasDaemons()) {
-            daemon.remove(Digest.parse(image.name().reference()).hex());
+            run.await(
+                    "the daemon to drop containerd's files",
+                    () -> daemon.storedBlobs().stream().noneMatch(daemon::isLinked));
+            String manifest = Digest.parse(image.name().reference()).hex();
+            if (!way.shares() || daemon.storedBlobs().contains(manifest)) {
+                daemon.remove(manifest);
+            }
             for (String blob : daemon.storedBlobs()) {
                 daemon.remove(blob);
             }
