@@ -13,7 +13,7 @@ declare -A needs_of=(
   [clients]=''
   [everyday]='curl tc containerd-2.2 ctr'
   [start]='nginx containerd ctr'
-  [slow-disk]='nginx containerd-2.0 ctr mkfs.ext4 losetup /usr/include/fuse3/fuse.h /dev/fuse'
+  [slow-disk]='nginx containerd ctr mkfs.ext4 losetup /usr/include/fuse3/fuse.h /dev/fuse'
   [squashfs]='nginx curl mksquashfs squashfuse zstd /dev/fuse'
   [rivals]='nginx curl tc containerd ctr'
   [dead]='containerd ctr'
@@ -101,6 +101,7 @@ needs_of_options() {
       ;;
     everyday) [[ ,${option[--rows]:-shards}, != *,@(small-model|shards),* ]] || need hf ;;
     start) [[ ${option[--ways]:-tuned} != *tuned* ]] || need igzip containerd-2.0 ;;
+    slow-disk) [[ ${option[--ways]:-containerd-sync} != *containerd-sync* ]] || need containerd-2.0 ;;
     squashfs)
       # enroot is optional. The script that replaces it marks opaque folders with setfattr, and the default image has none.
       if has enroot; then need jq parallel; elif [[ -v 'option[--image]' ]]; then need setfattr; fi

@@ -129,13 +129,12 @@ final class BenchNode implements AutoCloseable {
         }
     }
 
-    boolean isLinked(String blob) {
-        return Files.isSymbolicLink(stored(blob));
-    }
-
     /** Waits until containerd has a blob, and the store has replaced its own copy with a link to that file. */
     void awaitLinked(String blob) throws IOException, InterruptedException {
-        process.await("containerd's file of " + blob, Duration.ofNanos(WAIT_NANOS_MAX), () -> isLinked(blob));
+        process.await(
+                "containerd's file of " + blob,
+                Duration.ofNanos(WAIT_NANOS_MAX),
+                () -> Files.isSymbolicLink(stored(blob)));
     }
 
     double unpackedLayers() throws IOException, InterruptedException {
@@ -231,10 +230,22 @@ final class BenchNode implements AutoCloseable {
 
     /** Runs {@code ringpull rm}. The daemon refuses until it has noticed the end of the command that pinned the content. */
     void removeNamed(String name) throws IOException, InterruptedException {
-        process.await(
-                "the removal of " + name,
-                Duration.ofMinutes(1),
-                () -> succeeds(run, "rm", "--force", "--socket", socket().toString(), name));
+        process.await("the removal of " + name, Duration.ofMinutes(1), () -> removeIfPossible(name));
+    }
+
+    /** Removes a name and all blobs. A link to containerd's file stays until the daemon has noticed that the file is gone. */
+    void empty(String name) throws IOException, InterruptedException {
+        process.await("an empty store", Duration.ofMinutes(1), () -> {
+            removeIfPossible(name);
+            for (String blob : storedBlobs()) {
+                removeIfPossible("sha256:" + blob);
+            }
+            return storedBlobs().isEmpty();
+        });
+    }
+
+    private boolean removeIfPossible(String name) throws IOException {
+        return succeeds(run, "rm", "--force", "--socket", socket().toString(), name);
     }
 
     /** Waits until the daemon knows of exactly one holder. */

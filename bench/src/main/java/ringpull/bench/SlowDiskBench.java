@@ -54,7 +54,11 @@ final class SlowDiskBench {
                 rows.add(new Row(way, new StartNode(setup, way, "w" + way.ordinal(), started), new ArrayList<>()));
             }
             while (rounds.next()) {
-                round(disk, rounds.warmUp() ? images.getFirst() : image, rounds);
+                if (rounds.warmUp()) {
+                    warmUp(images.getFirst());
+                } else {
+                    round(disk, image, rounds.measured());
+                }
             }
             String later = laterMib(disk, image);
             Bench.print(
@@ -80,23 +84,23 @@ final class SlowDiskBench {
     }
 
     /** The warm-up is for the JIT compiler, and so leaves out the ways without Ringpull. */
-    private void round(SlowDisk disk, StartImage image, Rounds rounds) throws IOException, InterruptedException {
+    private void warmUp(StartImage image) throws IOException, InterruptedException {
         for (Row row : rows) {
-            if (rounds.warmUp() && !row.way.hasDaemons()) {
-                continue;
+            if (row.way.hasDaemons()) {
+                row.node.pull(image);
+                row.node.reset(image);
             }
+        }
+    }
+
+    private void round(SlowDisk disk, StartImage image, int number) throws IOException, InterruptedException {
+        for (Row row : rows) {
             Pull pull = pull(disk, row.node, image);
             row.node.reset(image);
-            if (!rounds.warmUp()) {
-                row.pulls.add(pull);
-            }
+            row.pulls.add(pull);
             Bench.print(
-                    "%-8s %-16s %6.2f s, flushed after %6.2f s, %5.0f MiB written",
-                    rounds.warmUp() ? "warm-up" : "round " + rounds.measured(),
-                    row.way,
-                    pull.seconds,
-                    pull.flushedSeconds,
-                    pull.writtenMib);
+                    "round %d  %-16s %6.2f s, flushed after %6.2f s, %5.0f MiB written",
+                    number, row.way, pull.seconds, pull.flushedSeconds, pull.writtenMib);
         }
     }
 

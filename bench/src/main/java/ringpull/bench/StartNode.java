@@ -121,7 +121,9 @@ final class StartNode {
             pids.put("helper", services.startHelper());
         }
         if (way.hasDaemons()) {
-            startDaemons(name, services.tables() + "min_size = '1 MiB'", started);
+            // The machine's pressure would delay the background work for which the run waits.
+            String limits = way.shares() ? "[limits]\nback_off = false\n" : "";
+            startDaemons(name, limits + services.tables() + "min_size = '1 MiB'", started);
         }
     }
 
@@ -257,16 +259,7 @@ final class StartNode {
     void reset(StartImage image) throws IOException, InterruptedException {
         runtime.empty();
         if (way.hasDaemons()) {
-            run.await(
-                    "the daemon to drop containerd's files",
-                    () -> daemon.storedBlobs().stream().noneMatch(daemon::isLinked));
-            String manifest = Digest.parse(image.name().reference()).hex();
-            if (!way.shares() || daemon.storedBlobs().contains(manifest)) {
-                daemon.remove(manifest);
-            }
-            for (String blob : daemon.storedBlobs()) {
-                daemon.remove(blob);
-            }
+            daemon.empty(image.name().reference());
         }
     }
 }
