@@ -30,10 +30,10 @@ fail() {
   exit 1
 }
 
-# Starts the cluster without its DNS, and ends it when the script ends.
+# Starts the cluster without its DNS, and ends it when the script ends. The disks are as full as kubelet's default thresholds keep them.
 start_cluster() {
   work=$(mktemp -d)
-  export KUBELAB=$work/lab KUBELAB_DNS=0
+  export KUBELAB=$work/lab KUBELAB_DNS=0 KUBELAB_FULL=82
   trap 'lab down; rm -rf "$work"' EXIT
   lab up 3 > /dev/null
   lab node 0 cat /etc/ssl/certs/lab.pem > "$work/ca.crt"

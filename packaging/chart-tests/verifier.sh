@@ -28,3 +28,5 @@ chart=$work/notes has "$policy,config.policy[0].mode=warn,config.policy[1].model
 chart=$work/notes has "$policy,verifier.enabled=true" '!WARNING' 'containerd 2.1 or newer' 'set verifier.whenDown=refuse'
 chart=$work/notes has "$policy,verifier.enabled=true,distribution=eks" 'WARNING: EKS sets discard_unpacked_layers' 'config_path = '
 chart=$work/notes has "$policy,verifier.enabled=true,distribution=talos" 'WARNING' 'needs bash'
+chart=$work/notes has containerd.bypass=true,distribution=gke 'set containerd.bypass=false' '!Add the mirror' '!still checks'
+chart=$work/notes has containerd.bypass=true,verifier.enabled=true 'The verifier still checks'

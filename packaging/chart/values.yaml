@@ -17,6 +17,9 @@ imagePullSecrets: []
 distribution: ""
 
 containerd:
+  # For an incident: containerd pulls from the registries, on every distribution, and the unpacker stops. Volumes, config.hub.port and
+  # the verifier keep working; see docs/reference/helm-chart.md#switch-the-mirror-off.
+  bypass: false
   # Whether the Pods add the mirror to containerd's hosts.toml. Set it to false if you provision that file yourself.
   manage: true
   # The directory in containerd's config_path. If empty, the distribution's default is used.

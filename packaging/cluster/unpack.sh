@@ -10,6 +10,7 @@ registry() { lab node 0 curl -sSf -H "Authorization: Bearer $token" "https://reg
 digests() { registry "$1/manifests/1" -H 'Accept: application/vnd.oci.image.manifest.v1+json' | grep -o 'sha256:[0-9a-f]*'; }
 last_layer() { digests "$1" | tail -n 1; }
 for node in 1 2; do
+  [[ $(lab node $node df --output=pcent /var/lib) == *8[2-4]% ]] || fail "the disk of node $node is not 82 to 84 % full"
   pod=$(system get pods -l app.kubernetes.io/name=ringpull --field-selector spec.nodeName=node-$node -o name)
   until_true "the unpacker does not start" says 'ready: ' system logs "$pod" -c unpacker
 done

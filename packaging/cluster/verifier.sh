@@ -79,14 +79,14 @@ lab node 0 curl -sSf "https://registry.example/v2/system/weights/blobs/$layer" |
   fail "an image volume has other bytes than its image"
 kubectl delete pod modelcar-3 "weights-$new" --wait=false > /dev/null
 
-say "signatures, while a marked node is updated during a pull"
+say "signatures, while a marked node is updated and switched off during a pull"
 holder=$(system get pods -l app.kubernetes.io/name=ringpull-holder --field-selector "spec.nodeName=node-$new" -o name)
 system wait --for=condition=Ready --timeout=120s "$holder" > /dev/null || fail "the holder does not start"
 kubectl taint node "node-$new" karpenter.sh/disrupted:NoSchedule > /dev/null
 lab node "$new" touch $gate
 pods slow team/slow "$new"
 until_true "the slow pull does not start" says Pulling events "slow-$new"
-signed_helm upgrade ringpull-signed packaging/chart --reuse-values --set image.tag=next
+signed_helm upgrade ringpull-signed packaging/chart --reuse-values --set image.tag=next,containerd.bypass=true
 until_true "the next Pod does not wait" says 'next running' system get pods -l app.kubernetes.io/instance=ringpull-signed \
   --field-selector "spec.nodeName=node-$new" \
   -o 'go-template={{range .items}}{{(index .spec.containers 0).image}}{{range .status.initContainerStatuses}}{{if .state.running}} running{{end}}{{end}}{{end}}'
@@ -97,6 +97,9 @@ running agent
 lab node "$new" rm $gate
 signed_out
 running slow
+digest=$(lab node 0 skopeo inspect --format '{{.Digest}}' docker://registry.example/team/unsigned:1)
+says 'it has no signature' lab node "$new" $verifiers/ringpull -name registry.example/team/unsigned:1 -digest "$digest" ||
+  fail "the verifier does not reach a daemon with containerd.bypass"
 [[ $(taints 3) = '[example.com/signed]' ]] || fail "a node that enforces nothing has lost the taint"
 [[ $(kubectl get pod "unsigned-$new" "meanwhile-$new" -o 'jsonpath={.items[*].status.phase}') = 'Pending Pending' ]] || fail "an unsigned Pod has started"
 until_true "status reports a problem after the update" ringpull "$new" status
@@ -108,7 +111,7 @@ say "the holder delays the removal of the marked node"
   grep -v karpenter.sh/disrupted | cut -d ' ' -f 1) = "$holder" ]] || fail "Karpenter would not wait for the holder alone"
 lab image system/late 1
 layer=$(lab node 0 skopeo inspect --format '{{index .Layers 1}}' docker://registry.example/system/late:1)
-lab node "$new" curl -sSf -o /dev/null "http://127.0.0.1:330/v2/system/late/blobs/$layer?ns=registry.example"
+lab node "$new" curl -sSf -o /dev/null "http://127.0.0.2:330/v2/system/late/blobs/$layer?ns=registry.example"
 has_layer() { lab node "$1" test -f "${gate%/*}/blobs/${layer/://}"; }
 until_true "the marked node does not store a layer" has_layer "$new"
 ! has_layer 3 || fail "the layer has a second copy before the eviction"

@@ -78,6 +78,14 @@ imagePullPolicy: {{ .pullPolicy }}
 {{- end }}
 {{- end }}
 
+{{/*
+The mirror's address with containerd.bypass, and otherwise empty. containerd may still be configured for 127.0.0.1: by the node's own
+settings, or by the hosts.toml of a Pod that was killed. Its connections are then refused, whatever state the daemon is in.
+*/}}
+{{- define "ringpull.bypassAddress" -}}
+{{- if .Values.containerd.bypass }}127.0.0.2{{ end }}
+{{- end }}
+
 {{/* The address at which the node reaches its own metrics port. */}}
 {{- define "ringpull.metricsHost" -}}
 {{- $address := .Values.config.metrics.address }}
@@ -100,6 +108,11 @@ imagePullPolicy: {{ .pullPolicy }}
 {{- if .Values.hubToken.existing }}{{ $_ := merge $own (dict "prefetch" (dict "token_file" "/etc/ringpull/hub/token")) }}{{ end }}
 {{- if (.Values.prefetchPullSecret).existing }}{{ $_ := merge $own (dict "prefetch" (dict "docker_config" "/etc/ringpull/pull-secret/.dockerconfigjson")) }}{{ end }}
 {{- $all := mergeOverwrite $own (deepCopy .Values.config) (dict "metrics" (dict "address" $metrics)) }}
+{{- with include "ringpull.bypassAddress" . }}
+{{- $_ := set $all.mirror "address" . }}
+{{- /* The verifier would report each pull that bypasses the mirror. Its other checks do not depend on this key. */}}
+{{- if ne (include "ringpull.verifier" $) "off" }}{{ $_ := set $all.mirror "check_runtime" false }}{{ end }}
+{{- end }}
 {{- $prefetch := omit ($all.prefetch | default dict) "group" }}
 {{- /* Releases up to 0.3.0 do not read the lists' own file, and would unpin everything. */}}
 {{- $isEarlier := regexMatch "^v?0\\.[1-3]\\." (toString .Values.image.tag) }}

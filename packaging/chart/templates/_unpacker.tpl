@@ -35,7 +35,7 @@ volumeMounts:
 {{- $containerd := include "ringpull.containerdPaths" . | fromYaml -}}
 - {name: unpacker-run, emptyDir: {}}
 - {name: unpacker-tmp, emptyDir: {}}
-- {name: unpacker-containerd, hostPath: {path: {{ dir $containerd.socket }}, type: Directory}}
+- {name: unpacker-containerd, hostPath: {path: {{ dir $containerd.socket }}, type: DirectoryOrCreate}}
 - {name: unpacker-snapshots, hostPath: {path: {{ $containerd.root }}/io.containerd.snapshotter.v1.overlayfs, type: DirectoryOrCreate}}
 {{- if include "ringpull.unpackerReadsConfig" . }}
 - {name: unpacker-config, hostPath: {path: /etc/containerd, type: DirectoryOrCreate}}

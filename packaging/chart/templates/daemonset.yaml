@@ -1,5 +1,7 @@
 {{- $name := include "ringpull.name" . }}
 {{- $hosts := include "ringpull.hostsDir" . }}
+{{- $bypass := .Values.containerd.bypass }}
+{{- $unpack := and .Values.containerd.unpack (not $bypass) }}
 {{- $mirror := .Values.config.mirror.port }}
 {{- $hub := .Values.config.hub.networks | empty | ternary 0 .Values.config.hub.port }}
 {{- $drainSeconds := ternary (int (.Values.drain).timeoutSeconds) 0 (not (not (or (.Values.drain).enabled (.Values.drain).onCordon))) }}
@@ -7,7 +9,7 @@
 {{- if and (.Values.rdma).enabled (not .Values.config.peer.rdma) }}
 {{- fail "rdma.enabled needs config.peer.rdma, the adapters' networks or interfaces, and config.peer.data=plain; see docs/reference/helm-chart.md" }}
 {{- end }}
-{{- $asked := dict "httpGet" (dict "host" "127.0.0.1" "port" $mirror "path" "/v2/" "httpHeaders" (list (dict "name" "User-Agent" "value" "ringpull-watchdog"))) }}
+{{- $asked := dict "httpGet" (dict "host" (include "ringpull.bypassAddress" . | default "127.0.0.1") "port" $mirror "path" "/v2/" "httpHeaders" (list (dict "name" "User-Agent" "value" "ringpull-watchdog"))) }}
 apiVersion: apps/v1
 kind: DaemonSet
 metadata:
@@ -68,7 +70,7 @@ spec:
         # First, so that its socket is usually there when the daemon starts.
         - {{ include "ringpull.helperContainer" . | nindent 10 | trim }}
         {{- end }}
-        {{- if .Values.containerd.unpack }}
+        {{- if $unpack }}
         - {{ include "ringpull.unpackerContainer" . | nindent 10 | trim }}
         {{- end }}
         - name: ringpull
@@ -76,7 +78,7 @@ spec:
           args:
             - daemon
             - --config=/etc/ringpull/ringpull.toml
-            {{- if $hosts }}
+            {{- if and $hosts (not $bypass) }}
             - --hosts-dir={{ $hosts }}
             {{- if .Values.containerd.force }}
             - --force
@@ -174,7 +176,7 @@ spec:
             # Lets the Pod log whether containerd is configured to read hosts.toml.
             - {name: containerd, mountPath: /etc/containerd, readOnly: true}
             {{- end }}
-            - {name: hosts, mountPath: {{ $hosts }}}
+            - {name: hosts, mountPath: {{ $hosts }}{{ if $bypass }}, readOnly: true{{ end }}}
             {{- end }}
             {{- if .Values.nodeLabels }}
             - {name: features, mountPath: {{ include "ringpull.features" . }}}
@@ -186,7 +188,7 @@ spec:
             - {name: helper-run, mountPath: /run/ringpull-helper, readOnly: true}
             {{- end }}
             {{- with include "ringpull.verifierMounts" . }}{{ trim . | nindent 12 }}{{ end }}
-            {{- if .Values.containerd.unpack }}
+            {{- if $unpack }}
             - {name: unpacker-run, mountPath: /run/ringpull-unpacker, readOnly: true}
             {{- end }}
             {{- with .Values.volumeMounts }}{{ toYaml . | nindent 12 }}{{ end }}
@@ -244,9 +246,10 @@ spec:
         {{- $containerd := include "ringpull.containerdPaths" . | fromYaml }}
         - {name: helper-run, emptyDir: {}}
         - {name: helper-tmp, emptyDir: {}}
-        - {name: containerd-run, hostPath: {path: {{ dir $containerd.socket }}, type: Directory}}
-        - {name: containerd-content, hostPath: {path: {{ $containerd.root }}/io.containerd.content.v1.content, type: Directory}}
+        # On a node without containerd the Pod still starts, so volumes work and ringpull status reports the problem.
+        - {name: containerd-run, hostPath: {path: {{ dir $containerd.socket }}, type: DirectoryOrCreate}}
+        - {name: containerd-content, hostPath: {path: {{ $containerd.root }}/io.containerd.content.v1.content, type: DirectoryOrCreate}}
         {{- end }}
         {{- with include "ringpull.verifierVolumes" . }}{{ trim . | nindent 8 }}{{ end }}
-        {{- if .Values.containerd.unpack }}{{ include "ringpull.unpackerVolumes" . | nindent 8 }}{{ end }}
+        {{- if $unpack }}{{ include "ringpull.unpackerVolumes" . | nindent 8 }}{{ end }}
         {{- with .Values.volumes }}{{ toYaml . | nindent 8 }}{{ end }}
