@@ -775,8 +775,8 @@ public enum ProblemType {
     NVMEOF_HELPER(Text.PUBLIC, "NVMe-oF does not work without the helper"),
 
     /**
-     * This node's kernel cannot connect to NVMe-oF targets, so the node downloads without them. Usually a module or
-     * DH-HMAC-CHAP is missing.
+     * This node's kernel cannot connect to other nodes over NVMe-oF, so the node uses another transport. Usually a
+     * kernel module is missing, or the kernel lacks NVMe authentication (DH-HMAC-CHAP).
      *
      * <p>Fix: Run `ringpull doctor`, and install what it reports as missing. Then restart the helper and the daemon.
      */
