@@ -76,7 +76,13 @@ class HomesTest {
     void start() throws IOException {
         otherPort = bind(new Manifests());
         other = join(otherPort);
-        port = bind();
+        // If the home fails, this node calls itself as the substitute.
+        port = bind(new SwarmGrpc.SwarmImplBase() {
+            @Override
+            public void imagePart(SwarmWish request, StreamObserver<SwarmBytes> responses) {
+                responses.onError(small.asRuntimeException());
+            }
+        });
         ring = join(port, new Address("127.0.0.1", otherPort.address().getPort()).toString());
         swarm = SwarmNode.start(ring, "test", effect -> {});
         homes = new HomeClient(ring, swarm, "test", System::nanoTime);

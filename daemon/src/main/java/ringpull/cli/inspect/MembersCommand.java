@@ -69,8 +69,10 @@ public final class MembersCommand extends ControlCommand {
     @Option(
             names = "--forget",
             paramLabel = "NODE",
-            description = "Tell all nodes that a dead or stopped node will not return, so that it no longer fails their"
-                    + " commands. Also takes a host list, such as gpu[01-04]. The node can still join again.")
+            description =
+                    "Tell all nodes that a dead or stopped node will not return. Commands for several nodes then no"
+                            + " longer fail because it does not answer. Also takes a host list, such as gpu[01-04]. The"
+                            + " node can still join again.")
     private @Nullable String forgotten;
 
     @Override

@@ -16,10 +16,10 @@ import ringpull.v1.RingOrderReply;
         name = "ring",
         header = "Show the order in which members are responsible for a digest.",
         description = {
-            "Lists the nodes that would coordinate the download of a blob that no node has, in order. The first one"
-                    + " is called the home of the digest. Nodes with the same member list compute the same order. A"
-                    + " node is eligible if it is alive or suspect and has received the full member list. The list"
-                    + " is this node's view; no other node is contacted.",
+            "Lists the nodes that would coordinate the download of a blob that no node has, in order. The first one is"
+                + " called the home of the digest. Nodes with the same member list compute the same order. A node is"
+                + " eligible once it has the full member list, until it leaves or is declared dead. The list is this"
+                + " node's view; no other node is contacted.",
             "",
             "Exits with code 5 if no node is eligible yet."
         },
