@@ -30,7 +30,8 @@ final class PreviousRelease {
         cp -r "${current%/*}/lib" "${current%/*}/native" .
         # Today's libraries lack the HTTP client that 0.1.0 used for S3, which no test of it needs.
         find daemon -name S3Objects.java -exec sed -i /UrlConnectionHttpClient/d {} +
-        # Today's messages have further bodies, which the release's own classes would see as not set.
+        # Today's messages have further bodies and states, which the release's own classes would not recognize.
+        find daemon -name HomeClient.java -exec sed -i 's/case UNRECOGNIZED ->/default ->/' {} +
         grep -rl RingMessage daemon | xargs sed -i 's/case BODY_NOT_SET ->/default ->/'
         find daemon -name '*.java' > sources
         "$jdk/javac" -J-XX:TieredStopAtLevel=1 -nowarn -proc:none -parameters -cp 'lib/*' -d classes @sources
