@@ -29,7 +29,7 @@ import ringpull.core.blob.ImageName;
             "  ringpull demo --serve",
             "",
             "Keys of --json: nodes, image_bytes, origin_bytes, peer_bytes, verified, client (containerd, builtin),"
-                + " seconds; without --image also direct_seconds and direct_origin_bytes for the run without Ringpull,"
+                + " seconds, without --image also direct_seconds and direct_origin_bytes for the run without Ringpull,"
                 + " and origin_limit_bytes_per_second. With --serve, the line comes before the addresses."
         })
 public final class DemoCommand implements Callable<Integer> {
