@@ -4,7 +4,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 
-/** An ext4 on a loop device, whose file lies on a {@link FileServer}. It has its own limit for dirty pages. */
+/** An ext4 file system on a loop device, whose backing file is on a {@link FileServer}. It has its own dirty page limit. */
 final class SlowDisk {
     /** A loop device keeps its limits if the run is killed, so this is one that no other program is likely to get. */
     private static final String DEVICE = "loop250";

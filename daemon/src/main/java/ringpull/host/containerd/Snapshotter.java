@@ -149,7 +149,7 @@ public final class Snapshotter implements AutoCloseable {
         return Path.of(root);
     }
 
-    /** Returns the snapshotter's directory, whoever uses it. */
+    /** Returns the overlayfs snapshotter's root directory, even if a runtime has another snapshotter. */
     public String directory() throws IOException {
         return call(() -> timed(IntrospectionGrpc.newBlockingStub(connection.channel()))
                         .plugins(PluginsRequest.getDefaultInstance()))
