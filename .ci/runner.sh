@@ -1,8 +1,28 @@
 # shellcheck shell=bash
-# Selects, runs and times the stages of .ci/run and .ci/long. The script defines the function "stages", and calls "main".
+# Selects, runs, times and records the stages of .ci/run, .ci/long and .ci/benchmarks. The script defines the function "stages", and calls "main".
 
 listing=no
 chosen=()
+cache=${RINGPULL_TEST_CACHE:-${XDG_CACHE_HOME:-$HOME/.cache}/ringpull-test}
+
+# Prints the commit that is checked out. Fails if any file differs from it, because a result then says nothing about the commit.
+clean_commit() { [[ -z $(git --no-optional-locks status --porcelain 2>&1) ]] && git rev-parse HEAD; }
+
+# record STAGE RESULT: notes whether the stage has passed on the commit with which this run began, unless files have changed since.
+record() {
+  [[ $commit && $(clean_commit) == "$commit" ]] || return 0
+  mkdir -p "$cache/passed/$1"
+  if [[ $2 == ok ]]; then touch "$cache/passed/$1/$commit"; else rm -f "$cache/passed/$1/$commit"; fi
+}
+
+# Prints, for each stage, the latest commit of this branch on which it has passed.
+print_passed() {
+  local name latest
+  for name in "$@"; do
+    latest=$(git rev-list HEAD | grep -m 1 -Fxf <(ls "$cache/passed/$name" 2> /dev/null))
+    printf '%-28s %s\n' "$name" "$(if [[ $latest ]]; then git log -1 --format='%h %s' "$latest"; else echo never; fi)"
+  done
+}
 
 selected() { [[ " ${chosen[*]} " == *" $1 "* ]]; }
 
@@ -25,6 +45,7 @@ always() {
   fi
   echo "=== $name: $*"
   "$@" || result=FAILED
+  record "$name" $result
   printf '%-28s %6d s  %s\n' "$name" $((SECONDS - start)) $result | tee -a "$results/table"
 }
 
@@ -51,11 +72,12 @@ choose() {
   case ${1:-} in
     '') chosen=("${all[@]}") ;;
     --list) printf '%s\n' "${all[@]}"; exit ;;
-    --from)
-      for name in "${all[@]}"; do
-        if [[ $name == "${2:-}" ]] || ((${#chosen[@]})); then chosen+=("$name"); fi
-      done
-      (($# == 2 && ${#chosen[@]})) || usage "--from takes one stage" ;;
+    --passed) print_passed "${all[@]}"; exit 0 ;;
+    --resume)
+      (($# == 1)) || usage "--resume takes no stage"
+      [[ $commit ]] || usage "--resume needs a clone without uncommitted changes"
+      for name in "${all[@]}"; do [[ -e $cache/passed/$name/$commit ]] || chosen+=("$name"); done
+      ((${#chosen[@]})) || { echo "every stage has passed on $commit"; exit 0; } ;;
     *)
       for pattern in "$@"; do
         count=${#chosen[@]}
@@ -67,7 +89,7 @@ choose() {
 }
 
 usage() {
-  printf '%s: %s\nusage: %s [--list | --from STAGE | STAGE_OR_PATTERN...]\n' "$0" "$1" "$0" >&2
+  printf '%s: %s\nusage: %s [--list | --passed | --resume | STAGE_OR_PATTERN...]\n' "$0" "$1" "$0" >&2
   exit 2
 }
 
@@ -84,6 +106,7 @@ print_errors() {
 # Runs the selected stages, and prints their times. Exits with 0 only if each of them has run and passed.
 main() {
   local name status=0
+  commit=$(clean_commit)
   choose "$@"
   results=$(mktemp -d) || exit
   stages

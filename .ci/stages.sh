@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# The stages of .ci/run, which .ci/long runs too, and the programs that they need.
+# The stages of .ci/run, which .ci/long runs too, and the programs that they and .ci/benchmarks need.
 set -uo pipefail
 . .ci/runner.sh
 export CI=true
@@ -133,14 +133,14 @@ old_loader() {
 
 # Puts hf-hub-load on the PATH, for the long tier. The first build takes about 90 s of CPU time.
 rust_loader() {
-  local folder=${RINGPULL_TEST_CACHE:-${XDG_CACHE_HOME:-$HOME/.cache}/ringpull-test}/hf-hub cargo
+  local folder=$cache/hf-hub cargo
   cargo=$(packaging/program cargo rust) && mkdir -p "$folder" && cp -r src/test/hf-hub/. "$folder" || return
   PATH=$PATH:${cargo%/*} "$cargo" build --quiet --manifest-path "$folder/Cargo.toml" && PATH=$PATH:$folder/target/debug
 }
 
 # Links cosign2, cosign3 and model_signing into a folder. model-signing 1.1.1 imports two packages that it does not declare.
 signers() {
-  local cache=${RINGPULL_TEST_CACHE:-${XDG_CACHE_HOME:-$HOME/.cache}/ringpull-test} major
+  local major
   mkdir -p "$1"
   for major in 2 3; do
     type -P "cosign$major" > /dev/null && continue
@@ -156,7 +156,7 @@ signers() {
 
 # Puts the emulators of Google's and Azure's storage into a folder. Azurite needs a newer Node.js than Debian has.
 emulators() {
-  local cache=${RINGPULL_TEST_CACHE:-${XDG_CACHE_HOME:-$HOME/.cache}/ringpull-test} bin
+  local bin
   bin=$cache/fake-gcs-server/bin
   [[ -x $bin/fake-gcs-server ]] || GOBIN=$bin CGO_ENABLED=0 packaging/go install -gcflags='all=-N -l -dwarf=false' -ldflags=-s github.com/fsouza/fake-gcs-server@v1.56.1 || return
   ln -sf "$bin/fake-gcs-server" "$1/"
@@ -171,6 +171,7 @@ packaging_tools() {
   packaging/test prepare
   packaging/kubernetes-validate
   packaging/test-cluster prepare
+  if selected packages; then packaging/previous-release; fi
 }
 
 # Runs a command in the background, with the CPU time that the tests leave.

@@ -1,4 +1,4 @@
-# For a tag such as v0.5.0: pushes the image, and drafts a release with all files. See docs/contributing/releasing.md.
+# For a tag such as v0.7.0: pushes the image, and drafts a release with all files. See docs/contributing/releasing.md.
 name: Release
 
 on:
@@ -15,6 +15,21 @@ defaults:
 jobs:
   test:
     uses: ./.github/workflows/test.yml
+
+  # GitHub's own runners cannot run the stages e2e, guest, cluster and packages. See "Build a release" for what this one needs.
+  gate:
+    runs-on: [self-hosted, linux, x64]
+    timeout-minutes: 120
+    steps:
+      - uses: actions/checkout@v7
+        with: {fetch-depth: 0, persist-credentials: false}
+      - uses: actions/setup-java@v5
+        with: {distribution: temurin, java-version: "25"}
+      - uses: actions/setup-go@v7
+        with: {go-version: stable, cache: false}
+      - uses: mamba-org/setup-micromamba@v3
+        with: {init-shell: none}
+      - run: .ci/run
 
   build:
     runs-on: ubuntu-24.04
@@ -47,7 +62,7 @@ jobs:
 
   # Only this job can write and sign, and it runs none of the build's dependencies.
   publish:
-    needs: [test, build]
+    needs: [test, gate, build]
     runs-on: ubuntu-24.04
     timeout-minutes: 30
     permissions:
@@ -74,5 +89,5 @@ jobs:
               cosign verify-blob --bundle SHA256SUMS.sigstore.json $signer SHA256SUMS
               sha256sum --check --ignore-missing SHA256SUMS
               cosign verify $signer $image:$version
-              helm install ringpull ./ringpull-$version.tgz --namespace kube-system --set image.repository=$image
+              helm install ringpull ./ringpull-$version.tgz --namespace kube-system --set image.repository=$image --set containerd.unpack=true --set containerd.shareImages=true
           END

@@ -9,7 +9,7 @@ import java.util.List;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 
-/** Checks the table of benchmarks that {@code .ci/long} runs. */
+/** Checks the table of benchmarks that {@code .ci/benchmarks} runs. */
 class BenchmarksTest {
     private static final Path ROOT = Path.of(System.getProperty("ringpull.root", "."));
     private static final Pattern SCENARIO = Pattern.compile("case \"([a-z-]+)\" ->");
