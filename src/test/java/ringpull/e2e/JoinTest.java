@@ -107,6 +107,11 @@ class JoinTest {
                 .as("a seed without an address: " + misspelt.output())
                 .isEqualTo(1);
 
+        Programs.Outcome otherNetwork =
+                first.ringpull(List.of("join", seed, "--secret-file", secret.toString(), "--address", "127.0.0.1"));
+        assertThat(otherNetwork.exit()).as(otherNetwork.output()).isEqualTo(1);
+        assertThat(otherNetwork.output()).contains("would listen only at 127.0.0.1");
+
         assertThat(first.ringpull(join))
                 .satisfies(ran -> assertThat(ran.exit()).as(ran.output()).isZero())
                 .satisfies(ran -> assertThat(ran.output())

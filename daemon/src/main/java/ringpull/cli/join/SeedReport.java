@@ -8,6 +8,7 @@ import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import ringpull.cluster.ring.Address;
 import ringpull.cluster.ring.wire.HostPort;
@@ -51,26 +52,34 @@ public record SeedReport(Way way, List<String> lines) {
     public static SeedReport ask(Config config, List<RingSecret> secrets) throws IOException, InterruptedException {
         PeerTls visitor = SecretCertificates.visitor(secrets, config.ring().cluster(), InstantSource.system());
         List<String> seeds = config.ring().seeds();
+        int port = config.peer().controlPort();
         List<String> own = seeds.stream()
-                .filter(seed -> isThisNode(seed, config.peer().controlPort()))
+                .filter(seed -> !addressesHere(seed, port).isEmpty())
                 .toList();
+        boolean isSeed = false;
         List<String> lines = new ArrayList<>();
         Set<Finding> found = EnumSet.noneOf(Finding.class);
         for (String seed : seeds) {
             if (own.contains(seed)) {
-                lines.add("seed " + seed + " is this node");
+                Optional<InetAddress> elsewhere = listensElsewhere(config.peer(), addressesHere(seed, port));
+                isSeed |= elsewhere.isEmpty();
+                lines.add("seed " + seed + " is this node"
+                        + elsewhere
+                                .map(address -> ", but the daemon would listen only at " + address.getHostAddress()
+                                        + " ([peer] address): name the seeds by their addresses in that network")
+                                .orElse(""));
             } else {
                 SeedCheck check = SeedCheck.ask(visitor, seed, MAX_WAIT);
                 found.add(check.finding());
                 lines.add("seed " + seed + " " + check.why() + (own.isEmpty() ? remedy(check.finding()) : ""));
             }
         }
-        Way way = way(!own.isEmpty(), found);
+        Way way = way(isSeed, found);
         if (way == Way.FIRST) {
             lines.add("this node is the first member: run the same command on the others");
         } else if (way == Way.NONE && found.contains(Finding.UNKNOWN)) {
             lines.add("correct the seed's name, add it to DNS or /etc/hosts, or leave it out until it has an address");
-        } else if (way == Way.NONE && NOT_THERE.containsAll(found)) {
+        } else if (way == Way.NONE && own.isEmpty() && NOT_THERE.containsAll(found)) {
             lines.add("to begin a ring, run this command first on one of the seeds, naming it by one of its own"
                     + " addresses");
         }
@@ -94,18 +103,29 @@ public record SeedReport(Way way, List<String> lines) {
         };
     }
 
-    private static boolean isThisNode(String seed, int controlPort) {
+    /** Returns the seed's addresses that belong to this node; none if the seed is another node. */
+    private static List<InetAddress> addressesHere(String seed, int controlPort) {
         try {
             HostPort place = HostPort.parse(seed);
-            for (Address address : place.port() == controlPort ? place.resolve() : List.<Address>of()) {
-                InetAddress host = InetAddress.ofLiteral(address.host());
-                if (host.isLoopbackAddress() || HostAddress.isHere(host)) {
-                    return true;
-                }
-            }
-            return false;
+            return (place.port() == controlPort ? place.resolve() : List.<Address>of())
+                    .stream()
+                            .map(address -> InetAddress.ofLiteral(address.host()))
+                            .filter(host -> host.isLoopbackAddress() || HostAddress.isHere(host))
+                            .toList();
         } catch (IllegalArgumentException | UnknownHostException e) {
-            return false; // a seed file, or a bad name that SeedCheck will report
+            return List.of(); // a seed file, or a bad name that SeedCheck will report
         }
+    }
+
+    /**
+     * Returns the only address at which the daemon will listen, if that is none of the seed's. A name for loopback is accepted, because
+     * Debian maps a host's own name to loopback, and other hosts resolve it differently.
+     */
+    private static Optional<InetAddress> listensElsewhere(Config.Peer peer, List<InetAddress> seed) throws IOException {
+        if (peer.address().isEmpty() || seed.stream().anyMatch(InetAddress::isLoopbackAddress)) {
+            return Optional.empty();
+        }
+        return Optional.of(HostAddress.named("[peer] address", peer.address().get()))
+                .filter(address -> !seed.contains(address));
     }
 }
