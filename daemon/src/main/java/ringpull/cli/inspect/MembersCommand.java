@@ -33,10 +33,10 @@ import ringpull.v1.MembersReply;
         description = {
             "Lists every node that this node knows. This node comes first and is marked with a star. The columns show"
                 + " each node's state (alive, suspect, dead, left), its health (from 0, healthy, to 8, very slow), its"
-                + " rack and zone, its addresses with the control port and the data port, its transports, the number"
-                + " of blobs that it announces, when it started, when it was last heard from, its version (a dash for"
-                + " releases that do not announce it), and its problems. The list is this node's view; no other node"
-                + " is contacted.",
+                + " rack and zone, its addresses with the control port and the data port, its transports and protocol"
+                + " features (such as swarm and private), the number of blobs that it announces, when it started, when"
+                + " it was last heard from, its version (a dash for releases that do not announce it), and its"
+                + " problems. The list is this node's view; no other node is contacted.",
             "",
             "A node is \"quarantined\" if it signed a statement about a blob that failed verification. Until the time"
                 + " shown, this node neither downloads from it nor trusts it. A node is \"lowered\" if it sent wrong"

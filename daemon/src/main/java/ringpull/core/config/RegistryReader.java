@@ -45,7 +45,7 @@ final class RegistryReader {
                 Values.text(NAME, "a registry's host or host:port").apply(value).toLowerCase(Locale.ROOT);
         if (!RegistryPattern.isBounded(name) || TWO_WILDCARDS.matcher(name).find()) {
             throw new IllegalArgumentException(
-                    "may have one * in each label except the last two, as in \"*.registry.example\"");
+                    "a name with at most one * in a label, and none in the last two, such as \"*.registry.example\"");
         }
         return name;
     }
