@@ -45,7 +45,7 @@ public final class HeldPulls {
     private final Unpacking.Services services;
     private final UnpackReport report;
     private final MissingContent missing;
-    private final DownloadSlots slots = new DownloadSlots(System::nanoTime);
+    private final DownloadSlots slots;
     private final Map<Place, Digest> indexes = Caches.map(IMAGES_MAX, CONFIG_FOLLOWS, System::nanoTime);
     private final Map<Place, ImageLayers> configs = Caches.map(IMAGES_MAX, CONFIG_FOLLOWS, System::nanoTime);
 
@@ -77,6 +77,7 @@ public final class HeldPulls {
         this.unpacking = unpacking;
         this.services = services;
         this.report = report;
+        this.slots = new DownloadSlots(services.timeouts().clock());
     }
 
     /** Called for each request that does not resume a response. */
@@ -290,13 +291,12 @@ public final class HeldPulls {
             return cutFor;
         }
 
-        /** containerd's next request may have to wait for the downloads of other pulls. */
         @Override
         public void close() {
             Place config = new Place(image.repository(), image.config().digest());
             if (looksStalled && cutFor.isEmpty() && isRunning()) {
-                configs.remove(
-                        config); // its timeout may be shorter than the default, and would end each further attempt too
+                // containerd's timeout may be shorter than the default, and would end each further attempt too.
+                configs.remove(config);
             } else {
                 configs.put(config, image); // a repeated pull has the manifest, and does not request it again
             }
@@ -307,6 +307,7 @@ public final class HeldPulls {
             }
         }
 
+        /** A client that waits for a download slot cannot be told from one that has gone, so the work for both continues. */
         private void cancelLater(Place config) {
             CompletableFuture.delayedExecutor(services.timeouts().nanos(Wait.UNPACK_STALL), TimeUnit.NANOSECONDS)
                     .execute(() -> {

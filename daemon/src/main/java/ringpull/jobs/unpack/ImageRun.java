@@ -96,24 +96,27 @@ final class ImageRun implements AutoCloseable {
     /** Returns empty if the run continues after the timeout. Ends a run that has stalled. */
     Optional<Result> await(Duration timeout) throws InterruptedException {
         long dueNanos = System.nanoTime() + timeout.toNanos();
-        while (!result.isDone()) {
-            long now = System.nanoTime();
-            long silentNanos = client == null ? 0 : services.timeouts().clock().getAsLong() - progressNanos;
-            long untilStall = stallMax.toNanos() - silentNanos;
-            if (untilStall <= 0) {
-                abort(new Decline(Outcome.STALLED, "the unpacker has not worked for " + stallMax.toSeconds() + " s"));
-            } else if (dueNanos - now <= 0) {
+        while (result().isEmpty()) {
+            long leftNanos = dueNanos - System.nanoTime();
+            if (leftNanos <= 0) {
                 return Optional.empty();
-            } else {
-                var _ = Tasks.tryWithin(Duration.ofNanos(Math.min(untilStall, dueNanos - now)), result);
             }
+            var _ = Tasks.tryWithin(Duration.ofNanos(Math.clamp(nanosUntilStall(), 0, leftNanos)), result);
         }
-        return Optional.of(result.resultNow());
+        return result();
     }
 
-    /** Empty while the run continues. */
+    /** Empty while the run continues. Ends a run that has stalled. */
     Optional<Result> result() {
+        if (nanosUntilStall() <= 0) {
+            abort(new Decline(Outcome.STALLED, "the unpacker has not worked for " + stallMax.toSeconds() + " s"));
+        }
         return result.isDone() ? Optional.of(result.resultNow()) : Optional.empty();
+    }
+
+    private long nanosUntilStall() {
+        return stallMax.toNanos()
+                - (client == null ? 0 : services.timeouts().clock().getAsLong() - progressNanos);
     }
 
     private void advance() {

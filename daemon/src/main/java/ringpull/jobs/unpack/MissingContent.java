@@ -1,5 +1,6 @@
 package ringpull.jobs.unpack;
 
+import com.google.common.collect.Comparators;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -36,8 +37,8 @@ public final class MissingContent implements AutoCloseable {
     private final Periodic timer = Periodic.virtual("missing-content");
     private final AtomicBoolean isStarted = new AtomicBoolean();
 
-    /** The end of the last write. Belongs to the timer's thread. */
-    private long writeNanos = System.nanoTime();
+    /** The end of the last write of a large layer. Belongs to the timer's thread. */
+    private long writeNanos;
 
     /**
      * A layer that the registry has granted to a pull in this namespace.
@@ -47,19 +48,24 @@ public final class MissingContent implements AutoCloseable {
     record Layer(String namespace, Digest manifest, ContentPart part, Path file) {}
 
     /** @param failures the writes that began and broke off, for example because containerd was restarted */
-    private record Waiting(Layer layer, long sinceNanos, int failures) {
-        Duration age() {
-            return Duration.ofNanos(System.nanoTime() - sinceNanos);
-        }
-    }
+    private record Waiting(Layer layer, long sinceNanos, int failures) {}
 
     public MissingContent(Unpacking unpacking, Background background) {
         this.unpacking = unpacking;
         this.background = background;
+        this.writeNanos = now();
+    }
+
+    private long now() {
+        return unpacking.services.timeouts().clock().getAsLong();
+    }
+
+    private Duration since(long nanos) {
+        return Duration.ofNanos(now() - nanos);
     }
 
     void add(Layer layer) {
-        if (!queue.offer(new Waiting(layer, System.nanoTime(), 0))) {
+        if (!queue.offer(new Waiting(layer, now(), 0))) {
             note(layer, "was not written into containerd's content store: too many layers are waiting");
         }
         if (!isStarted.getAndSet(true)) {
@@ -71,14 +77,14 @@ public final class MissingContent implements AutoCloseable {
         return unpacking.services.timeouts().of(Wait.UNPACK_CONTAINER_START);
     }
 
-    private void writeDue() throws InterruptedException {
+    void writeDue() throws InterruptedException {
         List<Waiting> all = List.copyOf(queue);
         Set<Digest> starting = all.stream()
-                .filter(waiting -> waiting.age().compareTo(delay()) < 0)
+                .filter(waiting -> since(waiting.sinceNanos).compareTo(delay()) < 0)
                 .map(waiting -> waiting.layer.manifest)
                 .collect(Collectors.toSet());
         for (Waiting next : all) {
-            Duration waited = Duration.ofNanos(Math.min(next.age().toNanos(), System.nanoTime() - writeNanos));
+            Duration waited = Comparators.min(since(next.sinceNanos), since(writeNanos));
             if (starting.contains(next.layer.manifest)
                     || !unpacking.report.bases.isEmpty()
                     || background.obstacle(next.layer.part.sizeBytes(), waited).isPresent()) {
@@ -87,13 +93,15 @@ public final class MissingContent implements AutoCloseable {
             queue.remove(next);
             Optional<Decline> declined = write(next.layer);
             Optional<Outcome> outcome = declined.map(Decline::outcome);
-            if (outcome.isEmpty()) {
-                writeNanos = System.nanoTime();
+            boolean hasFailed = outcome.equals(Optional.of(Outcome.FAILED));
+            // Small layers never wait for pressure, so a series of them must not delay a large one.
+            if ((outcome.isEmpty() || hasFailed) && next.layer.part.sizeBytes() >= Background.LIGHT_BYTES) {
+                writeNanos = now();
             }
-            int failures = next.failures + (outcome.equals(Optional.of(Outcome.FAILED)) ? 1 : 0);
+            int failures = next.failures + (hasFailed ? 1 : 0);
             boolean isRepeated = outcome.filter(TEMPORARY::contains).isPresent()
                     && failures < FAILURES_MAX
-                    && next.age().compareTo(WAIT_MAX) < 0;
+                    && since(next.sinceNanos).compareTo(WAIT_MAX) < 0;
             if (isRepeated && queue.offer(new Waiting(next.layer, next.sinceNanos, failures))) {
                 return; // the next layer would probably fail for the same reason
             }
