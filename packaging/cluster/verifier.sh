@@ -102,7 +102,8 @@ says 'it has no signature' lab node "$new" $verifiers/ringpull -name registry.ex
   fail "the verifier does not reach a daemon with containerd.bypass"
 [[ $(taints 3) = '[example.com/signed]' ]] || fail "a node that enforces nothing has lost the taint"
 [[ $(kubectl get pod "unsigned-$new" "meanwhile-$new" -o 'jsonpath={.items[*].status.phase}') = 'Pending Pending' ]] || fail "an unsigned Pod has started"
-until_true "status reports a problem after the update" ringpull "$new" status
+only_switched_off() { says containerd.bypass ringpull "$new" status && [[ $(ringpull "$new" status | grep -c '^  - ') = 1 ]]; }
+until_true "the switch is not the only problem after the update" only_switched_off
 says 'unchecked pulls cleared: 1' ringpull 3 setup containerd --clear-unchecked || fail "the pull of containerd 1.6 was not counted"
 
 say "the holder delays the removal of the marked node"

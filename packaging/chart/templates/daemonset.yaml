@@ -106,6 +106,9 @@ spec:
             {{- if .Values.events }}
             - {name: RINGPULL_KUBERNETES_EVENTS, valueFrom: {fieldRef: {fieldPath: spec.nodeName}}}
             {{- end }}
+            {{- if $bypass }}
+            - {name: RINGPULL_BYPASS, value: "true"}
+            {{- end }}
             {{- if .Values.hubService }}
             - {name: RINGPULL_BEHIND_SERVICE, value: "true"}
             {{- end }}

@@ -5,10 +5,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import ringpull.api.client.ExitCode;
 import ringpull.core.config.TestConfig;
+import ringpull.demo.NodeConfig;
 import ringpull.node.EmbeddedDaemon;
 import ringpull.transport.Await;
 
@@ -51,6 +53,20 @@ class ProblemsEverywhereTest {
             failing.ringpull("resume");
             Await.until(
                     "the end of the pause", () -> !asking.run("members").out().contains("paused"));
+        }
+    }
+
+    @Test
+    void aNodeThatTheChartHasSwitchedOffReportsIt() throws Exception {
+        try (LocalRing ring = LocalRing.plain(temp)) {
+            // The chart sets this key if the verifier is on.
+            NodeConfig config = ring.config("n1").more("mirror.check_runtime = false");
+            EmbeddedDaemon.setEnvironment(config.directory(), Map.of("RINGPULL_BYPASS", "true"));
+
+            var status = ring.start(config).run("status", "--everywhere");
+
+            assertThat(status.exitCode()).isEqualTo(ExitCode.ACTION_NEEDED);
+            assertThat(status.out()).contains("--set containerd.bypass=false");
         }
     }
 

@@ -185,7 +185,7 @@ public final class CommandLineApp {
         commands.put("daemon", () -> new DaemonCommand(starter));
         commands.put("join", () -> new JoinCommand(LocalContainerd.Installation.find()));
         commands.put("leave", () -> new LeaveCommand(LocalContainerd.Installation.find()));
-        commands.put("status", () -> new StatusCommand(streams.terminal(), streams.pod()));
+        commands.put("status", () -> new StatusCommand(streams.terminal(), streams.pod(), System.getenv()));
         commands.put("members", MembersCommand::new);
         commands.put("ring", RingCommand::new);
         commands.put("holders", HoldersCommand::new);

@@ -1,6 +1,7 @@
 package ringpull.node;
 
 import java.io.IOException;
+import java.util.List;
 import java.util.Map;
 import java.util.function.BooleanSupplier;
 import ringpull.api.health.MemberHealthService;
@@ -14,6 +15,7 @@ import ringpull.core.metrics.ProblemLog;
 import ringpull.core.metrics.PublicProblem;
 import ringpull.core.text.ProblemType;
 import ringpull.host.kubernetes.ProblemEvents;
+import ringpull.host.setup.Bypass;
 
 /** Wires the readers of this node's problems: the log, the other members, and Kubernetes. */
 final class HealthSide {
@@ -44,6 +46,9 @@ final class HealthSide {
                 ring.self().id(), own, () -> new RingHealth(members.roster, ring, node.reputation()), admin.others);
 
         Map<String, String> environment = node.live().environment();
+        if (Bypass.isSwitchedOff(environment)) {
+            problems.watch(ProblemList.Kind.CLIENT, () -> List.of(Bypass.SWITCHED_OFF));
+        }
         if (!environment.getOrDefault(ProblemEvents.VARIABLE, "").isEmpty()) {
             ProblemEvents events = node.parts()
                     .add("events", new ProblemEvents(environment, problems::forAnybody, type -> nodesWith(type, ring)));

@@ -33,7 +33,7 @@ class StatusInPodTest {
 
     @Test
     void aPodGetsEveryCauseWithAdviceForKubernetes() throws IOException {
-        Ran ran = status(true, "--json=false");
+        Ran ran = status(true, Map.of());
 
         assertThat(ran.exitCode()).isEqualTo(3);
         assertThat(ran.out())
@@ -44,20 +44,27 @@ class StatusInPodTest {
 
     @Test
     void aHostGetsTheDaemonsOwnAdvice() throws IOException {
-        assertThat(status(false, "--json=false").out())
+        assertThat(status(false, Map.of()).out())
                 .contains(PROBLEMS)
                 .contains("ringpull join")
                 .doesNotContain("kubectl", "helm");
     }
 
-    private Ran status(boolean pod, String format) throws IOException {
+    @Test
+    void aMirrorThatIsSwitchedOffNeedsNoConfirmation() throws IOException {
+        assertThat(status(true, Map.of("RINGPULL_BYPASS", "true")).out())
+                .contains("containerd's mirror  switched off")
+                .doesNotContain("not confirmed");
+    }
+
+    private Ran status(boolean pod, Map<String, String> environment) throws IOException {
         Path socket = directory.resolve("control.sock");
         StatusReply reply = StatusReply.newBuilder()
                 .setMembersAlive(1)
                 .addAllProblems(PROBLEMS)
                 .build();
         try (var _ = new ScriptedControl(socket, List.of(reply))) {
-            return Ran.command(new StatusCommand(false, pod), "--socket=" + socket, format);
+            return Ran.command(new StatusCommand(false, pod, environment), "--socket=" + socket);
         }
     }
 }

@@ -80,12 +80,14 @@ public final class StatusCommand extends ControlCommand {
 
     private final boolean terminal;
     private final boolean pod;
+    private final Map<String, String> environment;
 
     /**
      * @param terminal whether to wrap long lines; other output is not wrapped, because programs search it
      * @param pod whether the command runs in a Kubernetes Pod
      */
-    public StatusCommand(boolean terminal, boolean pod) {
+    public StatusCommand(boolean terminal, boolean pod, Map<String, String> environment) {
+        this.environment = environment;
         this.pod = pod;
         this.terminal = terminal;
     }
@@ -211,12 +213,12 @@ public final class StatusCommand extends ControlCommand {
     }
 
     /** A Pod cannot ask containerd for its configuration, so only requests confirm it. */
-    private static void printContainerd(StatusReply status, PrintWriter out) {
-        out.println("containerd's mirror  "
-                + confirmation(status.hasLastContainerdRequestAgeMs(), status.getLastContainerdRequestAgeMs())
+    private void printContainerd(StatusReply status, PrintWriter out) {
+        String mirror = confirmation(status.hasLastContainerdRequestAgeMs(), status.getLastContainerdRequestAgeMs())
                 + (status.hasLastContainerdRequestAgeMs()
                         ? ""
-                        : ". If that changes nothing, suspect containerd's config_path: 2.1 and later ignores a list"));
+                        : ". If that changes nothing, suspect containerd's config_path: 2.1 and later ignores a list");
+        out.println("containerd's mirror  " + (Bypass.isSwitchedOff(environment) ? "switched off" : mirror));
         if (status.getPoliciesCount() > 0 || status.hasLastVerifierRequestAgeMs()) {
             out.println("image verifier       "
                     + confirmation(status.hasLastVerifierRequestAgeMs(), status.getLastVerifierRequestAgeMs()));

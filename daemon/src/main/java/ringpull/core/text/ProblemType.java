@@ -116,6 +116,13 @@ public enum ProblemType {
     PULLS_BYPASS_MIRROR(Text.PUBLIC, "containerd bypasses Ringpull: it has pulled images without the mirror"),
 
     /**
+     * The chart's value `containerd.bypass` is set. containerd pulls from the registries, and the unpacker does not run.
+     *
+     * <p>Fix: When the incident is over, run `helm upgrade` with `--set containerd.bypass=false`.
+     */
+    MIRROR_SWITCHED_OFF(Text.PUBLIC, "containerd bypasses Ringpull: the chart has switched the mirror off"),
+
+    /**
      * containerd uses a snapshotter that downloads layers itself, such as SOCI, stargz, or the image streaming of
      * GKE or AKS.
      *

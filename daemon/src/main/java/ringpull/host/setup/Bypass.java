@@ -7,6 +7,7 @@ import java.nio.file.Path;
 import java.nio.file.attribute.FileTime;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
@@ -20,6 +21,11 @@ import ringpull.core.text.ProblemType;
 
 /** Finds the lasting reasons why this node's container runtime pulls past the mirror, or damages images. It changes nothing. Thread-safe. */
 public final class Bypass {
+    public static final Problem SWITCHED_OFF = new Problem(
+            ProblemType.MIRROR_SWITCHED_OFF,
+            "containerd pulls without Ringpull, and the unpacker is off (the chart's value containerd.bypass is set):"
+                    + " to end that, run helm upgrade with --set containerd.bypass=false");
+
     private static final String SETUP = "ringpull setup containerd";
 
     private final URI mirror;
@@ -59,6 +65,11 @@ public final class Bypass {
     /** Returns each reason with its remedy. What this user may not read is not checked. */
     public List<Problem> problems() {
         return check.problems();
+    }
+
+    /** Whether this is a Pod of a chart with {@code containerd.bypass}. */
+    public static boolean isSwitchedOff(Map<String, String> environment) {
+        return Boolean.parseBoolean(environment.get("RINGPULL_BYPASS"));
     }
 
     /** For a second instance of the daemon: only the snapshotters, and only if containerd was pointed at this mirror. */
