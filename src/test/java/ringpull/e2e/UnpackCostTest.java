@@ -26,6 +26,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import ringpull.BesideOthers;
 import ringpull.LongRun;
+import ringpull.cli.Ran;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.ImageName;
 import ringpull.core.limits.Tasks;
@@ -34,7 +35,6 @@ import ringpull.core.limits.Wait;
 import ringpull.core.tar.TestTar;
 import ringpull.demo.Containerd;
 import ringpull.demo.NodeConfig;
-import ringpull.demo.NodeProcess;
 import ringpull.demo.Programs;
 import ringpull.e2e.GatedRegistry.Layer;
 import ringpull.host.containerd.Snapshotter;
@@ -103,13 +103,22 @@ class UnpackCostTest {
         return Tasks.start("pull", () -> node.pull(image));
     }
 
-    private String trace(Layer layer) throws IOException, InterruptedException {
-        return ringpull("trace", layer.digest().toString());
+    private String trace(Layer layer) {
+        return Ran.against(node.daemon.socket(), "trace", layer.digest().toString())
+                .out();
     }
 
-    private String ringpull(String name, String argument) throws IOException, InterruptedException {
-        List<String> command = NodeProcess.command(List.of(name, argument, "--socket=" + node.daemon.socket()));
-        return Programs.run(disk.resolve("command.out"), CEILING, command).output();
+    private String problems() {
+        return Ran.against(node.daemon.socket(), "status", "--json")
+                .json()
+                .path("problems")
+                .toString();
+    }
+
+    private void reload(String settings) throws IOException {
+        Files.writeString(config.directory().resolve("ringpull.toml"), settings);
+        Ran ran = Ran.against(node.daemon.socket(), "reload");
+        assertThat(ran.exitCode()).as(ran.toString()).isZero();
     }
 
     private Stream<Boolean> leftToContainerd(Layer... layers) {
@@ -131,6 +140,7 @@ class UnpackCostTest {
     }
 
     private void leaveFree(int mib) throws IOException {
+        Files.deleteIfExists(disk.resolve("filler"));
         long excessMib = Files.getFileStore(disk).getUsableSpace() / MIB - mib;
         try (OutputStream filler = Files.newOutputStream(disk.resolve("filler"))) {
             for (long i = 0; i < excessMib; i++) {
@@ -206,6 +216,7 @@ class UnpackCostTest {
         Cluster.await("the decline", () -> node.layers("no_space") == before + 2);
         registry.release();
         Cluster.outcomeOf(pull);
+        assertThat(problems()).contains("beyond the unpacker's --min-free: free space on containerd's disk");
     }
 
     @Test
@@ -222,6 +233,7 @@ class UnpackCostTest {
     @Test
     void withoutAConfiguredReserveOnlyTheStoreLimitsAPullOnANearlyFullDisk() throws Exception {
         Layer[] layers = {layer(MIB), layer(6 * MIB), layer(11 * MIB)};
+        String settings = node.daemon.config().toml();
         node.restartUnpacker();
         try {
             leaveFree(DISK_MIB / 8);
@@ -229,8 +241,23 @@ class UnpackCostTest {
             Cluster.outcomeOf(startPull(layers));
 
             assertThat(leftToContainerd(layers)).containsExactly(false, false, true);
-            assertThat(ringpull("status", "--json")).contains("was left to containerd", "raise [store] quota");
+            assertThat(problems()).contains("was left to containerd", "raise [store] quota");
+
+            // By default, the store may take at most a quarter of the free space and its own blobs. That is less than
+            // its quota.
+            reload(settings.replaceFirst("min_free = .*\n", ""));
+            leaveFree(24);
+            Layer beyondMinFree = layer(9 * MIB);
+
+            Cluster.outcomeOf(startPull(beyondMinFree));
+
+            assertThat(leftToContainerd(beyondMinFree)).as(trace(beyondMinFree)).containsOnly(true);
+            assertThat(problems())
+                    .containsPattern(
+                            "was left to containerd: .* free disk space or lower \\[store] min_free, which keeps")
+                    .doesNotContain("raise [store] quota");
         } finally {
+            reload(settings);
             node.restartUnpacker("--min-free=25");
         }
     }
@@ -384,7 +411,7 @@ class UnpackCostTest {
         }
         assertThat(leftToContainerd(layer)).containsOnly(true);
         assertThat(trace(layer)).contains("starved: ");
-        assertThat(ringpull("status", "--json")).contains("% of a core");
+        assertThat(problems()).contains("% of a core");
     }
 
     @Test
