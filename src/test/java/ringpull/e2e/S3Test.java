@@ -101,7 +101,9 @@ class S3Test extends ClusterFixture {
         assertThat(temp.resolve("all/empty")).isEmptyFile();
         assertThat(temp.resolve("one/a b+c.bin")).hasSameBinaryContentAs(bucket.resolve("a b+c.bin"));
         assertThat(Cluster.fromOrigin(second)).isZero();
-        assertThat(Cluster.ringpull(second, "holders", object)).contains("n1", "n2");
+        Programs.Outcome holders = run(second, List.of(endpoint), "holders", object);
+        assertEnds(holders, 0, "n1");
+        assertThat(holders.output()).contains("n2");
         assertEnds(
                 run(second, List.of(endpoint, keys.get(1), "AWS_SECRET_ACCESS_KEY=wrong"), "pull", object),
                 1,
