@@ -269,8 +269,10 @@
       <plugin>
         <artifactId>maven-surefire-plugin</artifactId>
         <configuration>
-          <!-- The daemons of all running tests share the carrier threads, and disk and native calls pin them. -->
-          <argLine>--enable-native-access=ALL-UNNAMED -Xmx${tests.heap} -XX:+UseParallelGC -da:org.tomlj...
+          <!-- The daemons of all running tests share the carrier threads, and disk and native calls pin them.
+               They also share the heap. Its size is fixed, because each of them starts a full collection when it grows: see IdleHeap. -->
+          <argLine>--enable-native-access=ALL-UNNAMED -da:org.tomlj...
+            -Xms${tests.heap} -Xmx${tests.heap} -XX:+UseParallelGC -XX:-UseAdaptiveSizePolicy
             -Djdk.virtualThreadScheduler.parallelism=16
             -XX:+UnlockDiagnosticVMOptions -XX:-DisplayVMOutput "-XX:CompilerDirectivesFile=${project.build.testOutputDirectory}/compiler-directives.json"
             "-Djava.library.path=${project.build.directory}/native/${os.arch}"
@@ -292,6 +294,8 @@
             <io.netty.customResourceLeakDetector>ringpull.transport.tcp.LeakRecorder</io.netty.customResourceLeakDetector>
             <org.slf4j.simpleLogger.defaultLogLevel>warn</org.slf4j.simpleLogger.defaultLogLevel>
           </systemPropertyVariables>
+          <!-- Each daemon would parse every file in these directories at its start. -->
+          <excludedEnvironmentVariables>SSL_CERT_DIR</excludedEnvironmentVariables>
           <groups>${tests.tags}</groups>
           <trimStackTrace>false</trimStackTrace>
           <!-- RunLog prints the progress and the failures. Surefire would add two lines for each class. -->
