@@ -335,6 +335,15 @@
       </properties>
     </profile>
     <profile>
+      <id>slow</id>
+      <activation><property><name>tier</name><value>slow</value></property></activation>
+      <properties>
+        <tests.tags>slow &amp; !e2e &amp; !guest &amp; !long</tests.tags>
+        <tests.classes>concurrent</tests.classes>
+        <tests.threads>4</tests.threads>
+      </properties>
+    </profile>
+    <profile>
       <id>e2e</id>
       <activation><property><name>tier</name><value>e2e</value></property></activation>
       <properties>

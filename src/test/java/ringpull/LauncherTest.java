@@ -127,6 +127,7 @@ class LauncherTest {
     }
 
     /** The JVM itself would run the old classes out of the cache. */
+    @Slow
     @Test
     void neverRunsOldClassesOutOfACache() throws IOException, InterruptedException {
         Path launcher = installed.resolve("ringpull");
@@ -142,6 +143,7 @@ class LauncherTest {
         assertThat(run(Map.of(), launcher, "x")).isEqualTo(new Launched(3, "second [x]\n", ""));
     }
 
+    @Slow
     @Test
     void staysSilentOverADamagedCache() throws IOException, InterruptedException {
         Path launcher = installed.resolve("ringpull");

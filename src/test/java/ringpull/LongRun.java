@@ -7,7 +7,7 @@ import java.lang.annotation.RetentionPolicy;
 import java.lang.annotation.Target;
 import org.junit.jupiter.api.Tag;
 
-/** Moves a slow test to {@code ./ringpull test --long}, which {@code .ci/long} runs. Overrides the other tiers. */
+/** Moves a test to {@code ./ringpull test --long}, which {@code .ci/long} runs. Overrides the other tiers. */
 @Target({ElementType.TYPE, ElementType.METHOD})
 @Retention(RetentionPolicy.RUNTIME)
 @Inherited

@@ -8,7 +8,7 @@ import java.util.Set;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** Keeps tests that need root, a daemon process or an extra program out of the fast tier. */
+/** Keeps tests that need root, a daemon process or an extra program out of the fast and slow tiers. */
 class TiersTest {
     private static final Set<String> STARTS_A_PROCESS = Set.of(
             "ProcessBuilder.start",
@@ -18,7 +18,7 @@ class TiersTest {
             "NodeProcess.start",
             "Containerd.start");
 
-    /** The classes that may start a process in the fast tier, with the programs. Every Linux system with a JDK has these. */
+    /** The classes that may start a process in those tiers, with the programs. Every Linux system with a JDK has these. */
     private static final Map<String, String> ALLOWED = Map.ofEntries(
             Map.entry("Launched", "bash"),
             Map.entry("CommandLineAppTest", "java"),
@@ -35,8 +35,10 @@ class TiersTest {
     private static final List<TestMethod> TESTS = TestMethod.all().toList();
 
     @Test
-    void fastTestsStartNoDaemonAndNoExtraProgram() {
-        assertThat(TESTS.stream().filter(test -> test.tags().isEmpty()).flatMap(TiersTest::forbiddenCalls))
+    void fastAndSlowTestsStartNoDaemonAndNoExtraProgram() {
+        assertThat(TESTS.stream()
+                        .filter(test -> Set.of("slow").containsAll(test.tags()))
+                        .flatMap(TiersTest::forbiddenCalls))
                 .as("these tests need @EndToEnd, @NeedsRoot or @NeedsPrograms")
                 .isEmpty();
     }

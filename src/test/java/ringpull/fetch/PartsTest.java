@@ -19,6 +19,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import ringpull.Slow;
 import ringpull.cluster.blame.ChunkRereader;
 import ringpull.cluster.blame.PendingEvidence;
 import ringpull.cluster.blame.Reputation;
@@ -38,12 +39,13 @@ import ringpull.transport.ChunkSource;
 import ringpull.transport.memory.MemoryTransport;
 
 /** What it costs to give clients parts of a blob, and that no wrong byte is among them. */
+@Slow
 class PartsTest extends FetchFixture {
     private static final int MIB = Chunk.SIZE_BYTES;
     private static final int LAYER_BYTES = 40 * MIB + 4_321;
+    private static final byte[] LAYER = bytes(LAYER_BYTES, 7);
 
-    private final byte[] layer = bytes(LAYER_BYTES, 7);
-    private final Digest name = origin.put(REPOSITORY, ContentKind.BLOB, "application/x-layer", layer);
+    private final Digest name = origin.put(REPOSITORY, ContentKind.BLOB, "application/x-layer", LAYER);
     private final Map<MemberId, Ladder> offered = new HashMap<>();
     private final Ladders ladders = (member, _, _) ->
             Optional.ofNullable(offered.get(member.id())).map(ladder -> TestHolders.signed(member, ladder));
@@ -87,7 +89,7 @@ class PartsTest extends FetchFixture {
     }
 
     private void assertGets(int from, int end) throws InterruptedException {
-        assertThat(get(new BlobPart.Bytes(from, end - 1))).isEqualTo(Arrays.copyOfRange(layer, from, end));
+        assertThat(get(new BlobPart.Bytes(from, end - 1))).isEqualTo(Arrays.copyOfRange(LAYER, from, end));
     }
 
     private Member holder(int number, byte[] bytes, Ladder ladder) throws IOException {
@@ -103,7 +105,7 @@ class PartsTest extends FetchFixture {
         assertGets(0, 2);
         assertThat(get(new BlobPart.Size())).isEmpty();
         assertThat(get(new BlobPart.End(33_000)))
-                .isEqualTo(Arrays.copyOfRange(layer, LAYER_BYTES - 33_000, LAYER_BYTES));
+                .isEqualTo(Arrays.copyOfRange(LAYER, LAYER_BYTES - 33_000, LAYER_BYTES));
         assertThat(origin.opens())
                 .as("the size is known after the first answer")
                 .isEqualTo(2);
@@ -145,7 +147,7 @@ class PartsTest extends FetchFixture {
             origin.awaitReader();
             origin.holdFrom(Long.MAX_VALUE);
             for (Future<byte[]> answer : answers) {
-                assertThat(answer.get()).isEqualTo(Arrays.copyOfRange(layer, MIB, MIB + 1_000));
+                assertThat(answer.get()).isEqualTo(Arrays.copyOfRange(LAYER, MIB, MIB + 1_000));
             }
         }
         assertThat(origin.bytesRead()).isEqualTo(1_002);
@@ -182,10 +184,10 @@ class PartsTest extends FetchFixture {
     /** Nobody can make up a chunk and the hash before it that lead to the digest. */
     @Test
     void oneNeighbourSufficesToVerifyLastChunk() throws Exception {
-        holder(1, layer, ladderOf(layer));
+        holder(1, LAYER, ladderOf(LAYER));
 
         assertThat(get(new BlobPart.Size())).isEmpty();
-        assertThat(get(new BlobPart.End(3_000))).isEqualTo(Arrays.copyOfRange(layer, LAYER_BYTES - 3_000, LAYER_BYTES));
+        assertThat(get(new BlobPart.End(3_000))).isEqualTo(Arrays.copyOfRange(LAYER, LAYER_BYTES - 3_000, LAYER_BYTES));
         assertThat(origin.opens()).isZero();
         assertGets(MIB, MIB + 10);
         assertThat(origin.bytesRead())
@@ -195,8 +197,8 @@ class PartsTest extends FetchFixture {
 
     @Test
     void aNeighbourThatWasBusyIsAskedAgain() throws Exception {
-        holder(1, layer, ladderOf(layer));
-        holder(2, layer, ladderOf(layer));
+        holder(1, LAYER, ladderOf(LAYER));
+        holder(2, LAYER, ladderOf(LAYER));
         transport.serve(TestHolders.address(1), _ -> {
             throw new ChunkSource.Busy("too many readers");
         });
@@ -207,7 +209,7 @@ class PartsTest extends FetchFixture {
         assertThat(origin.bytesRead()).isPositive();
         long before = origin.bytesRead();
 
-        transport.serve(TestHolders.address(1), serving(layer));
+        transport.serve(TestHolders.address(1), serving(LAYER));
         assertGets(5 * MIB, 5 * MIB + 10);
 
         assertThat(origin.bytesRead()).isEqualTo(before);
@@ -215,8 +217,8 @@ class PartsTest extends FetchFixture {
 
     @Test
     void neighboursOnTwoHostsGiveTheChunksThatAreTouched() throws Exception {
-        holder(1, layer, ladderOf(layer));
-        holder(2, layer, ladderOf(layer));
+        holder(1, LAYER, ladderOf(LAYER));
+        holder(2, LAYER, ladderOf(LAYER));
 
         assertGets(0, 2);
         assertGets(2, 200_000);
@@ -244,7 +246,7 @@ class PartsTest extends FetchFixture {
         finished(lazy.deliver(new BlobRequest(named, ContentKind.MANIFEST, Optional.of(REPOSITORY))));
         long before = origin.bytesRead();
 
-        holder(1, layer, ladderOf(layer));
+        holder(1, LAYER, ladderOf(LAYER));
         assertGets(MIB, MIB + 10);
         assertThat(origin.bytesRead()).isEqualTo(before);
 
@@ -257,11 +259,11 @@ class PartsTest extends FetchFixture {
     @ParameterizedTest
     @ValueSource(ints = {0, 5 * MIB + 7, LAYER_BYTES - 5})
     void aNeighbourThatLiesIsFoundOut(int from) throws Exception {
-        byte[] forged = layer.clone();
+        byte[] forged = LAYER.clone();
         forged[from + 1] ^= 1;
-        holder(1, forged, ladderOf(layer));
-        holder(2, layer, ladderOf(layer));
-        holder(3, layer, ladderOf(layer));
+        holder(1, forged, ladderOf(LAYER));
+        holder(2, LAYER, ladderOf(LAYER));
+        holder(3, LAYER, ladderOf(LAYER));
 
         assertGets(from, from + 5);
 
@@ -289,16 +291,16 @@ class PartsTest extends FetchFixture {
         byte[] other = bytes(20 * MIB, 8);
         holder(1, other, ladderOf(other));
 
-        assertThat(get(new BlobPart.End(50))).isEqualTo(Arrays.copyOfRange(layer, LAYER_BYTES - 50, LAYER_BYTES));
+        assertThat(get(new BlobPart.End(50))).isEqualTo(Arrays.copyOfRange(LAYER, LAYER_BYTES - 50, LAYER_BYTES));
         assertThat(get(new BlobPart.Size())).isEmpty();
     }
 
     @Test
     void aNeighbourThatBreaksOffIsReplaced() throws Exception {
-        holder(1, layer, ladderOf(layer));
+        holder(1, LAYER, ladderOf(LAYER));
         transport.fault(TestHolders.address(1), new MemoryTransport.Fault.BreakAfter(100));
 
-        assertThat(get(new BlobPart.End(50))).isEqualTo(Arrays.copyOfRange(layer, LAYER_BYTES - 50, LAYER_BYTES));
+        assertThat(get(new BlobPart.End(50))).isEqualTo(Arrays.copyOfRange(LAYER, LAYER_BYTES - 50, LAYER_BYTES));
         assertThat(origin.opens()).isPositive();
     }
 
@@ -308,7 +310,7 @@ class PartsTest extends FetchFixture {
 
         assertThat(get(new BlobPart.Size())).as("the size is told").isEmpty();
         assertThat(finished(ask(new BlobPart.Bytes(0, 1))).state()).isEqualTo(Fetch.State.VERIFIED);
-        assertThat(stored(name)).isEqualTo(layer);
+        assertThat(stored(name)).isEqualTo(LAYER);
     }
 
     @Test

@@ -11,10 +11,12 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
+import ringpull.Slow;
 import ringpull.cli.Ran;
 import ringpull.transport.Await;
 
 /** Pins that other nodes keep for a publisher, after {@code add --copies} and after a drain. */
+@Slow
 class AddCopiesTest extends LocalRingFixture {
     private static final String NAME = "ring://policy";
 

@@ -23,6 +23,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
+import ringpull.Slow;
 import ringpull.api.mirror.RawClient;
 import ringpull.cli.Ran;
 import ringpull.core.blob.Digest;
@@ -31,6 +32,7 @@ import ringpull.origin.OriginContract;
 import ringpull.transport.Await;
 
 /** A stored file changes while a client reads it. The file is larger than the buffers of a socket. */
+@Slow
 class ChangedFilesTest extends HubRingFixture {
     private static final byte[] LARGE = OriginContract.random(24 * LocalRing.MIB);
     private static final Digest DIGEST = Digest.of(LARGE);

@@ -25,6 +25,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import ringpull.LongRun;
+import ringpull.Slow;
 import ringpull.cluster.home.HomeClient;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.ImageName;
@@ -35,6 +36,7 @@ import ringpull.fetch.chunked.SampleLayer.File;
 import ringpull.transport.Await;
 
 /** New versions of a zstd:chunked layer, in which one file of ten has changed. */
+@Slow
 class ChunkedLayersTest extends ChunkedFixture {
     private static final byte[] OLD = version(0, UnaryOperator.identity());
     private static final byte[] NEW = version(1, UnaryOperator.identity());

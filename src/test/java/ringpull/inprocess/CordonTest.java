@@ -18,6 +18,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import ringpull.LongRun;
+import ringpull.Slow;
 import ringpull.api.control.TestImages;
 import ringpull.cli.Ran;
 import ringpull.cluster.ring.Restriction;
@@ -28,6 +29,7 @@ import ringpull.node.EmbeddedDaemon;
 import ringpull.transport.Await;
 
 /** The handover of a node that Kubernetes cordons. */
+@Slow
 class CordonTest extends LocalRingFixture {
     private static final String PUBLISHED = "ring://policy";
 

@@ -17,6 +17,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import ringpull.Slow;
 import ringpull.cluster.swarm.wire.SwarmEncoder;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.PrivateNames;
@@ -27,6 +28,7 @@ import ringpull.v1.NameUpdate;
 import ringpull.v1.PublishedVersion;
 
 /** Whatever is wrong with a delta or its base, the pull ends with the right bytes. */
+@Slow
 class DeltaFaultsTest extends LocalRingFixture {
     private static final String NAME = "ring://policy";
 

@@ -19,6 +19,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import ringpull.LongRun;
+import ringpull.Slow;
 import ringpull.api.control.TestImages;
 import ringpull.cli.Ran;
 import ringpull.core.blob.Digest;
@@ -27,6 +28,7 @@ import ringpull.origin.hub.ModelHub;
 import ringpull.transport.Await;
 
 /** {@code ringpull drain} and {@code ringpull resume}. */
+@Slow
 class DrainTest extends LocalRingFixture {
     private static final int MIB = LocalRing.MIB;
 

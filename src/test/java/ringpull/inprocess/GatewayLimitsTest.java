@@ -17,12 +17,14 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
+import ringpull.Slow;
 import ringpull.core.blob.Source;
 import ringpull.v1.GatewayGrpc;
 import ringpull.v1.GatewayReply;
 import ringpull.v1.GatewayRequest;
 
 /** A gateway is no open proxy. */
+@Slow
 class GatewayLimitsTest extends GatewayFixture {
     private static final String LOGIN = "username = 'node'\npassword = 'own'";
 

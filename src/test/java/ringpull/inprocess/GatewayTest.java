@@ -11,6 +11,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.concurrent.Future;
 import org.junit.jupiter.api.Test;
+import ringpull.Slow;
 import ringpull.core.blob.Digest;
 import ringpull.core.limits.Timeouts;
 import ringpull.origin.OriginContract;
@@ -18,6 +19,7 @@ import ringpull.origin.hub.ModelHub;
 import ringpull.transport.Await;
 
 /** Members without a route out download through members that have one. */
+@Slow
 class GatewayTest extends GatewayFixture {
     private static final String IMAGE = LocalRing.REGISTRY + "/" + LocalRing.REPOSITORY + ":v1";
 

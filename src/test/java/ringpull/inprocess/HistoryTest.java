@@ -12,8 +12,10 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import ringpull.LongRun;
+import ringpull.Slow;
 
 /** Runs {@link History random histories}. {@code -Dringpull.seed=N,...} repeats some with 250 steps. */
+@Slow
 class HistoryTest {
     private static final int LONG_STEPS = 250;
 
@@ -29,6 +31,7 @@ class HistoryTest {
 
     @ParameterizedTest
     @ValueSource(longs = {1, 2, 3})
+    @Execution(ExecutionMode.CONCURRENT)
     void fixedHistories(long seed) throws IOException {
         run(seed, 100);
     }

@@ -10,6 +10,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import ringpull.Slow;
 import ringpull.core.blob.Digest;
 import ringpull.core.limits.Tasks;
 import ringpull.core.limits.Timeouts;
@@ -18,6 +19,7 @@ import ringpull.origin.hub.ModelHub;
 import ringpull.transport.Await;
 
 /** A short failure of the hub fails no load, and a lasting one delays none. */
+@Slow
 class HubRecoveryTest extends HubRingFixture {
     private static final String[] LOADER = {"User-Agent", "hf_hub/0.36.2"};
 

@@ -8,9 +8,11 @@ import java.util.List;
 import java.util.concurrent.Callable;
 import java.util.concurrent.Future;
 import org.junit.jupiter.api.Test;
+import ringpull.Slow;
 import ringpull.transport.Await;
 
 /** No transfer is faster than {@code [limits]} allows. A slow machine cannot make these tests fail. */
+@Slow
 class LimitsTest extends LocalRingFixture {
     private static final long LIMIT = 8L * MIB;
 

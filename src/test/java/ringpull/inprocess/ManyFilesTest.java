@@ -10,12 +10,14 @@ import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import ringpull.LongRun;
+import ringpull.Slow;
 import ringpull.cli.Ran;
 import ringpull.core.blob.Digest;
 import ringpull.core.manifest.ManifestJson;
 import ringpull.origin.hub.ModelHub;
 
 /** Lists that exceed a manifest or a message. Long paths get there with few files. */
+@Slow
 class ManyFilesTest extends LocalRingFixture {
     @Override
     LocalRing make(Path directory) throws IOException {

@@ -29,6 +29,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
+import ringpull.Slow;
 import ringpull.cli.Ran;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.Reference;
@@ -41,6 +42,7 @@ import ringpull.origin.s3.S3Session;
 import ringpull.transport.Await;
 
 /** {@code ringpull pull s3://} from stores with limits and faults. No other test may use the SDK's system properties. */
+@Slow
 class ObjectStoresTest extends LocalRingFixture {
     private static final String FOLDER = "s3://models/m/";
 

@@ -24,8 +24,10 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
+import ringpull.Slow;
 
 /** One node downloads a blob from a registry that limits each connection. */
+@Slow
 class OriginStreamsTest {
     private final KnownBlob blob = KnownBlob.random(1, 64 * MIB);
 

@@ -11,10 +11,12 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
+import ringpull.Slow;
 import ringpull.cluster.ring.Restriction;
 import ringpull.transport.Await;
 
 /** Nodes that are paused or under pressure. */
+@Slow
 class PauseTest extends LocalRingFixture {
     @Override
     LocalRing make(Path directory) throws IOException {

@@ -7,14 +7,20 @@ import java.net.http.HttpResponse;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
+import java.util.concurrent.Future;
+import java.util.function.Predicate;
 import org.junit.jupiter.api.Test;
+import ringpull.Slow;
 import ringpull.origin.hub.ModelHub;
 import ringpull.transport.Await;
 
 /** What a pinned tag or branch resolves to while its origin is down. */
+@Slow
 class PinnedNamesTest extends HubRingFixture {
     private static final String NEWER = "f".repeat(40);
     private static final Duration WEEK = Duration.ofDays(7);
+    private static final Predicate<HttpResponse<byte[]>> STALE =
+            answer -> answer.statusCode() != 200 || !header(answer, "age").isEmpty();
 
     private KnownBlob push() {
         return ring.image("v1", List.of(ring.blob(20), ring.blob(100_000)));
@@ -33,30 +39,31 @@ class PinnedNamesTest extends HubRingFixture {
     private void stopOrigins() throws Exception {
         ring.registry().stop();
         hub.stop();
-        for (LocalNode node : ring.nodes()) {
-            Await.until(
-                    "the outage",
-                    () -> isStale(node.resolve("v1")) && isStale(node.send("GET", API + "/revision/main")));
-        }
+        ring.atOnce(ring.nodes(), node -> awaitAnswers(node, "the outage", STALE, STALE));
     }
 
-    private static boolean isStale(HttpResponse<byte[]> answer) {
-        return answer.statusCode() != 200 || !header(answer, "age").isEmpty();
+    private void awaitVersions(LocalNode node, KnownBlob image, String commit) throws Exception {
+        awaitAnswers(
+                node,
+                image + " and " + commit,
+                answer -> Arrays.equals(answer.body(), image.bytes()),
+                answer -> text(answer).contains(commit));
     }
 
-    private static void awaitVersions(LocalNode node, KnownBlob image, String commit) throws Exception {
-        Await.until(
-                "the image on " + node, () -> Arrays.equals(node.resolve("v1").body(), image.bytes()));
-        Await.until(
-                commit + " on " + node,
-                () -> text(node.send("GET", API + "/revision/main")).contains(commit));
+    private void awaitNoVersions(LocalNode node) throws Exception {
+        awaitAnswers(node, "no versions", answer -> answer.statusCode() >= 400, answer -> answer.statusCode() >= 400);
     }
 
-    private static void awaitNoVersions(LocalNode node) throws Exception {
-        Await.until("no image on " + node, () -> node.resolve("v1").statusCode() >= 400);
-        Await.until(
-                "no model on " + node,
-                () -> node.send("GET", API + "/revision/main").statusCode() >= 400);
+    /** Asks for the tag and the branch at the same time, because each request to a stopped origin is retried for seconds. */
+    private LocalNode awaitAnswers(
+            LocalNode node, String what, Predicate<HttpResponse<byte[]>> tag, Predicate<HttpResponse<byte[]>> branch)
+            throws Exception {
+        Future<LocalNode> image = ring.inBackground(() -> {
+            Await.until(what + " for the tag on " + node, () -> tag.test(node.resolve("v1")));
+            return node;
+        });
+        Await.until(what + " for the branch on " + node, () -> branch.test(node.send("GET", API + "/revision/main")));
+        return LocalRing.outcomeOf(image);
     }
 
     @Test
@@ -67,11 +74,12 @@ class PinnedNamesTest extends HubRingFixture {
         stopOrigins();
         ring.skip(WEEK);
 
-        for (LocalNode node : nodes) {
+        ring.atOnce(nodes, node -> {
             awaitVersions(node, image, ModelHub.COMMIT);
             snapshot(node);
             assertThat(node.run("status").toString()).doesNotContain("pinned version");
-        }
+            return node;
+        });
         nodes.getFirst().ringpull("unpin", APP + ":v1");
         nodes.getFirst().ringpull("unpin", NAME);
         for (LocalNode node : nodes) {

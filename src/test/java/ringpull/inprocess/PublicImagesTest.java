@@ -20,6 +20,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
+import ringpull.Slow;
 import ringpull.api.client.ControlClient;
 import ringpull.api.client.PullStream;
 import ringpull.api.client.RegistryLogins;
@@ -40,6 +41,7 @@ import ringpull.v1.ResolveRequest;
 import ringpull.volume.squashfs.SquashfsImage;
 
 /** What ordinary users get because a registry serves it anonymously, and what they do not. */
+@Slow
 class PublicImagesTest extends GatewayFixture {
     private static final String HOST = "tenants.test";
     private static final String PUBLIC = HOST + "/public/app:v1";

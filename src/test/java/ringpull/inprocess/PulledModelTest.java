@@ -10,6 +10,7 @@ import java.util.concurrent.Future;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
+import ringpull.Slow;
 import ringpull.core.blob.Digest;
 import ringpull.core.limits.Timeouts;
 import ringpull.core.limits.Wait;
@@ -18,6 +19,7 @@ import ringpull.origin.hub.ModelHub;
 import ringpull.transport.Await;
 
 /** A model that the ring has loads while the hub is down, whatever the loader asks. */
+@Slow
 class PulledModelTest extends HubRingFixture {
     private static final List<String> BY_BRANCH = List.of(
             "200 " + API,

@@ -10,6 +10,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
+import ringpull.Slow;
 import ringpull.api.control.TestImages;
 import ringpull.cli.Ran;
 import ringpull.cluster.ring.Restriction;
@@ -20,6 +21,7 @@ import ringpull.origin.hub.ModelHub;
 import ringpull.transport.Await;
 
 /** {@code holders}, {@code trace} and {@code doctor --speed} in a ring. */
+@Slow
 class RingQuestionsTest extends LocalRingFixture {
     private static final int MIB = LocalRing.MIB;
     private static final String IMAGE = LocalRing.REGISTRY + "/" + LocalRing.REPOSITORY + ":v1";

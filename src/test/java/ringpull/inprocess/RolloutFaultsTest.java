@@ -19,6 +19,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import ringpull.Slow;
 import ringpull.api.control.TestImages;
 import ringpull.cli.Ran;
 import ringpull.cluster.home.VerdictCodec;
@@ -31,6 +32,7 @@ import ringpull.v1.MemberRolloutsGrpc;
 import ringpull.v1.TakeRecordsRequest;
 
 /** Rollouts from a small or short-lived caller, with bad names, restarts and removals. */
+@Slow
 class RolloutFaultsTest extends HubRingFixture {
     private static final int MIB = LocalRing.MIB;
     private static final String IMAGE = APP + ":v1";

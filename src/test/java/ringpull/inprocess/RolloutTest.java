@@ -18,6 +18,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Future;
 import org.junit.jupiter.api.Test;
+import ringpull.Slow;
 import ringpull.cli.Ran;
 import ringpull.core.blob.Digest;
 import ringpull.core.limits.Timeouts;
@@ -26,6 +27,7 @@ import ringpull.core.signature.TestSigner;
 import ringpull.transport.Await;
 
 /** {@code pull}, {@code pin}, {@code unpin}, {@code rm} and {@code ls} for selected nodes. */
+@Slow
 class RolloutTest extends HubRingFixture {
     private static final int MIB = LocalRing.MIB;
     private static final String IMAGE = APP + ":v1";

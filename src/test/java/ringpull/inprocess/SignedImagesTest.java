@@ -19,6 +19,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import ringpull.LongRun;
+import ringpull.Slow;
 import ringpull.cli.Ran;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.ImageName;
@@ -30,6 +31,7 @@ import ringpull.host.setup.UncheckedPulls;
 import ringpull.origin.SignatureTags;
 import ringpull.transport.Await;
 
+@Slow
 class SignedImagesTest extends LocalRingFixture {
     private static final String NAME = LocalRing.REGISTRY + "/" + LocalRing.REPOSITORY;
 

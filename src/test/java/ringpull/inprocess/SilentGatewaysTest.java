@@ -7,8 +7,10 @@ import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.Future;
 import org.junit.jupiter.api.Test;
+import ringpull.Slow;
 
 /** Routes to the origin that fall silent. Each gateway has its own copy of the registry, which a test can hold. */
+@Slow
 class SilentGatewaysTest extends GatewayFixture {
     private KnownBlob atBoth(BlobRegistry other) {
         return other.add(ring.blob(200_000));

@@ -11,6 +11,7 @@ import java.util.List;
 import java.util.concurrent.Future;
 import java.util.function.Supplier;
 import org.junit.jupiter.api.Test;
+import ringpull.Slow;
 import ringpull.cluster.ring.Restriction;
 import ringpull.core.blob.Digest;
 import ringpull.core.limits.Timeouts;
@@ -18,6 +19,7 @@ import ringpull.core.limits.Wait;
 import ringpull.transport.Await;
 
 /** While a home, a holder or an origin is silent, the next source is asked too. */
+@Slow
 class SilentSourcesTest extends LocalRingFixture {
     private int manifests;
 

@@ -28,6 +28,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import ringpull.LongRun;
+import ringpull.Slow;
 import ringpull.cli.Ran;
 import ringpull.core.blob.Digest;
 import ringpull.core.limits.Timeouts;
@@ -42,6 +43,7 @@ import ringpull.transport.Await;
  * for each request and each {@link Fault}. {@code -Dringpull.rows=REGEX} selects rows of the whole table, and {@code -Dringpull.seed=N}
  * another sample.
  */
+@Slow
 class SpoiledRequestsTest {
     /** Only the waits that a fault runs into are short. If a busy machine reaches one, a request is merely sent again. */
     private static final Timeouts SHORT = Timeouts.STRETCHED

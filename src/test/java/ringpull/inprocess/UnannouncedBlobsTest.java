@@ -4,10 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.time.Instant;
 import org.junit.jupiter.api.Test;
+import ringpull.Slow;
 import ringpull.cluster.ring.RingLimits;
 import ringpull.demo.NodeConfig;
 import ringpull.store.rocksdb.FilledStore;
 
+@Slow
 class UnannouncedBlobsTest extends LocalRingFixture {
     @Test
     void oldAndNewBlobsOfALargeStoreAreReadFromIt() throws Exception {

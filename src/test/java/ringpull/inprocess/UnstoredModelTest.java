@@ -16,10 +16,12 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import ringpull.Slow;
 import ringpull.core.blob.Digest;
 import ringpull.origin.OriginContract;
 
 /** A loader reads a file that does not fit into the store. */
+@Slow
 class UnstoredModelTest extends HubRingFixture {
     private static final byte[] LARGE = OriginContract.random(65 * LocalRing.MIB);
     private static final String FILE = AT_COMMIT + "large";

@@ -16,6 +16,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import ringpull.Slow;
 import ringpull.cli.Ran;
 import ringpull.core.blob.Digest;
 import ringpull.core.limits.Wait;
@@ -24,6 +25,7 @@ import ringpull.origin.OriginContract;
 import ringpull.transport.Await;
 
 /** {@code ringpull pull} of files whose digest nobody knows, from a web server. */
+@Slow
 class UrlsTest extends LocalRingFixture {
     private final byte[] data = OriginContract.random(20 * MIB + 3);
     private WebServer server;

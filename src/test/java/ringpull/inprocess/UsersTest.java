@@ -16,6 +16,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import ringpull.Slow;
 import ringpull.cli.Ran;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.ImageName;
@@ -27,6 +28,7 @@ import ringpull.origin.share.ShareFolder;
 import ringpull.transport.Await;
 
 /** The commands of an ordinary user. They name that role's socket, which {@code UsersUnderSystemdTest} finds by itself. */
+@Slow
 class UsersTest extends HubRingFixture {
     private static final String APP = LocalRing.REGISTRY + "/" + LocalRing.REPOSITORY + ":";
 

@@ -8,10 +8,12 @@ import java.util.concurrent.Future;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import ringpull.LongRun;
+import ringpull.Slow;
 import ringpull.core.limits.Timeouts;
 import ringpull.transport.Await;
 
 /** Several nodes pull a blob that one node already has. That node's upload is limited, so that the pulls overlap. */
+@Slow
 class WarmNodeTest {
     private static final int PULLERS = 5;
     private static final int BYTES = 24 * LocalRing.MIB + 17;

@@ -30,6 +30,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import ringpull.Slow;
 import ringpull.api.members.OtherMembers;
 import ringpull.cluster.ring.Member;
 import ringpull.cluster.ring.MemberId;
@@ -49,6 +50,7 @@ import ringpull.v1.TaskPoll;
 import ringpull.v1.TaskState;
 
 /** A thousand simulated members, of which every twentieth accepts connections and never answers. */
+@Slow
 class LargeRolloutTest {
     private static final int MEMBERS = 1_000;
     private static final int SILENT = 50;

@@ -25,6 +25,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import ringpull.BesideOthers;
+import ringpull.Slow;
 import ringpull.cluster.ring.Member;
 import ringpull.cluster.ring.MemberId;
 import ringpull.cluster.swarm.ChunkRun;
@@ -81,6 +82,7 @@ class EvidenceTest {
     private final Member[] members =
             IntStream.range(0, MEMBERS).mapToObj(TestHolders::member).toArray(Member[]::new);
 
+    @Slow
     @ParameterizedTest
     @EnumSource
     void onlyThoseAtFaultAreNamed(Wrong fault) throws IOException, InterruptedException {

@@ -7,10 +7,12 @@ import java.util.List;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
+import ringpull.Slow;
 import ringpull.core.blob.Digest;
 import ringpull.sim.RingSimulation;
 import ringpull.sim.SimNode;
 
+@Slow
 class HolderSearchTest {
     private static final int NODES = 100;
 

@@ -6,6 +6,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
+import ringpull.Slow;
 import ringpull.cluster.swarm.sim.Fleet;
 import ringpull.cluster.swarm.sim.Scenario;
 import ringpull.cluster.swarm.sim.Shape;
@@ -13,6 +14,7 @@ import ringpull.cluster.swarm.sim.SimulatedNode;
 import ringpull.cluster.swarm.sim.SwarmSimulation;
 
 /** Whole jobs on fast and slow links, in zones, and with slow nodes, in virtual time. */
+@Slow
 class FleetTest {
     private static final long MIB = 1 << 20;
 

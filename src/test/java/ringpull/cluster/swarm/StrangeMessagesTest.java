@@ -14,6 +14,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
+import ringpull.Slow;
 import ringpull.cluster.ring.MemberId;
 import ringpull.cluster.swarm.SwarmEvent.Outcome;
 import ringpull.core.blob.Chunk;
@@ -24,6 +25,7 @@ import ringpull.core.blob.Digest;
  * pulls one blob, and is the home of another; with racks it is its rack's home of the first, too.
  */
 @Execution(ExecutionMode.CONCURRENT)
+@Slow
 class StrangeMessagesTest {
     private static final double SCALE = Double.parseDouble(System.getenv().getOrDefault("RINGPULL_TEST_SCALE", "1.0"));
     private static final int STEPS = 200;

@@ -19,6 +19,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
+import ringpull.Slow;
 
 class ConfigFileTest {
     @TempDir
@@ -434,6 +435,7 @@ class ConfigFileTest {
                 .hasMessageContaining(directory.resolve("none").toString());
     }
 
+    @Slow
     @ParameterizedTest
     @ValueSource(strings = {"[", "{", "a.", "[a."})
     void survivesDeepNesting(String unit) {

@@ -20,6 +20,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
+import ringpull.Slow;
 import ringpull.cluster.blame.ChunkRereader;
 import ringpull.cluster.blame.Evidence;
 import ringpull.cluster.blame.PendingEvidence;
@@ -40,6 +41,7 @@ import ringpull.store.TestBlob;
 import ringpull.store.rocksdb.RocksBlobStore;
 import ringpull.transport.Await;
 
+@Slow
 class BlobVerifierTest {
     private static final int BYTES = (int) LadderSearch.BLOB_BYTES_MIN;
 

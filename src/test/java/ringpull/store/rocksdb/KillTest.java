@@ -1,8 +1,10 @@
 package ringpull.store.rocksdb;
 
 import java.nio.file.Path;
+import ringpull.Slow;
 
 /** The process is killed. */
+@Slow
 class KillTest extends CrashContract {
     @Override
     int times() {

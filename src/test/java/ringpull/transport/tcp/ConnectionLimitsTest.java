@@ -17,11 +17,13 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
+import ringpull.Slow;
 import ringpull.core.blob.Digest;
 import ringpull.core.config.Config;
 import ringpull.transport.Await;
 
 /** What the data port takes from slow, rude and many readers, and what they leave behind: nothing. */
+@Slow
 class ConnectionLimitsTest extends ChunkServerHarness {
     @Test
     void aRequestThatNeverEndsIsCutOff() throws Exception {
