@@ -19,8 +19,6 @@ import ringpull.transport.Await;
 class PinnedNamesTest extends HubRingFixture {
     private static final String NEWER = "f".repeat(40);
     private static final Duration WEEK = Duration.ofDays(7);
-    private static final Predicate<HttpResponse<byte[]>> STALE =
-            answer -> answer.statusCode() != 200 || !header(answer, "age").isEmpty();
 
     private KnownBlob push() {
         return ring.image("v1", List.of(ring.blob(20), ring.blob(100_000)));
@@ -39,7 +37,13 @@ class PinnedNamesTest extends HubRingFixture {
     private void stopOrigins() throws Exception {
         ring.registry().stop();
         hub.stop();
-        ring.atOnce(ring.nodes(), node -> awaitAnswers(node, "the outage", STALE, STALE));
+        ring.atOnce(
+                ring.nodes(),
+                node -> awaitAnswers(node, "the outage", PinnedNamesTest::isStale, PinnedNamesTest::isStale));
+    }
+
+    private static boolean isStale(HttpResponse<byte[]> answer) {
+        return answer.statusCode() != 200 || !header(answer, "age").isEmpty();
     }
 
     private void awaitVersions(LocalNode node, KnownBlob image, String commit) throws Exception {
