@@ -17,6 +17,7 @@ fi
 common_stages() {
   always build build
   stage test unprivileged ./ringpull test -ntp -pl daemon -am
+  stage slow unprivileged ./ringpull test -ntp -pl daemon -am --slow
   always clients finish_clients
   stage e2e maven --e2e
   always downloads wait

@@ -274,7 +274,7 @@
           <argLine>--enable-native-access=ALL-UNNAMED -da:org.tomlj...
             -Xms${tests.heap} -Xmx${tests.heap} -XX:+UseParallelGC -XX:-UseAdaptiveSizePolicy
             -Djdk.virtualThreadScheduler.parallelism=16
-            -XX:+UnlockDiagnosticVMOptions -XX:-DisplayVMOutput "-XX:CompilerDirectivesFile=${project.build.testOutputDirectory}/compiler-directives.json"
+            -XX:+UnlockDiagnosticVMOptions -XX:-DisplayVMOutput ${tests.compilers}
             "-Djava.library.path=${project.build.directory}/native/${os.arch}"
             --add-opens=java.base/sun.nio.ch=ALL-UNNAMED
             --add-exports=jdk.compiler/com.sun.tools.javac.api=ALL-UNNAMED
@@ -323,6 +323,7 @@
     <tests.classes>same_thread</tests.classes>
     <tests.threads>2</tests.threads>
     <tests.heap>2g</tests.heap>
+    <tests.compilers>"-XX:CompilerDirectivesFile=${project.build.testOutputDirectory}/compiler-directives.json"</tests.compilers>
   </properties>
   <profiles>
     <profile>
@@ -368,6 +369,8 @@
         <tests.tags>lint</tests.tags>
         <tests.classes>concurrent</tests.classes>
         <tests.heap>4g</tests.heap>
+        <!-- javac runs the same code for minutes, so C2 pays off. -->
+        <tests.compilers>-XX:+TieredCompilation</tests.compilers>
       </properties>
       <build>
         <plugins>
