@@ -261,7 +261,6 @@ class ConfigFileTest {
         node = 1                                 | f:1: node must be a table: write [node]
         registry = [1]                           | f:1: registry must be tables: write [[registry]]
         [mirror]~~port = "7745"                  | f:3: [mirror] port must be a port from 0 to 65535, without quotes
-        [mirror]~exclude = ["*"]                 | f:2: [mirror] exclude must be a name with at most one *
         [mirror]~port = 65536                    | f:2: [mirror] port must be a port
         [mirror]~address = "localhost"           | f:2: [mirror] address must be an IP address
         [mirror]~address = ["127.0.0.1"]         | f:2: [mirror] address must be an IP address

@@ -33,7 +33,7 @@ class RegistryReaderTest {
     void aPatternThatAnyoneCouldMatchIsRefused(String name) {
         assertThatThrownBy(() -> ConfigFile.parse("file", "[[registry]]\nname = '" + name + "'"))
                 .isInstanceOf(ConfigException.class)
-                .hasMessageContaining("except the last two");
+                .hasMessageContaining("must be a name with at most one *");
     }
 
     @Test
