@@ -4,7 +4,6 @@ set -uo pipefail
 . .ci/runner.sh
 export CI=true
 export RINGPULL_TEST_SCALE=${RINGPULL_TEST_SCALE:-1}
-package_tests=
 # Optional: a machine without KVM may provide a launcher with User-Mode Linux beside the clone. Others use src/test/lab/vm-run.
 faster=$(readlink -f ../shared/lab/vm-run || true)
 if [ -z "${RINGPULL_TEST_VM:-}" ] && [ -x "$faster" ]; then
@@ -24,7 +23,7 @@ common_stages() {
   # guest, cluster and packages must not overlap: one would starve the others of CPU time, and their daemons would time out.
   side_by_side package_files test_guest
   side_by_side test_cluster chart_and_lint
-  stage packages packaging/test packaged "$package_tests"
+  stage packages packaging/test packaged
 }
 
 package_files() {
