@@ -307,7 +307,7 @@ class HeldPullsTest {
 
     @Test
     void aQueuedPullEndsIfTheUnpackerHangsAndItsClientNeverReturns() throws Exception {
-        start(Duration.ofMillis(10));
+        start();
         Pull pull = queued();
         claimAnswer = Optional.empty();
 

@@ -33,6 +33,7 @@ public final class HeldPulls {
 
     private static final Duration CONFIG_FOLLOWS = Duration.ofMinutes(10);
     private static final int IMAGES_MAX = 64;
+    private static final Duration STALL_POLL = Duration.ofSeconds(1);
 
     /** Versions before 1.6.32 and 1.7.16 do not repeat a request with a new token. */
     private static final Pattern KEEPS_TOKEN =
@@ -302,9 +303,20 @@ public final class HeldPulls {
             }
             if (cutFor.isPresent() && cut.putIfAbsent(config, this) == null) {
                 cancelLater(config);
+                watchForStall(config);
             } else {
                 end();
             }
+        }
+
+        /** Other pulls may be waiting for this image's layers, so a stall must end its work although no response waits for that. */
+        private void watchForStall(Place config) {
+            CompletableFuture.delayedExecutor(STALL_POLL.toNanos(), TimeUnit.NANOSECONDS)
+                    .execute(() -> {
+                        if (equals(cut.get(config)) && isRunning()) {
+                            watchForStall(config);
+                        }
+                    });
         }
 
         /** A client that waits for a download slot cannot be told from one that has gone, so the work for both continues. */
