@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -107,10 +108,11 @@ class JoinTest {
                 .as("a seed without an address: " + misspelt.output())
                 .isEqualTo(1);
 
+        Files.writeString(first.directory.resolve("etc-hosts"), seed + " both.test\n" + second.host.address() + " both.test\n", StandardOpenOption.APPEND);
         Programs.Outcome otherNetwork =
-                first.ringpull(List.of("join", seed, "--secret-file", secret.toString(), "--address", "127.0.0.1"));
+                first.ringpull(List.of("join", "both.test", "--secret-file", secret.toString(), "--address", "127.0.0.1"));
         assertThat(otherNetwork.exit()).as(otherNetwork.output()).isEqualTo(1);
-        assertThat(otherNetwork.output()).contains("would listen only at 127.0.0.1");
+        assertThat(otherNetwork.output()).contains("would listen only at 127.0.0.1", "seed both.test, on its other hosts, ");
 
         assertThat(first.ringpull(join))
                 .satisfies(ran -> assertThat(ran.exit()).as(ran.output()).isZero())
@@ -306,6 +308,7 @@ class JoinTest {
             Files.writeString(directory.resolve("ringpull.toml"), toml);
             Files.createDirectories(directory.resolve("etc-containerd"));
             Files.createDirectories(directory.resolve("etc-systemd"));
+            Files.writeString(directory.resolve("etc-hosts"), "127.0.0.1 localhost\n");
             Files.writeString(directory.resolve("etc-containerd/config.toml"), CONTAINERD);
             addService("ringpull", "daemon --config " + directory + "/ringpull.toml");
             Path systemctl = Files.writeString(directory.resolve("systemctl"), SYSTEMCTL);
@@ -359,7 +362,7 @@ class JoinTest {
                     "sh",
                     "-c",
                     "mount --bind \"$0-containerd\" /etc/containerd && mount --bind \"$0-systemd\" /etc/systemd &&"
-                            + " exec \"$@\"",
+                            + " mount --bind \"$0-hosts\" /etc/hosts && exec \"$@\"",
                     directory + "/etc",
                     "env",
                     "PATH=" + path));

@@ -7,7 +7,9 @@ import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.EnumSet;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import ringpull.cluster.ring.Address;
@@ -53,33 +55,39 @@ public record SeedReport(Way way, List<String> lines) {
         PeerTls visitor = SecretCertificates.visitor(secrets, config.ring().cluster(), InstantSource.system());
         List<String> seeds = config.ring().seeds();
         int port = config.peer().controlPort();
-        List<String> own = seeds.stream()
-                .filter(seed -> !addressesHere(seed, port).isEmpty())
-                .toList();
+        Map<String, List<Address>> addresses = new HashMap<>();
+        seeds.forEach(seed -> addresses.put(seed, resolve(seed, port)));
+        boolean namesThisNode =
+                addresses.values().stream().flatMap(List::stream).anyMatch(SeedReport::isHere);
         boolean isSeed = false;
         List<String> lines = new ArrayList<>();
         Set<Finding> found = EnumSet.noneOf(Finding.class);
         for (String seed : seeds) {
-            if (own.contains(seed)) {
-                Optional<InetAddress> elsewhere = listensElsewhere(config.peer(), addressesHere(seed, port));
+            List<Address> all = addresses.getOrDefault(seed, List.of());
+            List<Address> own = all.stream().filter(SeedReport::isHere).toList();
+            if (!own.isEmpty()) {
+                Optional<InetAddress> elsewhere = listensElsewhere(config.peer(), own);
                 isSeed |= elsewhere.isEmpty();
                 lines.add("seed " + seed + " is this node"
                         + elsewhere
                                 .map(address -> ", but the daemon would listen only at " + address.getHostAddress()
                                         + " ([peer] address): name the seeds by their addresses in that network")
                                 .orElse(""));
-            } else {
-                SeedCheck check = SeedCheck.ask(visitor, seed, MAX_WAIT);
-                found.add(check.finding());
-                lines.add("seed " + seed + " " + check.why() + (own.isEmpty() ? remedy(check.finding()) : ""));
+                if (elsewhere.isEmpty() || own.size() == all.size()) {
+                    continue;
+                }
             }
+            SeedCheck check = SeedCheck.ask(visitor, seed, address -> !own.contains(address), MAX_WAIT);
+            found.add(check.finding());
+            lines.add("seed " + seed + (own.isEmpty() ? " " : ", on its other hosts, ") + check.why()
+                    + (namesThisNode ? "" : remedy(check.finding())));
         }
         Way way = way(isSeed, found);
         if (way == Way.FIRST) {
             lines.add("this node is the first member: run the same command on the others");
         } else if (way == Way.NONE && found.contains(Finding.UNKNOWN)) {
             lines.add("correct the seed's name, add it to DNS or /etc/hosts, or leave it out until it has an address");
-        } else if (way == Way.NONE && own.isEmpty() && NOT_THERE.containsAll(found)) {
+        } else if (way == Way.NONE && !namesThisNode && NOT_THERE.containsAll(found)) {
             lines.add("to begin a ring, run this command first on one of the seeds, naming it by one of its own"
                     + " addresses");
         }
@@ -103,25 +111,29 @@ public record SeedReport(Way way, List<String> lines) {
         };
     }
 
-    /** Returns the seed's addresses that belong to this node; none if the seed is another node. */
-    private static List<InetAddress> addressesHere(String seed, int controlPort) {
+    /** Returns no address if the seed cannot be this node. */
+    private static List<Address> resolve(String seed, int controlPort) {
         try {
             HostPort place = HostPort.parse(seed);
-            return (place.port() == controlPort ? place.resolve() : List.<Address>of())
-                    .stream()
-                            .map(address -> InetAddress.ofLiteral(address.host()))
-                            .filter(host -> host.isLoopbackAddress() || HostAddress.isHere(host))
-                            .toList();
+            return place.port() == controlPort ? place.resolve() : List.of();
         } catch (IllegalArgumentException | UnknownHostException e) {
             return List.of(); // a seed file, or a bad name that SeedCheck will report
         }
+    }
+
+    private static boolean isHere(Address address) {
+        InetAddress host = InetAddress.ofLiteral(address.host());
+        return host.isLoopbackAddress() || HostAddress.isHere(host);
     }
 
     /**
      * Returns the only address at which the daemon will listen, if that is none of the seed's. A name for loopback is accepted, because
      * Debian maps a host's own name to loopback, and other hosts resolve it differently.
      */
-    private static Optional<InetAddress> listensElsewhere(Config.Peer peer, List<InetAddress> seed) throws IOException {
+    private static Optional<InetAddress> listensElsewhere(Config.Peer peer, List<Address> own) throws IOException {
+        List<InetAddress> seed = own.stream()
+                .map(address -> InetAddress.ofLiteral(address.host()))
+                .toList();
         if (peer.address().isEmpty() || seed.stream().anyMatch(InetAddress::isLoopbackAddress)) {
             return Optional.empty();
         }

@@ -17,6 +17,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
 import javax.net.ssl.SSLException;
 import ringpull.cluster.ring.Address;
 import ringpull.core.limits.Tasks;
@@ -69,6 +70,12 @@ public record SeedCheck(Finding finding, String why) {
      * @throws IllegalArgumentException if the seed is malformed, with a message for the user
      */
     public static SeedCheck ask(PeerTls as, String seed, Duration limit) throws InterruptedException {
+        return ask(as, seed, _ -> true, limit);
+    }
+
+    /** Checks only some of the seed's addresses. */
+    public static SeedCheck ask(PeerTls as, String seed, Predicate<Address> wanted, Duration limit)
+            throws InterruptedException {
         SeedSource source = SeedSource.parse(seed);
         ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor();
         try (Channels channels = new Channels(as.controlClient(), threads)) {
@@ -76,6 +83,7 @@ public record SeedCheck(Finding finding, String why) {
                             limit, threads.submit(source::resolve), Tasks.only(IOException.class))
                     .orElseThrow(() -> new IOException("DNS timed out"));
             List<Future<SeedCheck>> answers = addresses.stream()
+                    .filter(wanted)
                     .limit(ADDRESSES_MAX)
                     .map(address -> threads.submit(() -> ask(channels.connect(address), limit)))
                     .toList();
