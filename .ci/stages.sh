@@ -22,8 +22,7 @@ common_stages() {
   always downloads wait
   # guest, cluster and packages must not overlap: one would starve the others of CPU time, and their daemons would time out.
   side_by_side package_files test_guest
-  side_by_side test_cluster chart_and_lint
-  stage packages packaging/test packaged
+  side_by_side cluster_and_packages static_checks
 }
 
 package_files() {
@@ -32,12 +31,19 @@ package_files() {
 }
 
 test_guest() { stage guest maven --guest; }
-test_cluster() { stage cluster packaging/test-cluster packaged; }
 
-chart_and_lint() {
+cluster_and_packages() {
+  stage cluster packaging/test-cluster packaged
+  stage packages packaging/test packaged
+}
+
+# These use the CPU time that the other stages leave while they wait.
+static_checks() {
+  [[ $listing == yes ]] || renice -n 10 $BASHPID > /dev/null
+  # A file's format depends on no other file, and .ci/long has checked all files of the previous release.
+  stage lint maven --lint -Dformat.since="$(packaging/previous-release --commit)"
   stage chart packaging/test-chart
   stage shellcheck .ci/shellcheck
-  stage lint maven --lint
 }
 
 # Runs tests. The benchmarks have none, and the stage "build" has compiled them.

@@ -9,6 +9,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /** Selects the Java files for the lint tier: all of them, or with {@code -Dlint.since=COMMIT} those that differ from that commit. */
 final class LintedFiles {
@@ -18,13 +19,17 @@ final class LintedFiles {
 
     /** Returns the selected files in these folders, which are relative to the root of the clone. */
     static List<Path> in(String... folders) throws IOException, InterruptedException {
+        return changedSince(System.getProperty("lint.since"), folders);
+    }
+
+    /** Returns the files that differ from a commit, or all files if it is null. */
+    static List<Path> changedSince(@Nullable String since, String... folders) throws IOException, InterruptedException {
         List<Path> files = new ArrayList<>();
         for (String folder : folders) {
             try (Stream<Path> tree = Files.walk(ROOT.resolve(folder))) {
                 tree.filter(path -> path.toString().endsWith(".java")).forEach(files::add);
             }
         }
-        String since = System.getProperty("lint.since");
         if (since != null) {
             List<Path> changed = new ArrayList<>(git("diff", "-z", "--name-only", "--relative", since, "--"));
             changed.addAll(git("ls-files", "-z", "--others", "--exclude-standard"));
