@@ -317,7 +317,8 @@ public final class NodeProcess implements AutoCloseable {
     /** Fetches the page with curl inside the daemon's network namespace, which has its own loopback interface. */
     private String fetchThere(URI page) throws IOException, InterruptedException {
         List<String> command = new ArrayList<>(enter);
-        command.addAll(List.of("curl", "-sSf", page.toString()));
+        // The daemon closes a request after ten seconds, which a slow virtual machine can need.
+        command.addAll(List.of("curl", "-sSf", "--retry", "3", "--retry-all-errors", page.toString()));
         Path output = Files.createTempFile(config.directory(), "metrics", ".txt");
         try {
             Programs.Outcome outcome = Programs.run(output, METRICS_WAIT, command);

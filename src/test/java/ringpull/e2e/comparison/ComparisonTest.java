@@ -283,6 +283,7 @@ class ComparisonTest {
             }
         } catch (Exception | AssertionError e) {
             failures.add(row + ": " + Throwables.getStackTraceAsString(e));
+            System.out.println(failures.getLast()); // the table may take another half hour
             return failures;
         }
         MoreFiles.deleteRecursively(folder, RecursiveDeleteOption.ALLOW_INSECURE); // all rows together write 10 GB
