@@ -108,11 +108,15 @@ class JoinTest {
                 .as("a seed without an address: " + misspelt.output())
                 .isEqualTo(1);
 
-        Files.writeString(first.directory.resolve("etc-hosts"), seed + " both.test\n" + second.host.address() + " both.test\n", StandardOpenOption.APPEND);
-        Programs.Outcome otherNetwork =
-                first.ringpull(List.of("join", "both.test", "--secret-file", secret.toString(), "--address", "127.0.0.1"));
+        Files.writeString(
+                first.directory.resolve("etc-hosts"),
+                seed + " both.test\n" + second.host.address() + " both.test\n",
+                StandardOpenOption.APPEND);
+        Programs.Outcome otherNetwork = first.ringpull(
+                List.of("join", "both.test", "--secret-file", secret.toString(), "--address", "127.0.0.1"));
         assertThat(otherNetwork.exit()).as(otherNetwork.output()).isEqualTo(1);
-        assertThat(otherNetwork.output()).contains("would listen only at 127.0.0.1", "seed both.test, on its other hosts, ");
+        assertThat(otherNetwork.output())
+                .contains("would listen only at 127.0.0.1", "seed both.test, on its other hosts, ");
 
         assertThat(first.ringpull(join))
                 .satisfies(ran -> assertThat(ran.exit()).as(ran.output()).isZero())
