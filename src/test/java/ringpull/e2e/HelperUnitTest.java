@@ -200,8 +200,14 @@ class HelperUnitTest extends UnitFixture {
     private Digest ingest(byte[] blob) throws IOException, InterruptedException {
         Digest digest = Digest.of(blob);
         Files.write(directory.resolve("etc/blob"), blob);
-        run("bash", "-c", "ctr content ingest --expected-digest " + digest + " a < /mnt/etc/blob");
-        run("ctr", "content", "label", digest.toString(), "containerd.io/gc.root=1");
+        // A new containerd collects garbage, and may delete the blob before it has its label.
+        run("bash", "-ec", """
+            for attempt in 1 2 3 4 5; do
+              ctr content ingest --expected-digest %1$s a < /mnt/etc/blob
+              ctr content label %1$s containerd.io/gc.root=1 && exit
+            done
+            exit 1
+            """.formatted(digest));
         return digest;
     }
 

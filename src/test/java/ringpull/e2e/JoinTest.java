@@ -160,9 +160,13 @@ class JoinTest {
                     Files.readString(home.resolve("config.toml")));
             Path blob = Files.writeString(directory.resolve("blob"), "a blob that only containerd has");
             Digest digest = Digest.of(Files.readAllBytes(blob));
+            // A new containerd collects garbage, and may delete the blob before it has its label.
             lan.run(node.host, """
-                ctr -a %1$s/c.sock -n k8s.io content ingest blob < %2$s
-                ctr -a %1$s/c.sock -n k8s.io content label %3$s containerd.io/gc.root=kept
+                for attempt in 1 2 3 4 5; do
+                  ctr -a %1$s/c.sock -n k8s.io content ingest blob < %2$s
+                  ctr -a %1$s/c.sock -n k8s.io content label %3$s containerd.io/gc.root=kept && exit
+                done
+                exit 1
                 """.formatted(home, blob, digest));
 
             assertThat(node.succeed(unpack))
