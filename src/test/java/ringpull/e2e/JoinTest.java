@@ -108,6 +108,13 @@ class JoinTest {
                 .as("a seed without an address: " + misspelt.output())
                 .isEqualTo(1);
 
+        Programs.Outcome ownAddress =
+                first.ringpull(List.of("join", seed, "--secret-file", secret.toString(), "--address", "127.0.0.1"));
+        assertThat(ownAddress.exit()).as(ownAddress.output()).isEqualTo(1);
+        assertThat(ownAddress.output())
+                .contains("would listen only at 127.0.0.1")
+                .doesNotContain("its other hosts");
+
         Files.writeString(
                 first.directory.resolve("etc-hosts"),
                 seed + " both.test\n" + second.host.address() + " both.test\n",
