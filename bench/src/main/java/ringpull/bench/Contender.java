@@ -8,6 +8,7 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.stream.Stream;
+import ringpull.core.blob.ImageName;
 import ringpull.demo.Containerd;
 import ringpull.demo.SampleImage;
 
@@ -26,13 +27,21 @@ class Contender {
     /** The process IDs of the services on other hosts. */
     final List<Long> centralPids = new ArrayList<>();
 
+    interface Pull {
+        void by(Containerd containerd) throws IOException, InterruptedException;
+    }
+
+    interface Counter {
+        long get() throws IOException;
+    }
+
     Contender(String name, Testbed testbed) throws IOException, InterruptedException {
         this.name = name;
         this.testbed = testbed;
         for (Lab.Host host : testbed.nodes) {
             Containerd containerd = testbed.started.add(
-                    Containerd.start(testbed.run.file(name + containerds.size()), false, host.enter()));
-            containerd.direct(BenchNode.REGISTRY, testbed.origin.url());
+                    Containerd.start(testbed.run.file(name + containerds.size()), false, testbed.enter(host)));
+            containerd.direct(testbed.registry, testbed.registryUrl);
             containerds.add(containerd);
         }
     }
@@ -48,34 +57,49 @@ class Contender {
     /** Pulls on the case's nodes at once, and then removes the image from every containerd that has it. */
     final RivalsReport.Sample pull(RivalsCase pulls, ServedImage image, long bytes)
             throws IOException, InterruptedException {
-        List<Lab.Host> holders = testbed.nodes.subList(0, pulls.holders);
-        List<Callable<Double>> tasks = pulls.pulling(containerds).stream()
+        RivalsReport.Sample sample = measure(
+                pulls.holders,
+                pulls.pullers,
+                bytes,
+                containerd -> containerd.pull(image.name()),
+                () -> sentByOrigin(image));
+        remove(image.name(), pulls.holders + pulls.pullers);
+        return sample;
+    }
+
+    /** Measures pulls of this many bytes each. The holders are the first nodes, and the pullers follow them. */
+    final RivalsReport.Sample measure(int holders, int pullers, long bytes, Pull pull, Counter sentByOrigin)
+            throws IOException, InterruptedException {
+        List<Lab.Host> holding = testbed.nodes.subList(0, holders);
+        List<Callable<Double>> tasks = containerds.subList(holders, holders + pullers).stream()
                 .<Callable<Double>>map(containerd -> () -> {
                     long start = System.nanoTime();
-                    containerd.pull(image.name());
+                    pull.by(containerd);
                     return Measure.secondsSince(start);
                 })
                 .toList();
         testbed.sync();
-        long held = Lab.sentBy(holders);
-        long sent = sentByOrigin(image);
+        long held = Lab.sentBy(holding);
+        long sent = sentByOrigin.get();
         double cpu = cpuSeconds();
         long[] ticks = Measure.cpuTicks();
-        RivalsReport.Sample sample;
         try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
-            sample = new RivalsReport.Sample(
+            return new RivalsReport.Sample(
                     Collections.max(ColdStart.all(threads, tasks)),
-                    (double) (sentByOrigin(image) - sent) / bytes,
-                    (double) (Lab.sentBy(holders) - held) / bytes,
-                    (cpuSeconds() - cpu) * 1e9 / (bytes * pulls.pullers),
-                    residentMib(mirrorPids.stream().skip(pulls.holders).limit(1).toList()),
+                    (double) (sentByOrigin.get() - sent) / bytes,
+                    (double) (Lab.sentBy(holding) - held) / bytes,
+                    (cpuSeconds() - cpu) * 1e9 / (bytes * pullers),
+                    residentMib(mirrorPids.stream().skip(holders).limit(1).toList()),
                     residentMib(centralPids),
                     Measure.busyShare(ticks, Measure.cpuTicks()));
         }
-        for (Containerd containerd : containerds.subList(0, pulls.holders + pulls.pullers)) {
-            new PullingClient.OfContainerd(containerd).removeImage(image.name());
+    }
+
+    /** Removes an image from the containerds of the first nodes. */
+    final void remove(ImageName image, int nodes) throws IOException, InterruptedException {
+        for (Containerd containerd : containerds.subList(0, nodes)) {
+            new PullingClient.OfContainerd(containerd).removeImage(image);
         }
-        return sample;
     }
 
     /** Whether all of the system's processes still run. */

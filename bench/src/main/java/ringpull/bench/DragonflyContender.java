@@ -74,12 +74,12 @@ final class DragonflyContender extends Contender {
     }
 
     private long launch(Lab.Host host, String program, String... options) throws IOException {
-        List<String> command =
-                new ArrayList<>(List.of("sh", "-c", LAUNCH, home(host).toString()));
+        List<String> command = new ArrayList<>(testbed.enter(host));
+        command.addAll(List.of("sh", "-c", LAUNCH, home(host).toString()));
         command.addAll(
                 List.of(Long.toString(testbed.mbit), programs.resolve(program).toString()));
         command.addAll(List.of(options));
-        Process process = testbed.run.start(host.command(command.toArray(String[]::new)));
+        Process process = testbed.run.start(command.toArray(String[]::new));
         testbed.started.add(() -> process.destroyForcibly().waitFor());
         outputs.add(home(host).resolve("output"));
         return process.pid();
@@ -87,14 +87,14 @@ final class DragonflyContender extends Contender {
 
     /** The proxy is containerd's only host, so a pull that dfdaemon cannot serve fails instead of falling back to the registry. */
     private void useProxy(Containerd containerd, String moreHeaders) throws IOException {
-        Files.writeString(containerd.hosts().resolve(BenchNode.REGISTRY, "hosts.toml"), """
+        Files.writeString(containerd.hosts().resolve(testbed.registry, "hosts.toml"), """
             server = "%s"
             capabilities = ["pull", "resolve"]
             [header]
             X-Dragonfly-Registry = "%s"
             %s
             """.formatted(
-                        PROXY, testbed.origin.url(), moreHeaders));
+                        PROXY, testbed.registryUrl, moreHeaders));
     }
 
     /** The scheduler looks for seed peers every 30 s. Until it has one, it sends the nodes to the registry. */

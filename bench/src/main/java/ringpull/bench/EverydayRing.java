@@ -47,16 +47,17 @@ final class EverydayRing {
     private static final int NODES = 5;
     private static final int HOLDERS = 3;
     private static final int MB = 1_000_000;
-    private static final List<Integer> SMALL = List.of(3_600_000, 1_400_000, 600);
-    private static final List<Integer> ORDINARY = List.of(
+    static final List<Integer> SMALL = List.of(3_600_000, 1_400_000, 600);
+    static final List<Integer> ORDINARY = List.of(
             29 * MB, 100, 3_500_000, 100 * MB, 600, 1_000, 12 * MB, 250, 400_000, 24 * MB, 1_400, 90_000, 6 * MB, 2_000,
             1_200_000);
+    static final List<Integer> LARGE = List.of(1_000 * MB);
     private static final List<Integer> BESIDE_MODEL = List.of(3_600_000, 1_400_000, 600, 900, 30_000, 250, 300_000);
     private static final List<Integer> WARM_UP = List.of(20 * MB, 2 * MB, 100, 300, 500, 700, 900, 100_000);
     private static final long HOLDER_MBIT = 400;
 
     /** The ring reuses a tag's resolution for a second, which would spare a pull its round trips. */
-    private static final Duration TAG_EXPIRY = Duration.ofMillis(1_200);
+    static final Duration TAG_EXPIRY = Duration.ofMillis(1_200);
 
     /**
      * A pull, and the pull by which its time is divided.
@@ -138,7 +139,7 @@ final class EverydayRing {
         image(round, "small", SMALL, false);
         image(round, "ordinary", ORDINARY, false);
         image(round, "private", SMALL, true);
-        image(round, "large", List.of(1_000 * MB), false);
+        image(round, "large", LARGE, false);
         model(round, "small-model", 1, 20 * MB);
         model(round, "shards", 4, 64 * MB);
         if (rows.contains("beside-model")) {

@@ -16,17 +16,17 @@ final class RingpullContender extends Contender {
 
     RingpullContender(Testbed testbed, long imageBytes, boolean tls) throws IOException, InterruptedException {
         super(NAME, testbed);
-        Optional<BenchCertificates> certificates =
-                tls ? Optional.of(BenchCertificates.make(testbed.run)) : Optional.empty();
+        Optional<BenchCertificates> certificates = tls ? Optional.of(testbed.certificates) : Optional.empty();
+        NodeConfig.Registry registry = NodeConfig.Registry.open(testbed.registry, testbed.registryUrl);
         for (Containerd containerd : containerds) {
             Lab.Host host = testbed.nodes.get(daemons.size());
-            NodeConfig config = BenchNode.config(testbed.run, host, testbed.origin, certificates)
+            NodeConfig config = BenchNode.config(testbed.run, host, registry, certificates)
                     .quota(((2 * imageBytes) >> 20) + " MiB");
             if (!daemons.isEmpty()) {
                 config = config.joining(daemons.getFirst().control());
             }
-            BenchNode daemon = testbed.started.add(BenchNode.start(testbed.run, config, host.enter()));
-            containerd.mirror(BenchNode.REGISTRY, daemon.mirror(), testbed.origin.url());
+            BenchNode daemon = testbed.started.add(BenchNode.start(testbed.run, config, testbed.enter(host)));
+            containerd.mirror(testbed.registry, daemon.mirror(), testbed.registryUrl);
             daemons.add(daemon);
             mirrorPids.add(daemon.pid());
         }

@@ -14,6 +14,7 @@ final class Rivals {
     private static final Duration WARM_END = Duration.ofMinutes(4);
 
     private static final Duration END = Duration.ofMinutes(9);
+    private static final Duration EVERYDAY_END = Duration.ofMinutes(15);
 
     private final Run run;
     private final List<RivalsCase> cases;
@@ -33,7 +34,8 @@ final class Rivals {
         long mbit = run.mbit("--rate", cases.getFirst().defaultRate);
         boolean tls = run.has("--tls");
         try (Started started = new Started()) {
-            Testbed testbed = new Testbed(run, started, cases.getFirst().nodes, mbit);
+            boolean isEveryday = cases.contains(RivalsCase.EVERYDAY);
+            Testbed testbed = new Testbed(run, started, cases.getFirst().nodes, mbit, isEveryday);
             List<Contender> contenders = onlyRingpull ? new ArrayList<>() : startRivals(testbed);
             contenders.addFirst(new RingpullContender(testbed, bytes, tls));
             for (Contender contender : contenders) {
@@ -41,12 +43,12 @@ final class Rivals {
             }
             List<Rounds> rounds = new ArrayList<>();
             for (RivalsCase pulls : cases) {
-                rounds.add(measure(pulls, testbed, contenders));
+                rounds.add(isEveryday ? everyday(testbed, contenders) : measure(pulls, testbed, contenders));
             }
-            Bench.print(
-                    "%d MiB, %d nodes, %s between Ringpull's nodes; links and registry at %d Mbit/s, except in the warm"
-                            + " case",
-                    bytes >> 20, testbed.nodes.size(), tls ? "TLS" : "no TLS", mbit);
+            Bench.print("%d nodes, %s between Ringpull's nodes", testbed.nodes.size(), tls ? "TLS" : "no TLS");
+            if (!isEveryday) {
+                Bench.print("%d MiB; links and registry at %d Mbit/s, except in the warm case", bytes >> 20, mbit);
+            }
             return Bench.format(
                     "{\"rows\":%s,\"bytes\":%d,\"tls\":%b,\"rounds\":%d,\"noisy\":%b}",
                     report.table(),
@@ -71,14 +73,29 @@ final class Rivals {
         return rivals;
     }
 
-    /** @param contenders Ringpull and then its rivals, which have no JIT compiler and so skip the warm-up */
+    /** The rivals, which follow Ringpull in the list, have no JIT compiler and so skip the warm-up. */
+    private static List<Contender> inOrder(List<Contender> contenders, Rounds rounds) {
+        List<Contender> order = new ArrayList<>(rounds.warmUp() ? contenders.subList(0, 1) : contenders);
+        Collections.rotate(order, 1 - rounds.measured()); // each round starts with the next system
+        return order;
+    }
+
+    private Rounds everyday(Testbed testbed, List<Contender> contenders) throws IOException, InterruptedException {
+        RivalsEveryday everyday = new RivalsEveryday(testbed);
+        Rounds rounds = run.rounds(Rounds.DEFAULT, EVERYDAY_END);
+        while (rounds.next()) {
+            System.out.println(rounds.warmUp() ? "the warm-up:" : "round " + rounds.measured() + ":");
+            everyday.round(inOrder(contenders, rounds), rounds.warmUp() ? new RivalsReport() : report);
+        }
+        return rounds;
+    }
+
     private Rounds measure(RivalsCase pulls, Testbed testbed, List<Contender> contenders)
             throws IOException, InterruptedException {
         Rounds rounds = run.rounds(Rounds.DEFAULT, pulls == cases.getLast() ? END : WARM_END);
         while (rounds.next()) {
             ServedImage image = ServedImage.write(run, testbed.origin.www(), ++images, bytes);
-            List<Contender> order = new ArrayList<>(rounds.warmUp() ? contenders.subList(0, 1) : contenders);
-            Collections.rotate(order, 1 - rounds.measured()); // each round starts with the next system
+            List<Contender> order = inOrder(contenders, rounds);
             if (pulls.holders > 0) {
                 for (Contender contender : order) {
                     contender.preload(image);
@@ -92,7 +109,7 @@ final class Rivals {
                 if (rounds.warmUp()) {
                     RivalsReport.print("warm-up", contender.name, sample);
                 } else {
-                    report.add(pulls, contender.name, sample);
+                    report.add(pulls.toString(), contender.name, sample);
                 }
             }
             if (!onlyRingpull) {
@@ -109,9 +126,9 @@ final class Rivals {
     private void measureBaseline(RivalsCase pulls, Testbed testbed, ServedImage image, Rounds rounds)
             throws IOException, InterruptedException {
         if (pulls == RivalsCase.COLD && rounds.warmUp()) {
-            report.add(pulls, "direct", new Contender("direct", testbed).pull(pulls, image, bytes));
+            report.add(pulls.toString(), "direct", new Contender("direct", testbed).pull(pulls, image, bytes));
         } else if (pulls == RivalsCase.SCALE_OUT && !rounds.warmUp()) {
-            report.add(pulls, "bittorrent", torrent(pulls, testbed, image));
+            report.add(pulls.toString(), "bittorrent", torrent(pulls, testbed, image));
         }
     }
 

@@ -9,6 +9,9 @@ enum RivalsCase {
     WARM(4, 1, 1, 256, "200mbit"),
     COLD(4, 0, 4, 256, "200mbit"),
 
+    /** {@link RivalsEveryday} has its own images, of which this is the largest, and limits no link. */
+    EVERYDAY(4, 0, 1, 1_000, "10gbit"),
+
     /**
      * The image is small enough for five rounds, although Spegel sends each node a whole copy. At this rate, two cores keep up with
      * seven mirrors and seven containerds.
@@ -36,7 +39,8 @@ enum RivalsCase {
             case "warm" -> List.of(WARM);
             case "cold" -> List.of(COLD);
             case "scale-out" -> List.of(SCALE_OUT);
-            default -> throw new IOException("--case takes warm, cold or scale-out, not " + option);
+            case "everyday" -> List.of(EVERYDAY);
+            default -> throw new IOException("--case takes warm, cold, scale-out or everyday, not " + option);
         };
     }
 

@@ -20,9 +20,10 @@ final class RivalsReport {
             double centralMib,
             double busy) {}
 
-    private record Row(RivalsCase pulls, String system) {}
+    private record Row(String pulls, String system) {}
 
-    void add(RivalsCase pulls, String system, Sample sample) {
+    /** @param pulls the name of a case, or of an everyday row */
+    void add(String pulls, String system, Sample sample) {
         rows.computeIfAbsent(new Row(pulls, system), row -> new ArrayList<>()).add(sample);
         print(pulls + " round", system, sample);
     }
@@ -41,13 +42,14 @@ final class RivalsReport {
     private static boolean isNoisy(Row row, List<Sample> samples) {
         double spread = Measure.spread(samples.stream().map(Sample::seconds).toList());
         return (!row.system.equals(RingpullContender.NAME) && spread > Measure.NOISE)
-                || (row.pulls == RivalsCase.SCALE_OUT && Measure.median(samples, Sample::busy) > Measure.BUSY_MAX);
+                || (row.pulls.equals(RivalsCase.SCALE_OUT.toString())
+                        && Measure.median(samples, Sample::busy) > Measure.BUSY_MAX);
     }
 
     /** Prints the table, and returns its rows as a JSON array. */
     String table() {
         System.out.println(
-                "case       system      seconds  vs spegel  vs dragonfly  registry, copies  warm node, copies"
+                "case          system      seconds  vs spegel  vs dragonfly  registry, copies  warm node, copies"
                         + "  CPU s per GB   MiB  central MiB  CPUs busy  rounds");
         List<String> json = new ArrayList<>();
         rows.forEach((row, samples) -> json.add(line(row, samples)));
@@ -69,7 +71,7 @@ final class RivalsReport {
             Measure.median(samples, Sample::busy),
             samples.size()
         };
-        Bench.print("%-10s %-10s %8.2f %10s %13s %17.2f %18.2f %13.2f %5.0f %12.0f %10.2f %7d", figures);
+        Bench.print("%-13s %-10s %8.2f %10s %13s %17.2f %18.2f %13.2f %5.0f %12.0f %10.2f %7d", figures);
         return Bench.format(
                 "{\"case\":\"%s\",\"system\":\"%s\",\"seconds\":%.3f,\"ratio_vs_spegel\":%s,\"ratio_vs_dragonfly\":%s,"
                         + "\"egress\":%.3f,\"holder_egress\":%.3f,\"cpu_s_per_gb\":%.3f,\"rss_mib\":%.0f,"

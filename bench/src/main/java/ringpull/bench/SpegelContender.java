@@ -37,7 +37,7 @@ final class SpegelContender extends Contender {
                     "--http-bootstrap-addr=" + host.address() + ":" + SEED_PORT,
                     "--http-bootstrap-peer=http://" + testbed.nodes.getFirst().address() + ":" + SEED_PORT));
             testbed.started.add(() -> process.destroyForcibly().waitFor());
-            containerd.mirror(BenchNode.REGISTRY, mirror(host), testbed.origin.url());
+            containerd.mirror(testbed.registry, mirror(host), testbed.registryUrl);
             mirrorPids.add(process.pid());
         }
     }
@@ -59,7 +59,7 @@ final class SpegelContender extends Contender {
         super.preload(image);
         for (Lab.Host host : testbed.nodes.subList(1, testbed.nodes.size())) {
             for (SampleImage.Blob layer : image.layers()) {
-                awaitOk(mirror(host).resolve(ServedImage.path(layer) + "?ns=" + BenchNode.REGISTRY), "HEAD");
+                awaitOk(mirror(host).resolve(ServedImage.path(layer) + "?ns=" + testbed.registry), "HEAD");
             }
         }
     }

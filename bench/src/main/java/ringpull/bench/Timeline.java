@@ -53,6 +53,11 @@ final class Timeline {
         return trip;
     }
 
+    /** Returns the bytes of all responses' bodies so far. */
+    long bytes() {
+        return trips.stream().mapToLong(trip -> trip.bytes.get()).sum();
+    }
+
     /** Evaluates the round trips that had ended when the pull did. */
     Pull pull(long startNanos, double seconds) {
         long endNanos = startNanos + (long) (seconds * 1e9);
