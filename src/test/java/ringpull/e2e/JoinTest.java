@@ -115,10 +115,12 @@ class JoinTest {
                 .contains("would listen only at 127.0.0.1")
                 .doesNotContain("its other hosts");
 
-        Files.writeString(
-                first.directory.resolve("etc-hosts"),
-                seed + " both.test\n" + second.host.address() + " both.test\n",
-                StandardOpenOption.APPEND);
+        for (var node : List.of(first, second)) {
+            Files.writeString(
+                    node.directory.resolve("etc-hosts"),
+                    seed + " both.test\n" + second.host.address() + " both.test\n",
+                    StandardOpenOption.APPEND);
+        }
         Programs.Outcome otherNetwork = first.ringpull(
                 List.of("join", "both.test", "--secret-file", secret.toString(), "--address", "127.0.0.1"));
         assertThat(otherNetwork.exit()).as(otherNetwork.output()).isEqualTo(1);
@@ -130,8 +132,10 @@ class JoinTest {
                 .satisfies(ran -> assertThat(ran.output())
                         .contains("seed " + seed + " is this node", "restarted: ringpull", first.host.name() + "*"));
 
-        assertThat(second.ringpull(List.of("join", seed, "--secret-file", other.toString())))
-                .satisfies(ran -> assertThat(ran.exit()).isEqualTo(1));
+        for (String name : List.of(seed, "both.test")) {
+            assertThat(second.ringpull(List.of("join", name, "--secret-file", other.toString())))
+                    .satisfies(ran -> assertThat(ran.exit()).as(ran.output()).isEqualTo(1));
+        }
         assertThat(second.directory.resolve("ringpull.toml")).content().isEqualTo(second.toml);
         assertThat(second.directory.resolve("secret")).doesNotExist();
 

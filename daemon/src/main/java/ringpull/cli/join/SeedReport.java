@@ -73,7 +73,7 @@ public record SeedReport(Way way, List<String> lines) {
                                 .map(address -> ", but the daemon would listen only at " + address.getHostAddress()
                                         + " ([peer] address): name the seeds by their addresses in that network")
                                 .orElse(""));
-                if (elsewhere.isEmpty() || own.size() == all.size()) {
+                if (own.size() == all.size()) {
                     continue;
                 }
             }
