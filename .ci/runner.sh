@@ -114,6 +114,7 @@ main() {
   echo "stage                          time  result   (scale $RINGPULL_TEST_SCALE, $(nproc) cores, load $(cut -d' ' -f1-3 /proc/loadavg))"
   for name in "${chosen[@]}"; do
     grep -q "^$name " "$results/table" || printf '%-28s %8s  FAILED\n' "$name" 'no end' >> "$results/table"
+    grep -q "^$name .* ok$" "$results/table" || status=1
   done
   cat "$results/table"
   printf '%-28s %6d s\n' total $SECONDS

@@ -27,7 +27,12 @@ common_stages() {
 
 package_files() {
   if selected packages || selected cluster; then chosen+=(package-files); fi
-  stage package-files ./ringpull package --fast --out daemon/target/packages-test deb rpm image
+  stage package-files build_packages
+}
+
+# Deletes the old files first, so that a later stage cannot pass with those of another commit.
+build_packages() {
+  rm -rf daemon/target/packages-test && ./ringpull package --fast --out daemon/target/packages-test deb rpm image
 }
 
 test_guest() { stage guest maven --guest; }
