@@ -51,6 +51,8 @@ final class DragonflyConfig {
               registryMirror:
                 addr: %4$s
                 enableTaskIDBasedBlobDigest: true
+            backend:
+              enableHickoryDNS: false
             upload:
               server:
                 requestRateLimit: 4000
