@@ -45,13 +45,8 @@ final class BenchNode implements AutoCloseable {
     /** The configuration of a daemon on a lab host. Without certificates, it uses no TLS between nodes. */
     static NodeConfig config(Run run, Lab.Host host, CountedOrigin origin, Optional<BenchCertificates> certificates)
             throws IOException {
-        return config(run, host, NodeConfig.Registry.open(REGISTRY, origin.url()), certificates);
-    }
-
-    static NodeConfig config(
-            Run run, Lab.Host host, NodeConfig.Registry registry, Optional<BenchCertificates> certificates)
-            throws IOException {
-        NodeConfig config = NodeConfig.first(run.file(host.name()), host.name(), List.of(registry))
+        NodeConfig config = NodeConfig.first(
+                        run.file(host.name()), host.name(), List.of(NodeConfig.Registry.open(REGISTRY, origin.url())))
                 .peer("address = \"" + host.address() + "\"", "insecure = " + certificates.isEmpty());
         if (certificates.isEmpty()) {
             return config;

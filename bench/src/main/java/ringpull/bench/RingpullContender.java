@@ -1,9 +1,10 @@
 package ringpull.bench;
 
 import java.io.IOException;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
+import ringpull.core.pki.RingSecret;
 import ringpull.demo.Containerd;
 import ringpull.demo.NodeConfig;
 import ringpull.demo.SampleImage;
@@ -16,11 +17,14 @@ final class RingpullContender extends Contender {
 
     RingpullContender(Testbed testbed, long imageBytes, boolean tls) throws IOException, InterruptedException {
         super(NAME, testbed);
-        Optional<BenchCertificates> certificates = tls ? Optional.of(testbed.certificates) : Optional.empty();
+        Path secret = testbed.run.file("secret");
+        RingSecret.create().write(secret);
+        String security = tls ? "secret_file = '" + secret + "'" : "insecure = true";
         NodeConfig.Registry registry = NodeConfig.Registry.open(testbed.registry, testbed.registryUrl);
         for (Containerd containerd : containerds) {
             Lab.Host host = testbed.nodes.get(daemons.size());
-            NodeConfig config = BenchNode.config(testbed.run, host, registry, certificates)
+            NodeConfig config = NodeConfig.first(testbed.run.file(host.name()), host.name(), List.of(registry))
+                    .peer("address = '" + host.address() + "'", security)
                     .quota(((2 * imageBytes) >> 20) + " MiB");
             if (!daemons.isEmpty()) {
                 config = config.joining(daemons.getFirst().control());
