@@ -8,6 +8,8 @@ import java.util.stream.IntStream;
 
 /** Collects the samples of {@link Rivals}, and turns them into a table and JSON. */
 final class RivalsReport {
+    private static final List<String> SHAPED = List.of(RivalsCase.COLD.toString(), RivalsCase.SCALE_OUT.toString());
+
     private final Map<Row, List<Sample>> rows = new LinkedHashMap<>();
 
     /** The results of one system in one round. The egress of the registry and of the holder is in copies of the image. */
@@ -34,7 +36,7 @@ final class RivalsReport {
                 round, system, sample.seconds, sample.egress, sample.cpuPerGb, 100 * sample.busy);
     }
 
-    /** Whether a baseline's times vary too much, or the CPUs limited the scale-out case. */
+    /** Whether a baseline's times vary too much, or the CPUs limited a case in which the links should. */
     boolean isNoisy() {
         return rows.entrySet().stream().anyMatch(row -> isNoisy(row.getKey(), row.getValue()));
     }
@@ -42,8 +44,7 @@ final class RivalsReport {
     private static boolean isNoisy(Row row, List<Sample> samples) {
         double spread = Measure.spread(samples.stream().map(Sample::seconds).toList());
         return (!row.system.equals(RingpullContender.NAME) && spread > Measure.NOISE)
-                || (row.pulls.equals(RivalsCase.SCALE_OUT.toString())
-                        && Measure.median(samples, Sample::busy) > Measure.BUSY_MAX);
+                || (SHAPED.contains(row.pulls) && Measure.median(samples, Sample::busy) > Measure.BUSY_MAX);
     }
 
     /** Prints the table, and returns its rows as a JSON array. */
