@@ -154,7 +154,10 @@ final class FetchSide {
                 new Fetcher(
                         store,
                         sources,
-                        new PendingEvidence(node.reputation(), new ChunkRereads(members.ring, tls), journal),
+                        new PendingEvidence(
+                                node.reputation(),
+                                new ChunkRereads(members.ring::channel, members.ring.timeouts(), tls),
+                                journal),
                         members.swarmClient(smallBlobs),
                         config.handoff().mode() != Config.HandoffMode.VERIFIED,
                         digest -> wrongHandoffs.add(digest.content()),

@@ -2,15 +2,21 @@ package ringpull.cluster.peer;
 
 import com.google.protobuf.ByteString;
 import io.grpc.Channel;
+import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.Semaphore;
+import java.util.function.Function;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import ringpull.cluster.blame.ChunkRereader;
 import ringpull.cluster.ring.Member;
-import ringpull.cluster.ring.wire.RingNode;
+import ringpull.cluster.ring.MemberId;
 import ringpull.core.blob.Chunk;
 import ringpull.core.blob.Digest;
+import ringpull.core.limits.Caches;
+import ringpull.core.limits.Timeouts;
 import ringpull.core.limits.Wait;
 import ringpull.v1.ChunkReply;
 import ringpull.v1.ChunkRequest;
@@ -19,16 +25,26 @@ import ringpull.v1.ChunksGrpc;
 /** Reads chunks again over a member's control port, which uses TLS, when its data port does not. Thread-safe. */
 public final class ChunkRereads implements ChunkRereader {
     private static final Logger log = LoggerFactory.getLogger(ChunkRereads.class);
+    private static final int SILENT_MAX = 1_024;
 
-    private final RingNode ring;
+    private final Function<Member, Channel> channels;
+    private final Timeouts timeouts;
     private final boolean tls;
+
+    /** A bad path corrupts many chunks at once. They wait here, because at the member the wait would count against their deadline. */
+    private final Semaphore reads = new Semaphore(ChunkService.READS_MAX, true);
+
+    /** The members that have just missed a deadline. The chunks that wait for them would each take as long to fail. */
+    private final Set<MemberId> silent;
 
     /**
      * @param tls whether the control ports use TLS
      */
-    public ChunkRereads(RingNode ring, boolean tls) {
-        this.ring = ring;
+    public ChunkRereads(Function<Member, Channel> channels, Timeouts timeouts, boolean tls) {
+        this.channels = channels;
+        this.timeouts = timeouts;
         this.tls = tls;
+        this.silent = Caches.set(SILENT_MAX, timeouts.of(Wait.REREAD), System::nanoTime);
     }
 
     /** Whether the member's data port is plain text while its control port uses TLS, and so is safer to read from. */
@@ -39,10 +55,13 @@ public final class ChunkRereads implements ChunkRereader {
 
     @Override
     public Optional<byte[]> read(Member member, Digest digest, int chunk) throws InterruptedException {
-        Channel channel = ring.channel(member);
+        reads.acquire();
         try {
-            ChunkReply reply = ChunksGrpc.newBlockingStub(channel)
-                    .withDeadlineAfter(ring.timeouts().of(Wait.REREAD))
+            if (silent.contains(member.id())) {
+                return Optional.empty();
+            }
+            ChunkReply reply = ChunksGrpc.newBlockingStub(channels.apply(member))
+                    .withDeadlineAfter(timeouts.of(Wait.REREAD))
                     .read(ChunkRequest.newBuilder()
                             .setDigest(ByteString.copyFrom(digest.readName().bytes()))
                             .setChunk(chunk)
@@ -53,8 +72,13 @@ public final class ChunkRereads implements ChunkRereader {
             if (Thread.interrupted()) {
                 throw new InterruptedException();
             }
+            if (e.getStatus().getCode() == Status.Code.DEADLINE_EXCEEDED) {
+                silent.add(member.id());
+            }
             log.debug("no chunk {} of {} from {}: {}", chunk, digest, member.name(), e.getStatus());
             return Optional.empty();
+        } finally {
+            reads.release();
         }
     }
 }

@@ -28,7 +28,7 @@ public final class ChunkService extends ChunksGrpc.ChunksImplBase {
     private static final FoldedLog log = FoldedLog.of(ChunkService.class);
 
     /** Maximum number of concurrent chunk reads. */
-    private static final int READS_MAX = 4;
+    static final int READS_MAX = 4;
 
     /** A placeholder address, so that all requests to this service count as one reader. */
     private static final SocketAddress REREADERS = new SocketAddress() {
