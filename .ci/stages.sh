@@ -4,7 +4,8 @@ set -uo pipefail
 . .ci/runner.sh
 export CI=true
 export RINGPULL_TEST_SCALE=${RINGPULL_TEST_SCALE:-1}
-# Optional: a machine without KVM may provide a launcher with User-Mode Linux beside the clone. Others use src/test/lab/vm-run.
+# Without KVM, src/test/lab/vm-run is too slow for the gate's hour. Such a machine may provide a launcher with User-Mode Linux
+# beside the clone.
 faster=$(readlink -f ../shared/lab/vm-run || true)
 if [ -z "${RINGPULL_TEST_VM:-}" ] && [ -x "$faster" ]; then
   export RINGPULL_TEST_VM=$faster
