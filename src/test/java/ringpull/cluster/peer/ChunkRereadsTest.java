@@ -15,6 +15,7 @@ import java.util.concurrent.FutureTask;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import ringpull.api.control.TestRing;
@@ -26,28 +27,59 @@ import ringpull.transport.Await;
 class ChunkRereadsTest {
     private final AtomicInteger requests = new AtomicInteger();
     private final CompletableFuture<Status> answer = new CompletableFuture<>();
+    private final ChunkRereads rereads = new ChunkRereads(_ -> new SlowMember(), Timeouts.STRETCHED, true);
+    private final Member member = TestRing.member("a", 'a', "", "");
 
-    /** A member that answers is asked for all 24 chunks, and one that does not is asked only for the first. */
+    /** A member that answers is asked for all 24 chunks, and one that is silent or busy is asked only for the first four. */
     @ParameterizedTest
-    @CsvSource({"NOT_FOUND, 24", "DEADLINE_EXCEEDED, 4"})
+    @CsvSource({"NOT_FOUND, 24", "DEADLINE_EXCEEDED, 4", "RESOURCE_EXHAUSTED, 4", "UNAVAILABLE, 4"})
     void aBurstWaitsBeforeItsDeadlinesBegin(Status.Code code, int allRequests) throws Exception {
-        ChunkRereads rereads = new ChunkRereads(_ -> new SlowMember(), Timeouts.STRETCHED, true);
-        Member member = TestRing.member("a", 'a', "", "");
+        List<Thread> callers = burst(member);
+
+        assertThat(requests).hasValue(ChunkService.READS_MAX);
+
+        end(callers, code.toStatus());
+
+        assertThat(requests).hasValue(allRequests);
+    }
+
+    @Test
+    void aMemberThatHasFailedIsAskedForTheNextChunk() throws Exception {
+        end(burst(member), Status.DEADLINE_EXCEEDED);
+
+        assertThat(rereads.read(member, Digest.of(new byte[1]), 0)).isEmpty();
+
+        assertThat(requests).hasValue(ChunkService.READS_MAX + 1);
+    }
+
+    @Test
+    void aSilentMemberDoesNotDelayAnother() throws Exception {
+        List<Thread> first = burst(member);
+        List<Thread> second = burst(TestRing.member("b", 'b', "", ""));
+
+        assertThat(requests).hasValue(2 * ChunkService.READS_MAX);
+
+        end(first, Status.DEADLINE_EXCEEDED);
+        end(second, Status.DEADLINE_EXCEEDED);
+    }
+
+    /** Asks a member for 24 chunks at once, and returns the callers when all of them wait. */
+    private List<Thread> burst(Member holder) throws Exception {
+        int expected = requests.get() + ChunkService.READS_MAX;
         List<Thread> callers = IntStream.range(0, 24)
-                .mapToObj(chunk -> new FutureTask<>(() -> rereads.read(member, Digest.of(new byte[0]), chunk)))
+                .mapToObj(chunk -> new FutureTask<>(() -> rereads.read(holder, Digest.of(new byte[0]), chunk)))
                 .map(Thread::startVirtualThread)
                 .toList();
         Await.until(
                 "all callers to wait",
-                () -> requests.get() >= ChunkService.READS_MAX
+                () -> requests.get() >= expected
                         && callers.stream().noneMatch(caller -> caller.getState() == Thread.State.RUNNABLE));
+        return callers;
+    }
 
-        assertThat(requests).hasValue(ChunkService.READS_MAX);
-
-        answer.complete(code.toStatus());
-
+    private void end(List<Thread> callers, Status status) throws Exception {
+        answer.complete(status);
         Await.until("all callers to return", () -> callers.stream().noneMatch(Thread::isAlive));
-        assertThat(requests).hasValue(allRequests);
     }
 
     /** Ends each call when {@link #answer} is known. */

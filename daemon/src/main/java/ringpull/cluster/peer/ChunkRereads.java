@@ -4,9 +4,10 @@ import com.google.protobuf.ByteString;
 import io.grpc.Channel;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
+import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.concurrent.Semaphore;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -25,17 +26,20 @@ import ringpull.v1.ChunksGrpc;
 /** Reads chunks again over a member's control port, which uses TLS, when its data port does not. Thread-safe. */
 public final class ChunkRereads implements ChunkRereader {
     private static final Logger log = LoggerFactory.getLogger(ChunkRereads.class);
-    private static final int SILENT_MAX = 1_024;
+    private static final int MEMBERS_MAX = 1_024;
 
     private final Function<Member, Channel> channels;
     private final Timeouts timeouts;
     private final boolean tls;
+    private final Map<MemberId, Queue> queues = Caches.map(MEMBERS_MAX);
 
     /** A bad path corrupts many chunks at once. They wait here, because at the member the wait would count against their deadline. */
-    private final Semaphore reads = new Semaphore(ChunkService.READS_MAX, true);
+    private static final class Queue {
+        final Semaphore reads = new Semaphore(ChunkService.READS_MAX, true);
 
-    /** The members that have just missed a deadline. The chunks that wait for them would each take as long to fail. */
-    private final Set<MemberId> silent;
+        /** A failure also ends the reads that are waiting at that moment, because each of them would take as long to fail. */
+        final AtomicInteger failures = new AtomicInteger();
+    }
 
     /**
      * @param tls whether the control ports use TLS
@@ -44,7 +48,6 @@ public final class ChunkRereads implements ChunkRereader {
         this.channels = channels;
         this.timeouts = timeouts;
         this.tls = tls;
-        this.silent = Caches.set(SILENT_MAX, timeouts.of(Wait.REREAD), System::nanoTime);
     }
 
     /** Whether the member's data port is plain text while its control port uses TLS, and so is safer to read from. */
@@ -55,9 +58,11 @@ public final class ChunkRereads implements ChunkRereader {
 
     @Override
     public Optional<byte[]> read(Member member, Digest digest, int chunk) throws InterruptedException {
-        reads.acquire();
+        Queue queue = queues.computeIfAbsent(member.id(), _ -> new Queue());
+        int failures = queue.failures.get();
+        queue.reads.acquire();
         try {
-            if (silent.contains(member.id())) {
+            if (queue.failures.get() != failures) {
                 return Optional.empty();
             }
             ChunkReply reply = ChunksGrpc.newBlockingStub(channels.apply(member))
@@ -72,13 +77,13 @@ public final class ChunkRereads implements ChunkRereader {
             if (Thread.interrupted()) {
                 throw new InterruptedException();
             }
-            if (e.getStatus().getCode() == Status.Code.DEADLINE_EXCEEDED) {
-                silent.add(member.id());
+            if (e.getStatus().getCode() != Status.Code.NOT_FOUND) {
+                queue.failures.incrementAndGet();
             }
             log.debug("no chunk {} of {} from {}: {}", chunk, digest, member.name(), e.getStatus());
             return Optional.empty();
         } finally {
-            reads.release();
+            queue.reads.release();
         }
     }
 }
