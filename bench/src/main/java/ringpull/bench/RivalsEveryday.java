@@ -3,8 +3,6 @@ package ringpull.bench;
 import java.io.IOException;
 import java.util.List;
 import ringpull.bench.FarRegistry.Image;
-import ringpull.demo.Containerd;
-import ringpull.demo.Programs;
 
 /** The images of {@link Everyday} for {@link Rivals}: the first node pulls each from a distant registry, and then the second. */
 final class RivalsEveryday {
@@ -44,15 +42,10 @@ final class RivalsEveryday {
     private RivalsReport.Sample measure(Contender contender, int holders, Image image, long bytes)
             throws IOException, InterruptedException {
         Timeline timeline = origin.reset();
-        return contender.measure(holders, 1, bytes, containerd -> pull(containerd, image), timeline::bytes);
-    }
-
-    private static void pull(Containerd containerd, Image image) throws IOException, InterruptedException {
-        Programs.Outcome outcome = image.isPrivate()
-                ? containerd.tryPull(image.name(), "--user", FarRegistry.USER + ":" + FarRegistry.PASSWORD)
-                : containerd.tryPull(image.name());
-        if (outcome.exit() != 0) {
-            throw new IOException("ctr could not pull " + image.name() + ":\n" + outcome.output());
-        }
+        String[] login = image.isPrivate()
+                ? new String[] {"--user", FarRegistry.USER + ":" + FarRegistry.PASSWORD}
+                : new String[0];
+        return contender.measure(
+                holders, 1, bytes, containerd -> containerd.pull(image.name(), login), timeline::bytes);
     }
 }

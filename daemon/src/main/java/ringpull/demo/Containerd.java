@@ -198,18 +198,18 @@ public final class Containerd implements AutoCloseable {
     }
 
     /**
-     * Pulls and unpacks an image for this host's platform with {@code ctr}.
+     * Pulls and unpacks an image for this host's platform with {@code ctr}, which gets the options.
      *
      * @throws IOException with the output of ctr, if the pull fails
      */
-    public void pull(ImageName image) throws IOException, InterruptedException {
-        Programs.Outcome outcome = tryPull(image);
+    public void pull(ImageName image, String... options) throws IOException, InterruptedException {
+        Programs.Outcome outcome = tryPull(image, options);
         if (outcome.exit() != 0) {
             throw new IOException("ctr could not pull " + image + ":\n" + outcome.output());
         }
     }
 
-    /** Like {@link #pull}, but takes extra ctr options, and returns the exit code and output if the pull fails. */
+    /** Like {@link #pull}, but returns the exit code and output if the pull fails. */
     public Programs.Outcome tryPull(ImageName image, String... options) throws IOException, InterruptedException {
         List<String> words = new ArrayList<>(List.of("images", "pull", "--snapshotter", snapshotter));
         words.addAll(List.of("--hosts-dir", hosts().toString()));
