@@ -71,6 +71,7 @@ choose() {
   mapfile -t all < <(listing=yes stages)
   case ${1:-} in
     '') chosen=("${all[@]}") ;;
+    -h | --help) usage_line; exit ;;
     --list) printf '%s\n' "${all[@]}"; exit ;;
     --passed) print_passed "${all[@]}"; exit 0 ;;
     --resume)
@@ -88,8 +89,10 @@ choose() {
   esac
 }
 
+usage_line() { echo "usage: $0 [--list | --passed | --resume | STAGE_OR_PATTERN...]"; }
+
 usage() {
-  printf '%s: %s\nusage: %s [--list | --passed | --resume | STAGE_OR_PATTERN...]\n' "$0" "$1" "$0" >&2
+  printf '%s: %s\n%s\n' "$0" "$1" "$(usage_line)" >&2
   exit 2
 }
 

@@ -125,10 +125,6 @@ needs_of_options() {
 # check_needs SCENARIO [OPTION]...: fails with one message that names every missing need.
 check_needs() {
   local need needs missing=() packages=()
-  if [[ -z ${1:-} || ! ${needs_of[$1]+known} ]]; then
-    echo "usage: bench/run $(printf '%s\n' "${!needs_of[@]}" | sort | paste -sd '|') [--json] [--rounds N]" >&2
-    return 1
-  fi
   read -ra needs <<< "root jdk-25 mvn cc ip mount ps ${needs_of[$1]}"
   mapfile -t -O ${#needs[@]} needs < <(needs_of_options "$@")
   for need in "${needs[@]}"; do
