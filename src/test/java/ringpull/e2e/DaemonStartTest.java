@@ -90,7 +90,9 @@ class DaemonStartTest {
     @Test
     void sighupReloadsTheFileAndABadOneEndsNothing() throws IOException, InterruptedException {
         NodeConfig config = node("a").more("[log]\nlevel = 'error'");
-        try (NodeProcess daemon = Cluster.launch(config)) {
+        // If the tests run under nohup, the daemon would otherwise inherit that the signal is ignored.
+        try (NodeProcess daemon =
+                NodeProcess.start(config, List.of("env", "--default-signal=HUP"), Cluster.STRETCHED)) {
             hangUp(daemon, config.more("[log]\nlevel = 'loud'"), "was not reloaded");
             assertThat(daemon.log()).content().doesNotContain("INFO", "SLF4J");
 
