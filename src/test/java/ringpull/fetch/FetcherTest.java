@@ -138,6 +138,20 @@ class FetcherTest extends FetchFixture {
         assertThat(origin.opens()).isLessThanOrEqualTo(4);
     }
 
+    /** Among so many downloads, some fail before the request that has started them returns. */
+    @Test
+    void aDownloadThatFailsAtOnceIsNotRepeatedForTheSameRequest() throws Exception {
+        for (int i = 0; i < 500; i++) {
+            Digest missing = Digest.of(bytes(8, i));
+
+            finished(fetcher.deliver(new BlobRequest(missing, ContentKind.BLOB, Optional.of(REPOSITORY))));
+
+            assertThat(journal.of(missing))
+                    .filteredOn(entry -> entry.event().equals("failed"))
+                    .hasSize(1);
+        }
+    }
+
     @ParameterizedTest
     @ValueSource(ints = {100_001, 2 * Chunk.SIZE_BYTES})
     void anOriginThatBreaksOffIsAskedAgainWhereItStopped(int bytes) throws Exception {

@@ -206,10 +206,15 @@ public final class Fetcher implements Blobs, AutoCloseable {
                 if (running.size() >= FETCHES_MAX) {
                     return new Delivery.Nowhere(Reason.OVERLOADED, FETCHES_MAX + " downloads are already running");
                 }
-                fetch = startIfAbsent(request);
+                BlobFetch own = newFetch(request);
+                fetch = startIfAbsent(request, own);
                 if (fetch == null) {
                     return new Delivery.Nowhere(
                             Reason.OVERLOADED, "this client has too many downloads running already");
+                }
+                if (fetch.equals(own)) {
+                    // It may have failed already, but another download would only ask the same origin again.
+                    return new Delivery.Arriving(own);
                 }
             }
             if (fetch.origins().join(request)) {
@@ -225,13 +230,13 @@ public final class Fetcher implements Blobs, AutoCloseable {
         return refuted.pause(request).filter(_ -> !isKnownAsHeld(request.digest()));
     }
 
-    /** Returns null if the client has no slot left for another download. */
-    private @Nullable BlobFetch startIfAbsent(BlobRequest request) {
+    /** Returns the download that runs now, or null if the client has no slot left for another one. */
+    private @Nullable BlobFetch startIfAbsent(BlobRequest request, BlobFetch fetch) {
         return running.computeIfAbsent(
                 request.digest(),
                 _ -> ClientShare.current()
                         .tryAcquire(ClientShare.Work.DOWNLOAD)
-                        .map(slot -> start(request, slot))
+                        .map(slot -> start(request, fetch, slot))
                         .orElse(null));
     }
 
@@ -349,7 +354,7 @@ public final class Fetcher implements Blobs, AutoCloseable {
         }
     }
 
-    private BlobFetch start(BlobRequest request, ClientShare.Slot slot) {
+    private BlobFetch newFetch(BlobRequest request) {
         Digest digest = request.digest();
         BlobFetch fetch = new BlobFetch(digest, store, maySendEarly(digest), sources.ring()::mayOfferPrivateBlobs);
         fetch.origins().join(request);
@@ -357,8 +362,12 @@ public final class Fetcher implements Blobs, AutoCloseable {
         if (ManifestSizes.isManifest(request)) {
             fetch.markAsManifest();
         }
+        return fetch;
+    }
+
+    private BlobFetch start(BlobRequest request, BlobFetch fetch, ClientShare.Slot slot) {
         downloads.begin(request, fetch, storeFull, wrongBytes, () -> refuted.add(request), () -> {
-            running.remove(digest, fetch);
+            running.remove(request.digest(), fetch);
             slot.close();
         });
         return fetch;
