@@ -45,11 +45,15 @@ class LoaderAnswerTest {
     Path directory;
 
     private TestMirror mirror(Config.HandoffMode mode, Duration interval) throws IOException {
+        return mirror(weights, mode, interval);
+    }
+
+    private TestMirror mirror(Content file, Config.HandoffMode mode, Duration interval) throws IOException {
         TestMirror mirror = new TestMirror(directory, new Config.Handoff(mode, TestMirror.LONG, interval));
         HubAnswer answer = new HubAnswer(
                 200,
-                new TreeMap<>(Map.of("etag", weights.digest().hex())),
-                Optional.of(new HubAnswer.HubFile(weights.digest(), SIZE)),
+                new TreeMap<>(Map.of("etag", file.digest().hex())),
+                Optional.of(new HubAnswer.HubFile(file.digest(), file.bytes().length)),
                 new byte[0]);
         mirror.hub.answers(_ -> new Hub.Response(answer, Optional.empty()));
         return mirror;
@@ -380,7 +384,7 @@ class LoaderAnswerTest {
     private static void cutDownloads(TestMirror mirror, int count, String headers) throws Exception {
         try (Closer loaders = Closer.create()) {
             for (int i = 0; i < count; i++) {
-                RawClient loader = mirror.connect();
+                RawClient loader = new RawClient(mirror.address(), 30_000, 16 << 10);
                 loaders.register(loader::close);
                 loader.get(DOWNLOAD, headers).readHead();
                 loader.read(1000);
@@ -391,8 +395,10 @@ class LoaderAnswerTest {
 
     @Test
     void aLoopOfRestartsEndsButConcurrentLoadersCountOnce() throws Exception {
-        try (TestMirror mirror = mirror(Config.HandoffMode.AUTO, TestMirror.LONG)) {
-            mirror.blobs.complete(directory, weights, "");
+        // A response that fits into the socket's buffers may be complete before its client hangs up.
+        Content large = Content.random(3, 16 * MIB);
+        try (TestMirror mirror = mirror(large, Config.HandoffMode.AUTO, TestMirror.LONG)) {
+            mirror.blobs.complete(directory, large, "");
             for (int round = 0; round < 8; round++) {
                 cutDownloads(mirror, 1, PYTHON + "\r\n" + DIRECT); // it does that before it starts hf_transfer
             }
@@ -405,7 +411,7 @@ class LoaderAnswerTest {
             assertThat(resume(mirror)).isEqualTo(409);
             try (RawClient loader = mirror.connect()) {
                 loader.get(DOWNLOAD, NEWEST).readHead();
-                assertThat(loader.read(SIZE)).isEqualTo(weights.bytes());
+                assertThat(loader.read(16 * MIB)).isEqualTo(large.bytes());
             }
             mirror.awaitIdle();
             assertThat(resume(mirror)).as("after a complete download").isEqualTo(200);

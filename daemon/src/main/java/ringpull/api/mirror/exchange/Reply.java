@@ -178,9 +178,8 @@ public final class Reply implements ResponseSink {
 
     @Override
     public void send(ByteBuffer bytes) throws ClientGone, InterruptedException {
-        int length = bytes.remaining();
+        sentBytes += bytes.remaining(); // also if the write fails, because the client may have a part of it
         writeInSlices(bytes);
-        sentBytes += length;
     }
 
     /** Keeps the kernel from buffering megabytes of copied bytes for a client that does not read. */
