@@ -15,6 +15,7 @@ import java.nio.charset.Charset;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.util.List;
 import java.util.Map;
@@ -72,11 +73,12 @@ class ObjectStoresTest extends LocalRingFixture {
         store.close();
     }
 
+    /** Replaces the file in one step, because a command may be reading it. */
     private void useKey(String id) {
         try {
-            Files.writeString(
-                    temp.resolve("credentials"),
-                    "[default]\naws_access_key_id = " + id + "\naws_secret_access_key = s\n");
+            Path next = Files.createTempFile(temp, "credentials", "");
+            Files.writeString(next, "[default]\naws_access_key_id = " + id + "\naws_secret_access_key = s\n");
+            Files.move(next, temp.resolve("credentials"), StandardCopyOption.ATOMIC_MOVE);
         } catch (IOException e) {
             throw new AssertionError(e);
         }
