@@ -58,6 +58,19 @@ class HomeTest {
         assertThat(leases.getFirst().first()).isZero();
     }
 
+    /** The announcement of a blob reaches some members later than others. */
+    @Test
+    void aPullerThatKnowsNoHolderYetIsSentToAFinishedOneAndNotToTheOrigin() {
+        hears(0, of(0).have(new ChunkRun(0, CHUNKS)));
+        hears(1, of(1).wants(PullMessage.Report.HOLDERS, 0));
+
+        List<SwarmEffect> effects = hears(2, of(2).wants(SOURCE, 4));
+
+        assertThat(leased(effects)).isEmpty();
+        assertThat(messages(effects, PullMessage.Grant.class).getFirst().neighbours())
+                .contains(member(0));
+    }
+
     @ParameterizedTest
     @CsvSource({"200, 32, 500", "500, 4, 3500"})
     void overloadReducesNeighboursAndReports(long delayMillis, int neighbours, long intervalMillis) {

@@ -97,6 +97,8 @@ final class Home {
         boolean hasLeftHolders = blob.hasSlowHolders() && (!hadSlowHolders || (isNew && report.isReregistering()));
         if (book != null && (blob.usesHolders() ? isNew || isReopened : hasLeftHolders)) {
             retireFinished(book, isReopened);
+        } else if (book != null && (isNew || isReopened) && !report.usesHolders() && !blob.hasSlowHolders()) {
+            recallRetired(book);
         }
         if (book != null) {
             policy.shortenOverlong(book, puller);
@@ -140,12 +142,29 @@ final class Home {
             }
         }
         if (isChanged) {
-            isRecountDue = false;
-            book.recount(blob.pullers());
-            book.freeOrphans();
-            if (rackPuller != null) {
-                rackPuller.reportSoon();
-            }
+            recountAtOnce(book);
+        }
+    }
+
+    /**
+     * Counts the chunks of retired pullers again, for a new puller that their announcement has not reached yet. It would
+     * otherwise read the blob from the origin. If others have leases already, it shares the work with them instead.
+     */
+    private void recallRetired(LeaseBook book) {
+        if (blob.finished() > 0
+                && book.leases().isEmpty()
+                && blob.pullers().stream().anyMatch(puller -> puller.isRetired)) {
+            blob.pullers().forEach(puller -> puller.isRetired = false);
+            recountAtOnce(book);
+        }
+    }
+
+    private void recountAtOnce(LeaseBook book) {
+        isRecountDue = false;
+        book.recount(blob.pullers());
+        book.freeOrphans();
+        if (rackPuller != null) {
+            rackPuller.reportSoon();
         }
     }
 
