@@ -144,6 +144,13 @@ public class BlobRegistry implements AutoCloseable {
                 .toList();
     }
 
+    /** Like {@link #requests}, without the HEAD with which a first puller may at any time find out whether it has to log in. */
+    public final List<Request> downloads(Object reference) {
+        return requests(reference).stream()
+                .filter(request -> request.method().equals("GET"))
+                .toList();
+    }
+
     /** Closes all connections, and refuses new ones. */
     public final void stop() {
         server.stop(0);

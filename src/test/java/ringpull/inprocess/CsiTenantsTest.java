@@ -68,8 +68,7 @@ class CsiTenantsTest extends CsiFixture {
 
             publish(Code.OK, kubelet.volume("a", "tenant.test/a/b:v1"));
 
-            assertThat(own.requests(Digest.of(CONFIG)))
-                    .anyMatch(request -> request.method().equals("GET"));
+            assertThat(own.downloads(Digest.of(CONFIG))).isNotEmpty();
             assertThat(inode(kubelet.target("a").resolve("c"))).isNotEqualTo(inode(node.storedFile(Digest.of(CONFIG))));
         }
     }

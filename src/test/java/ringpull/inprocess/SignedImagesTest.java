@@ -390,7 +390,7 @@ class SignedImagesTest extends LocalRingFixture {
         }
         assertThat(registry.requests("referrers/" + bundle)).hasSize(1);
         assertThat(registry.requests(SignatureTags.layers(layer))).hasSize(1);
-        assertThat(registry.requests(Digest.of(TestSigner.payload(NAME, layer))))
+        assertThat(registry.downloads(Digest.of(TestSigner.payload(NAME, layer))))
                 .hasSize(1);
 
         registry.stop();

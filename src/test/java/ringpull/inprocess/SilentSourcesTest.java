@@ -102,10 +102,8 @@ class SilentSourcesTest extends LocalRingFixture {
                 return LocalRing.outcomesOf(beginAll(List.of(config))); // its home is the tag's
             });
 
-            assertThat(ring.registry().requests(manifest.digest())).hasSize(1);
-            assertThat(ring.registry().requests(config.digest()))
-                    .filteredOn(request -> request.method().equals("GET"))
-                    .hasSize(1);
+            assertThat(ring.registry().downloads(manifest.digest())).hasSize(1);
+            assertThat(ring.registry().downloads(config.digest())).hasSize(1);
         }
     }
 
@@ -124,7 +122,7 @@ class SilentSourcesTest extends LocalRingFixture {
         ring.registry().valve().open();
 
         LocalRing.outcomesOf(pulls);
-        assertThat(ring.registry().requests(manifest.digest())).hasSize(1);
+        assertThat(ring.registry().downloads(manifest.digest())).hasSize(1);
     }
 
     @Test

@@ -164,8 +164,7 @@ class SquashfsTest extends SquashfsFixture {
         var writing = ring.inBackground(() -> image.write(file(), new SquashfsImage.Progress() {}));
         Await.until(
                 "the layer is requested",
-                () -> ring.registry().requests(layer).stream()
-                        .anyMatch(sent -> sent.method().equals("GET")));
+                () -> !ring.registry().downloads(layer).isEmpty());
 
         user.close();
 
