@@ -104,9 +104,11 @@ public final class SharedTags implements Tags {
         if (known.isEmpty() && mutualTls && hasPeers.getAsBoolean()) {
             known = homes.recall(tag);
         }
-        return known.map(answer -> origin.earlier(tag, answer, "it was not asked"))
+        Optional<TagOutcome.Resolved> resolved = known.map(answer -> origin.earlier(tag, answer, "it was not asked"))
                 .filter(TagOutcome.Resolved.class::isInstance)
                 .map(TagOutcome.Resolved.class::cast);
+        resolved.ifPresent(root -> homes.noteRoot(tag, root.digest()));
+        return resolved;
     }
 
     /** Asks the origin itself, for a caller that doubts the answer of the tag's home. */
