@@ -15,7 +15,6 @@ import java.nio.charset.Charset;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.util.List;
 import java.util.Map;
@@ -36,6 +35,7 @@ import ringpull.core.blob.Digest;
 import ringpull.core.blob.Reference;
 import ringpull.core.config.Config;
 import ringpull.core.files.PathFilter;
+import ringpull.core.files.WholeFile;
 import ringpull.origin.OriginContract;
 import ringpull.origin.bucket.BucketFiles;
 import ringpull.origin.bucket.BucketObject;
@@ -76,9 +76,10 @@ class ObjectStoresTest extends LocalRingFixture {
     /** Replaces the file in one step, because a command may be reading it. */
     private void useKey(String id) {
         try {
-            Path next = Files.createTempFile(temp, "credentials", "");
-            Files.writeString(next, "[default]\naws_access_key_id = " + id + "\naws_secret_access_key = s\n");
-            Files.move(next, temp.resolve("credentials"), StandardCopyOption.ATOMIC_MOVE);
+            WholeFile.writeUnsynced(
+                    temp.resolve("credentials"),
+                    Files.createTempFile(temp, "credentials", ""),
+                    utf8("[default]\naws_access_key_id = " + id + "\naws_secret_access_key = s\n"));
         } catch (IOException e) {
             throw new AssertionError(e);
         }

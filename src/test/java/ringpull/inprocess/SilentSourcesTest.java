@@ -122,7 +122,7 @@ class SilentSourcesTest extends LocalRingFixture {
         ring.registry().valve().open();
 
         LocalRing.outcomesOf(pulls);
-        assertThat(ring.registry().downloads(manifest.digest())).hasSize(1);
+        assertThat(ring.registry().requests(manifest.digest())).hasSize(1);
     }
 
     @Test
