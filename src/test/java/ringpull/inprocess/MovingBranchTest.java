@@ -159,9 +159,9 @@ class MovingBranchTest extends HubRingFixture {
                         "SSL_CERT_FILE=" + certificates.ca(),
                         "REQUESTS_CA_BUNDLE=" + certificates.ca()));
 
-                // An older client still loads through the proxy that states nothing, but from the branch.
+                // An older client still loads through a proxy, but from the branch.
                 assertThat(results)
-                        .isEqualTo("True ".repeat(6) + (installation.equals(Python.PROGRAM) ? "True" : "False"));
+                        .isEqualTo("True ".repeat(5) + (installation.equals(Python.PROGRAM) ? "True True" : "False False"));
             } finally {
                 nginx.destroyForcibly().waitFor();
             }

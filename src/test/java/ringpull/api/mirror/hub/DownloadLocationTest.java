@@ -41,15 +41,9 @@ class DownloadLocationTest extends XetFixture {
                 "0.36.2 | Host: hub:PORT + X-Forwarded-Proto: https | 200 | ''",
                 "0.36.2 | Host: hub:PORT + X-Forwarded-Host: outer | 200 | ''",
                 "0.36.2 | Host: hub + X-Forwarded-Proto: https + X-Forwarded-Host: a@b | 200 | ''",
-                "0.36.2 | Host: hub + X-Forwarded-Proto: https, http + X-Forwarded-Host: outer:8443, inner | 200 |"
-                        + " https://outer:8443/hf/"
-                        + MARKED,
-                "0.36.2 | Host: hub + X-Forwarded-Proto: https + X-Forwarded-Host: outer + X-Forwarded-Prefix:"
-                        + " /models/ | 200 | https://outer/models/hf/"
-                        + MARKED,
-                "0.36.2 | Host: hub + Forwarded: for=a;Proto=https; host=\"outer:8443\", proto=http | 200 |"
-                        + " https://outer:8443/hf/"
-                        + MARKED
+                "0.36.2 | Host: hub + X-Forwarded-Proto: http + X-Forwarded-Host: outer | 200 | ''",
+                "0.36.2 | Host: hub + X-Forwarded-Proto: https + X-Forwarded-Host: outer:8443 | 200 | ''",
+                "2.5.0 | Host: hub:PORT + Forwarded: proto=https;host=outer | 200 | ''"
             })
     void theLocationDependsOnWhatTheRequestStates(String version, String headers, int status, String location)
             throws IOException {

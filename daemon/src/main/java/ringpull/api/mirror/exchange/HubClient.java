@@ -43,9 +43,8 @@ public record HubClient(Kind kind, int version, Route route, Optional<String> si
         DIRECT,
         /** The client has named another port. The forwarder does not change requests, but it may terminate TLS. */
         OTHER_PORT,
-        /** Through a proxy that states the scheme and the host which the client has used. */
-        STATING_PROXY,
-        OTHER_PROXY
+        /** Through a proxy. Its headers may describe an inner hop, such as the one from a balancer that terminates TLS. */
+        PROXY
     }
 
     /** @param port on which the request has arrived */
@@ -78,7 +77,7 @@ public record HubClient(Kind kind, int version, Route route, Optional<String> si
                 Optional.of(scheme.orElse("http") + "://" + host + folder).filter(SITE.asMatchPredicate());
         Route route;
         if (isProxied) {
-            route = site.isPresent() && statedHost.isPresent() ? Route.STATING_PROXY : Route.OTHER_PROXY;
+            route = Route.PROXY;
         } else {
             route = site.isPresent() && host.endsWith(":" + port) ? Route.DIRECT : Route.OTHER_PORT;
         }
@@ -111,12 +110,12 @@ public record HubClient(Kind kind, int version, Route route, Optional<String> si
     }
 
     public boolean isProxied() {
-        return route == Route.STATING_PROXY || route == Route.OTHER_PROXY;
+        return route == Route.PROXY;
     }
 
     /** Whether {@link #site} is known, and is no guess. */
     public boolean knowsSite() {
-        return route == Route.DIRECT || route == Route.STATING_PROXY;
+        return route == Route.DIRECT;
     }
 
     public boolean resolvesRelativeLocation() {
