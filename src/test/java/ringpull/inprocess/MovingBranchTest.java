@@ -161,7 +161,8 @@ class MovingBranchTest extends HubRingFixture {
 
                 // An older client still loads through a proxy, but from the branch.
                 assertThat(results)
-                        .isEqualTo("True ".repeat(5) + (installation.equals(Python.PROGRAM) ? "True True" : "False False"));
+                        .isEqualTo("True ".repeat(5)
+                                + (installation.equals(Python.PROGRAM) ? "True True" : "False False"));
             } finally {
                 nginx.destroyForcibly().waitFor();
             }

@@ -17,13 +17,18 @@ import java.util.regex.Pattern;
  *
  * @param version of huggingface_hub, such as 1020 for 1.20. It is 0 for a version that cannot be read
  * @param site the URL of this port as the client probably addresses it, without a final slash
+ * @param isSafeForToken whether the client may send its token to {@code site}: the URL is no guess, or it has TLS
  * @param declinesXet whether the request shows that the client would not use an offer of Xet
  */
-public record HubClient(Kind kind, int version, Route route, Optional<String> site, boolean declinesXet) {
+public record HubClient(
+        Kind kind, int version, Route route, Optional<String> site, boolean isSafeForToken, boolean declinesXet) {
+    /** The operator of a proxy sets this header to a constant. No proxy derives it from the request. */
+    public static final String URL_HEADER = "X-Ringpull-Url";
+
     private static final Pattern PYTHON = Pattern.compile("hf_hub/(?:([0-9]{1,4})\\.([0-9]{1,3}))?");
     private static final List<String> PATIENT = List.of("git-lfs/", "llama-cpp", "curl/", "Wget/");
     private static final List<String> PROXY_HEADERS =
-            List.of("Via", "Forwarded", "X-Forwarded-For", "X-Forwarded-Proto", "X-Forwarded-Host");
+            List.of("Via", "Forwarded", "X-Forwarded-For", "X-Forwarded-Proto", "X-Forwarded-Host", URL_HEADER);
     private static final Pattern SITE = Pattern.compile("https?://[\\w.:\\[\\]-]{1,260}(?:/[\\w.~-]{1,100}){0,8}");
 
     /** All but {@link #OTHER} have no timeout, or one that every received byte restarts. */
@@ -73,19 +78,23 @@ public record HubClient(Kind kind, int version, Route route, Optional<String> si
         Optional<String> statedHost = forwarded(headers, "host").filter(_ -> scheme.isPresent());
         String host = statedHost.orElse(headers.get(HttpHeaderNames.HOST, ""));
         String folder = headers.get("X-Forwarded-Prefix", "").replaceFirst("/$", "");
-        Optional<String> site =
-                Optional.of(scheme.orElse("http") + "://" + host + folder).filter(SITE.asMatchPredicate());
+        Optional<String> site = Optional.of(headers.get(URL_HEADER, scheme.orElse("http") + "://" + host + folder))
+                .map(url -> url.replaceFirst("/$", ""))
+                .filter(SITE.asMatchPredicate());
         Route route;
         if (isProxied) {
             route = Route.PROXY;
         } else {
             route = site.isPresent() && host.endsWith(":" + port) ? Route.DIRECT : Route.OTHER_PORT;
         }
+        boolean isSafeForToken = route == Route.DIRECT
+                || headers.contains(URL_HEADER)
+                || site.filter(url -> url.startsWith("https:")).isPresent();
         // Since 2.8, a HEAD has this type unless HF_HUB_DISABLE_XET is set. Users of other versions can set an origin.
         boolean declinesXet = agent.contains("origin/no-xet")
                 || (version >= version(2, 8)
                         && !headers.get(HttpHeaderNames.ACCEPT, "").contains("xet-fileinfo"));
-        return new HubClient(kind, version, route, site, declinesXet);
+        return new HubClient(kind, version, route, site, isSafeForToken, declinesXet);
     }
 
     /** Returns what the first proxy states, in a header such as X-Forwarded-Host or in the Forwarded header of RFC 7239. */

@@ -22,6 +22,7 @@ import ringpull.api.mirror.exchange.Refusal;
 import ringpull.api.mirror.exchange.RequestedRange;
 import ringpull.core.blob.ContentKind;
 import ringpull.core.blob.Digest;
+import ringpull.core.limits.FoldedLog;
 import ringpull.fetch.BlobRequest;
 import ringpull.origin.http.HttpBody;
 import ringpull.origin.hub.HubAnswer;
@@ -36,6 +37,10 @@ import ringpull.origin.hub.HubWrite;
  * @param write empty for a read request
  */
 record HubRequest(HubRead read, HubAddress address, HubClient client, Optional<HubWrite> write) {
+    static final String NO_ENDPOINT = "the node does not know the URL to which the loader may send its token. Set "
+            + HubClient.URL_HEADER + " in the proxy, or give a forwarded port the number of the node's port";
+
+    private static final FoldedLog log = FoldedLog.of(HubRequest.class);
     private static final String RANGE = "Range";
     private static final String IF_RANGE = "If-Range";
 
@@ -112,8 +117,15 @@ record HubRequest(HubRead read, HubAddress address, HubClient client, Optional<H
         return read.path();
     }
 
-    /** The URL of this hub as the client addresses it, with a trailing slash. */
+    /**
+     * The URL of this hub as the client addresses it, with a trailing slash. Every absolute link begins with it. It is empty if the
+     * client has a token, and might then send it without TLS.
+     */
     Optional<String> endpoint() {
+        if (read.authorization().isPresent() && !client.isSafeForToken()) {
+            log.warn("a loader gets no link to a next page, to Xet or for git-lfs: {}", NO_ENDPOINT);
+            return Optional.empty();
+        }
         return client.site().map(site -> site + address.prefix());
     }
 

@@ -70,10 +70,11 @@ record LfsBatch(HubRepository repository, String endpoint, Optional<String> auth
         try (var _ = MemoryBudget.current().reserve(MEMORY_BYTES, timeouts.of(Wait.LFS_MEMORY))) {
             JsonNode request = parse(
                     hubRequest.write().orElseThrow().body().content().get().readNBytes(BYTES_MAX));
-            if (!request.path("operation").asText().equals("download")
-                    || hubRequest.endpoint().isEmpty()) {
+            if (!request.path("operation").asText().equals("download")) {
                 throw new HubFailed(Reason.UNSIGNED, "the signature policy allows only downloads from this repository");
             }
+            String endpoint =
+                    hubRequest.endpoint().orElseThrow(() -> new HubFailed(Reason.UNSIGNED, HubRequest.NO_ENDPOINT));
             ObjectNode batch = JSON.createObjectNode().put("transfer", "basic");
             Map<String, ObjectNode> objects = new HashMap<>();
             for (JsonNode wanted : request.path("objects")) {
@@ -84,10 +85,7 @@ record LfsBatch(HubRepository repository, String endpoint, Optional<String> auth
                                 .put("oid", oid)
                                 .put("size", wanted.path("size").asLong()));
             }
-            new LfsBatch(
-                            repository,
-                            hubRequest.endpoint().get(),
-                            hubRequest.read().authorization())
+            new LfsBatch(repository, endpoint, hubRequest.read().authorization())
                     .redirect(objects, signed.of(revision(request)));
             objects.values()
                     .forEach(object -> object.putObject("error")

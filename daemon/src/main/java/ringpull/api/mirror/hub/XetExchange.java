@@ -79,9 +79,11 @@ final class XetExchange {
         plain.headers().set(HttpHeaderNames.USER_AGENT, request.headers().getAll(HttpHeaderNames.USER_AGENT));
         ticket.authorization().ifPresent(header -> plain.headers().set(HttpHeaderNames.AUTHORIZATION, header));
         file = HubRequest.parse(plain, new HubAddress(prefix, ticket.path()), client, InputStream.nullInputStream());
-        if (!file.path().isFile() || file.endpoint().isEmpty()) {
-            throw Refusal.malformed(
-                    HttpResponseStatus.BAD_REQUEST, "a Xet request must name a file, and have a Host header");
+        if (!file.path().isFile()) {
+            throw Refusal.malformed(HttpResponseStatus.BAD_REQUEST, "a Xet request must name a file");
+        }
+        if (file.endpoint().isEmpty()) {
+            throw Refusal.malformed(HttpResponseStatus.BAD_REQUEST, HubRequest.NO_ENDPOINT);
         }
     }
 
@@ -95,7 +97,7 @@ final class XetExchange {
                 .filter(path -> path.isFixed() && path.source().isPresent());
         // Other libraries ignore the route in the offer, and would ask the hub's storage for a name that it does not
         // know.
-        if (!answer.isNamedByDigest() || atCommit.isEmpty() || client.site().isEmpty() || !client.isHubSince(0, 0)) {
+        if (!answer.isNamedByDigest() || atCommit.isEmpty() || !client.isHubSince(0, 0)) {
             return;
         }
         // Larger files would evict each other between two xorbs. A response over plain HTTP keeps its file open.
@@ -109,10 +111,11 @@ final class XetExchange {
         if (file.sizeBytes() <= PLAIN_BYTES_MAX && !(prefersXet && file.sizeBytes() >= BYTES_MIN && fits)) {
             return;
         }
-        headers.set("X-Xet-Hash", file.digest().hex());
-        headers.set(
-                "X-Xet-Refresh-Route",
-                hubRequest.endpoint().get() + ROOT + "/token/" + XetTicket.VERIFIED + "/" + atCommit.get());
+        String route = ROOT + "/token/" + XetTicket.VERIFIED + "/" + atCommit.get();
+        hubRequest
+                .endpoint()
+                .ifPresent(endpoint ->
+                        headers.set("X-Xet-Hash", file.digest().hex()).set("X-Xet-Refresh-Route", endpoint + route));
     }
 
     /**
