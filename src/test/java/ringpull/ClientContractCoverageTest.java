@@ -26,7 +26,7 @@ class ClientContractCoverageTest {
         7 a manifest is served whatever range is asked for
         8 nothing is compressed on its way, whatever the client takes
         9 what nobody has is 404 soon, however many members there are
-        10 what fails before the first byte is 404; 401 only passes the registry's own challenge on, once
+        10 what fails before the first byte is 403, 404 or 424, by its cause; 401 only passes the registry's own challenge on, once
         11 no byte leaves before it is proven or vouched for
         12 wrong bytes of one member are fetched elsewhere, and the pull goes on
         13 what fails in the middle of a blob ends early, and the client goes on at the registry

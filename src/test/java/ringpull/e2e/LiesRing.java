@@ -208,7 +208,7 @@ final class LiesRing implements AutoCloseable {
                         + " bytes, "
                         + answer.headers().firstValue("Content-Type").orElse("");
         String right = Digest.of(manifest) + " of " + manifest.length + " bytes, " + BlobRegistry.MANIFEST_TYPE;
-        return answer.statusCode() == 404 || digestHeader.equals(right)
+        return List.of(404, 424).contains(answer.statusCode()) || digestHeader.equals(right)
                 ? ""
                 : answer.statusCode() + ": " + digestHeader;
     }

@@ -124,7 +124,7 @@ class PrivateImagesTest extends ClusterFixture {
             assertThat(status(each, REPOSITORY, layer.digest(), "")).isEqualTo(401);
             assertThat(status(each, REPOSITORY, layer.digest(), tokens.token(otherRepository, "pull")))
                     .as("never a second challenge")
-                    .isEqualTo(404);
+                    .isEqualTo(403);
             assertThat(status(each, otherRepository, layer.digest(), tokens.token(otherRepository, "pull")))
                     .as("a layer that is somebody else's")
                     .isEqualTo(404);
@@ -161,7 +161,7 @@ class PrivateImagesTest extends ClusterFixture {
             assertThat(status(second, REPOSITORY, blob.digest(), token)).isEqualTo(200);
             assertThat(status(second, REPOSITORY, blob.digest(), tokens.token(REPOSITORY, "pull")))
                     .as("a token that the registry has not seen")
-                    .isEqualTo(404);
+                    .isEqualTo(424);
         }
     }
 

@@ -62,6 +62,27 @@ class PrivateRegistryTest extends ClusterFixture {
     }
 
     @Test
+    void containerdReportsTheCauseOfAFailureAndStillFallsBack() throws IOException, InterruptedException {
+        RealRegistry registry = cluster.registry();
+        NodeConfig.Registry withoutCa = new NodeConfig.Registry(
+                Cluster.REGISTRY, List.of(registry.url()), Optional.empty(), Optional.empty(), Optional.empty());
+        NodeProcess node = cluster.start(
+                NodeConfig.first(temp.resolve("n1"), "n1", List.of(withoutCa)).quota("90 %"));
+
+        Programs.Outcome failed =
+                cluster.containerd("c1", node.mirror(), Cluster.NOBODY).tryPull(IMAGE);
+        Programs.Outcome direct = Cluster.outcomeOf(cluster.pulling(
+                cluster.containerd("c2", node.mirror(), registry.url()),
+                "--user",
+                RealRegistry.USER + ":" + RealRegistry.PASSWORD));
+
+        assertThat(failed.exit()).isNotZero();
+        assertThat(failed.output().strip().lines().toList().getLast())
+                .containsPattern("424 Failed Dependency \\(Ringpull: .*certificate");
+        assertThat(direct.exit()).as(direct.output()).isZero();
+    }
+
+    @Test
     void aDaemonThatIsDeniedLeavesThePullToTheRegistry() throws IOException, InterruptedException {
         String wrong = "not-the-password";
         NodeProcess node = nodeWithPassword(wrong);

@@ -251,7 +251,7 @@ class EverydayPullTest {
                 assertThat(challenged.headers().firstValue("WWW-Authenticate"))
                         .hasValue("Bearer realm=\"" + registry.url() + "/token\"");
                 assertThat(resolve(node, image, "Authorization", "Bearer wrong").statusCode())
-                        .isEqualTo(404);
+                        .isEqualTo(403);
                 assertThat(resolve(node, image, "Authorization", "Bearer user").statusCode())
                         .isEqualTo(200);
             }

@@ -82,7 +82,7 @@ class GatewayLimitsTest extends GatewayFixture {
             isRefused(inner, gate, request, Status.Code.INVALID_ARGUMENT);
         }
         assertThat(inner.send("GET", "/v2/team/app/manifests/v1?ns=" + unnamed).statusCode())
-                .isEqualTo(404);
+                .isEqualTo(424);
         assertThat(inner.run("status").out()).contains("needs a [[registry]] table for " + unnamed);
         assertThat(ring.registry().requests(blob.digest())).isEmpty();
 
@@ -112,7 +112,7 @@ class GatewayLimitsTest extends GatewayFixture {
                         ring.config("gate").more("[gateway]\n" + onGateway))
                 .getFirst();
 
-        assertThat(inner.get(blob).statusCode()).isEqualTo(404);
+        assertThat(inner.get(blob).statusCode()).isEqualTo(424);
         assertThat(relayed(ring.node("gate"))).isZero();
     }
 

@@ -35,7 +35,7 @@ public final class BuiltinClient implements AutoCloseable {
     private static final int BLOBS_MAX = 1024;
     private static final int BUFFER = 128 << 10;
 
-    /** Timeout for response headers. A mirror responds within 10 s, with a 404 if necessary. */
+    /** Timeout for response headers. A mirror responds within 10 s, with an error if necessary. */
     private static final Duration HEADERS_WAIT = Duration.ofSeconds(30);
 
     private static final String ACCEPT = String.join(

@@ -116,7 +116,7 @@ class MirrorFetchTest {
         try (MirrorServer mirror = mirror(Duration.ofMillis(300))) {
             // A manifest of unknown type: headers cannot be sent before its bytes arrive.
             String manifest = path.replace("/blobs/", "/manifests/");
-            assertThat(get(mirror, manifest)).isEqualTo("404 stalled");
+            assertThat(get(mirror, manifest)).isEqualTo("424 stalled");
         }
     }
 

@@ -118,7 +118,7 @@ class MirrorLoadTest {
             }
 
             assertThat(mirror.get(path).body()).isEqualTo(layer.bytes());
-            assertThat(mirror.answers(404, "defect")).isZero();
+            assertThat(mirror.answers(424, "defect")).isZero();
             Await.until("all files are closed", mirror.blobs::allFilesClosed);
         }
     }

@@ -16,7 +16,7 @@ import ringpull.core.limits.MemoryBudget;
 import ringpull.core.limits.Tasks;
 
 /**
- * Runs one request on its own virtual thread, and turns each failure into an error response or an abort. Headers or a 404 are sent
+ * Runs one request on its own virtual thread, and turns each failure into an error response or an abort. Headers or an error are sent
  * before the header timeout, even if a lookup blocks. The thread is interrupted when the client disconnects or the server stops.
  */
 record ClientRequest(Exchange exchange, Protocol protocol, ConnectionSlot slot) implements Runnable {
@@ -64,10 +64,10 @@ record ClientRequest(Exchange exchange, Protocol protocol, ConnectionSlot slot) 
         } catch (IOException e) {
             Tasks.throwIfInterrupted(e);
             log.warn("answering {} failed: {}", exchange.record().blob(), e.toString());
-            fail(Refusal.unknown(ContentKind.BLOB, Reason.STORE_FAILED, FileProblem.describe(e)));
+            fail(Refusal.of(ContentKind.BLOB, Reason.STORE_FAILED, FileProblem.describe(e)));
         } catch (RuntimeException | Error e) {
             log.error("internal error while serving {}", exchange.record().blob(), e);
-            fail(Refusal.unknown(ContentKind.BLOB, Reason.DEFECT, e.toString()));
+            fail(Refusal.of(ContentKind.BLOB, Reason.DEFECT, e.toString()));
         }
     }
 

@@ -354,9 +354,9 @@ public record Config(
 
     /**
      * @param mode when bytes may be sent to a client
-     * @param headerWait timeout after which the client gets either the headers or 404
+     * @param headerWait timeout after which the client gets either the headers or an error
      * @param bodyWait idle timeout while verification is pending. The client then gets a piece from the origin, or else
-     *     FIN, and 404 when it resumes
+     *     FIN, and an error when it resumes
      */
     public record Handoff(HandoffMode mode, Duration headerWait, Duration bodyWait) {}
 

@@ -122,7 +122,7 @@ class ClientKeepAliveTest {
             Await.until("the origin was asked", () -> !asked.isEmpty());
             fetch.fail(Reason.UNPROVEN, "the bytes were not the blob");
 
-            assertThat(client.readHead().status()).isEqualTo(404);
+            assertThat(client.readHead().status()).isEqualTo(424);
         }
     }
 
@@ -144,7 +144,7 @@ class ClientKeepAliveTest {
 
             assertThat(client.pull()).isEqualTo(layer.bytes());
 
-            assertThat(client.statuses()).containsExactly(200, 404);
+            assertThat(client.statuses()).containsExactly(200, 424);
             interrupted.await();
         }
     }

@@ -95,7 +95,7 @@ class CompleteAnswerTest {
     }
 
     @Test
-    void aBlobThatCannotBeRepairedCauses404OrFin() throws Exception {
+    void aBlobThatCannotBeRepairedCausesAnErrorOrFin() throws Exception {
         for (long intact : new long[] {0, 1 << 20}) {
             try (TestMirror mirror = mirror();
                     RawClient client = mirror.connect()) {
@@ -103,13 +103,13 @@ class CompleteAnswerTest {
                 mirror.blobs.verifiedEnds(intact, intact);
                 client.get(path);
 
-                assertThat(client.readHead().status()).isEqualTo(intact == 0 ? 404 : 200);
+                assertThat(client.readHead().status()).isEqualTo(intact == 0 ? 424 : 200);
                 if (intact > 0) {
                     RawClient.Rest rest = client.readRest();
                     assertThat(rest.reset()).isFalse();
                     assertThat(rest.bytes()).isEqualTo(layer.slice(0, (int) intact));
                 }
-                assertThat(mirror.answers(intact == 0 ? 404 : 200, "damaged")).isEqualTo(1);
+                assertThat(mirror.answers(intact == 0 ? 424 : 200, "damaged")).isEqualTo(1);
             }
         }
     }

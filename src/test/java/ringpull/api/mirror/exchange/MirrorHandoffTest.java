@@ -138,9 +138,9 @@ class MirrorHandoffTest {
             mirror.blobs.arriving(
                     new ScriptedFetch(directory, empty).sizeIsUnconfirmed().sizeKnown("a/layer"));
 
-            assertThat(mirror.get(path, "Range", "bytes=3000000-").statusCode()).isEqualTo(404);
-            assertThat(mirror.get(emptyPath).statusCode()).isEqualTo(404);
-            assertThat(mirror.head(emptyPath).statusCode()).isEqualTo(404);
+            assertThat(mirror.get(path, "Range", "bytes=3000000-").statusCode()).isEqualTo(424);
+            assertThat(mirror.get(emptyPath).statusCode()).isEqualTo(424);
+            assertThat(mirror.head(emptyPath).statusCode()).isEqualTo(424);
         }
     }
 
@@ -189,7 +189,7 @@ class MirrorHandoffTest {
     }
 
     @Test
-    void row9And10AFetchThatFailsBeforeAByteIs404WithItsReason() throws Exception {
+    void row9And10AFetchThatFailsBeforeAByteIsAnErrorWithItsReason() throws Exception {
         try (TestMirror mirror = new TestMirror(directory, LONG, LONG);
                 RawClient client = mirror.connect()) {
             ScriptedFetch fetch = arriving(mirror);
@@ -199,22 +199,22 @@ class MirrorHandoffTest {
 
             RawClient.Head head = client.readHead();
 
-            assertThat(head.status()).isEqualTo(404);
+            assertThat(head.status()).isEqualTo(424);
             assertThat(new String(client.read(Integer.parseInt(head.header("content-length"))), StandardCharsets.UTF_8))
-                    .contains("BLOB_UNKNOWN")
+                    .contains("UNAVAILABLE")
                     .contains("unreachable");
-            assertThat(mirror.answers(404, "unreachable")).isEqualTo(1);
+            assertThat(mirror.answers(424, "unreachable")).isEqualTo(1);
         }
     }
 
     @Test
-    void row9HeadersOr404InTimeWhenNothingIsKnown() throws Exception {
+    void row9HeadersOrAnErrorInTimeWhenNothingIsKnown() throws Exception {
         try (TestMirror mirror = new TestMirror(directory, SHORT, LONG)) {
             ScriptedFetch fetch = arriving(mirror);
 
             HttpResponse<byte[]> get = mirror.get(path);
 
-            assertThat(get.statusCode()).isEqualTo(404);
+            assertThat(get.statusCode()).isEqualTo(424);
             assertThat(TestMirror.text(get)).contains("stalled");
             assertReleased(fetch);
         }
@@ -227,7 +227,7 @@ class MirrorHandoffTest {
             overload(mirror);
             long startNanos = System.nanoTime();
 
-            assertThat(mirror.get(path).statusCode()).isEqualTo(404);
+            assertThat(mirror.get(path).statusCode()).isEqualTo(424);
 
             assertThat(Duration.ofNanos(System.nanoTime() - startNanos)).isGreaterThan(SHORT.multipliedBy(10));
         }
@@ -263,7 +263,7 @@ class MirrorHandoffTest {
     }
 
     @Test
-    void row9HeadersOr404InTimeEvenIfALookupBlocks() throws Exception {
+    void row9HeadersOrAnErrorInTimeEvenIfALookupBlocks() throws Exception {
         CountDownLatch never = new CountDownLatch(1);
         CountDownLatch interrupted = new CountDownLatch(2);
         try (TestMirror mirror = new TestMirror(directory, SHORT, LONG)) {
@@ -276,9 +276,9 @@ class MirrorHandoffTest {
                 throw new IllegalStateException("not reached");
             });
 
-            assertThat(mirror.get(path).statusCode()).isEqualTo(404);
+            assertThat(mirror.get(path).statusCode()).isEqualTo(424);
             assertThat(mirror.get("/v2/team/image/manifests/v1?ns=reg.test").statusCode())
-                    .isEqualTo(404);
+                    .isEqualTo(424);
             interrupted.await();
         }
     }
@@ -304,7 +304,7 @@ class MirrorHandoffTest {
                 return complete;
             });
 
-            assertThat(mirror.get(path).statusCode()).isEqualTo(404);
+            assertThat(mirror.get(path).statusCode()).isEqualTo(424);
             late.countDown();
 
             Await.until("the file is closed", mirror.blobs::allFilesClosed);
@@ -324,13 +324,13 @@ class MirrorHandoffTest {
     }
 
     @Test
-    void anInternalErrorIs404AndTheConnectionStaysOpen() throws Exception {
+    void anInternalErrorIs424AndTheConnectionStaysOpen() throws Exception {
         try (TestMirror mirror = new TestMirror(directory)) {
             mirror.blobs.put(layer.digest(), request -> {
                 throw new IllegalStateException("a test's defect");
             });
 
-            assertThat(mirror.get(path).statusCode()).isEqualTo(404);
+            assertThat(mirror.get(path).statusCode()).isEqualTo(424);
             assertThat(mirror.get("/v2/").statusCode()).isEqualTo(200);
         }
     }
@@ -357,9 +357,9 @@ class MirrorHandoffTest {
 
             assertThat(client.pull()).isEqualTo(layer.bytes());
 
-            assertThat(client.statuses()).containsExactly(200, 404);
+            assertThat(client.statuses()).containsExactly(200, 424);
             assertThat(mirror.answers(200, "stalled")).isEqualTo(1);
-            assertThat(mirror.answers(404, "stalled")).isEqualTo(1);
+            assertThat(mirror.answers(424, "stalled")).isEqualTo(1);
             assertReleased(fetch);
             fetch.verify();
             assertThat(mirror.get(path).body()).as("served once it is there").isEqualTo(layer.bytes());
@@ -373,7 +373,7 @@ class MirrorHandoffTest {
             ResumingClient client = new ResumingClient(mirror.address(), path, layer, CLIENT_TIMEOUT_MILLIS);
 
             assertThat(client.pull()).isEqualTo(layer.bytes());
-            assertThat(client.statuses()).containsExactly(200, 404);
+            assertThat(client.statuses()).containsExactly(200, 424);
         }
     }
 
@@ -397,7 +397,7 @@ class MirrorHandoffTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
-    void row13And14AFailureInMidBodyIsFinAndTheResume404(boolean epoll) throws Exception {
+    void row13And14AFailureInMidBodyIsFinAndTheResumeAnError(boolean epoll) throws Exception {
         try (TestMirror mirror = new TestMirror(directory, LONG, LONG, epoll);
                 RawClient client = mirror.connect()) {
             ScriptedFetch fetch = arriving(mirror).sizeKnown("a/layer").release(1_000_000);
@@ -412,7 +412,7 @@ class MirrorHandoffTest {
             assertThat(rest.reset()).isFalse();
             assertThat(rest.bytes()).isEqualTo(layer.slice(500_000, 1_000_000));
             mirror.blobs.arriving(new ScriptedFetch(directory, layer)); // a new try in the background
-            assertThat(mirror.get(path, "Range", "bytes=1000000-").statusCode()).isEqualTo(404);
+            assertThat(mirror.get(path, "Range", "bytes=1000000-").statusCode()).isEqualTo(424);
             assertThat(mirror.answers(200, "unreachable")).isEqualTo(1);
             assertReleased(fetch);
         }

@@ -120,7 +120,7 @@ class MirrorPassThroughTest {
             assertThat(mirror.get(path(expected), "Range", "bytes=" + LAST_CHUNK + "-")
                             .statusCode())
                     .as("the resume goes upstream")
-                    .isEqualTo(404);
+                    .isEqualTo(424);
         }
     }
 
@@ -133,7 +133,7 @@ class MirrorPassThroughTest {
 
             HttpResponse<byte[]> get = mirror.get(path(expected));
 
-            assertThat(get.statusCode()).isEqualTo(404);
+            assertThat(get.statusCode()).isEqualTo(424);
             assertThat(TestMirror.text(get)).contains("origin_inconsistent");
         }
     }
@@ -152,7 +152,7 @@ class MirrorPassThroughTest {
             assertThat(client.readRest().reset()).isFalse();
             assertThat(mirror.get(path(layer.digest()), "Range", "bytes=1000000-")
                             .statusCode())
-                    .isEqualTo(404);
+                    .isEqualTo(424);
         }
     }
 
@@ -165,7 +165,7 @@ class MirrorPassThroughTest {
 
             assertThat(client.pull()).isEqualTo(layer.bytes());
 
-            assertThat(client.statuses()).containsExactly(200, 404);
+            assertThat(client.statuses()).containsExactly(200, 424);
             Await.until("the stream is closed", stream::isClosed);
         }
     }

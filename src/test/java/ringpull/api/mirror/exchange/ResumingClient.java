@@ -10,7 +10,7 @@ import ringpull.api.mirror.RawClient;
 
 /**
  * Fetches one blob as containerd does: a truncated body is resumed at its last offset, first at the mirror;
- * 404 sends it upstream for the rest; a reset, or three resumes in a row without a byte, fail the pull.
+ * an error sends it upstream for the rest; a reset, or three resumes in a row without a byte, fail the pull.
  */
 final class ResumingClient {
     private static final int EMPTY_RESUMES_MAX = 3;
@@ -44,7 +44,7 @@ final class ResumingClient {
                 client.get(path, range);
                 RawClient.Head head = client.readHead();
                 statuses.add(head.status());
-                if (head.status() == 404) {
+                if (head.status() >= 400) {
                     pulled.writeBytes(upstream.slice(pulled.size(), upstream.bytes().length));
                     break;
                 }

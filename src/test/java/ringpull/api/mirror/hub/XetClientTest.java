@@ -10,6 +10,7 @@ import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -81,6 +82,19 @@ class XetClientTest extends XetFixture {
             store();
             return first.fail(reason, "a fault");
         }));
+    }
+
+    @ParameterizedTest
+    @EnumSource(names = {"DENIED", "NOT_FOUND", "FORBIDDEN"})
+    void aRefusalOfTheStorageEndsTheLoadWithItsCause(Reason reason) throws Exception {
+        mirror.blobs.put(WEIGHTS.digest(), _ -> new Delivery.Nowhere(reason, "the storage has refused"));
+
+        for (Programs.Outcome load :
+                List.of(python(LOAD), python("hf_hub_download('team/model', 'weights.bin')", "HF_HUB_DISABLE_XET=1"))) {
+            assertThat(load.exit()).isNotZero();
+            assertThat(load.output()).contains("Ringpull: the storage has refused");
+        }
+        assertThat(mirror.answers(429, reason.toString())).isZero();
     }
 
     @Test

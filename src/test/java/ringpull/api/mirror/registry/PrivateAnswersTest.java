@@ -117,9 +117,9 @@ class PrivateAnswersTest {
     @ParameterizedTest
     @CsvSource({"Bearer wrong", "Basic dXNlcjpwYXNz", "Bearer"})
     void row10AClientWithInvalidCredentialsIsSentToTheRegistryWithoutAChallenge(String credentials) throws Exception {
-        assertThat(mirror.head(TAG, "Authorization", credentials).statusCode()).isEqualTo(404);
+        assertThat(mirror.head(TAG, "Authorization", credentials).statusCode()).isEqualTo(403);
         assertThat(mirror.get(blob(), "Authorization", credentials).statusCode())
-                .isEqualTo(404);
+                .isEqualTo(403);
     }
 
     @Test
@@ -128,6 +128,22 @@ class PrivateAnswersTest {
 
         assertThat(mirror.head(TAG).statusCode()).isEqualTo(404);
         assertThat(mirror.answers(404, "denied")).isEqualTo(1);
+
+        mirror.blobs.put(layer.digest(), _ -> new Delivery.Nowhere(Reason.DENIED, "the storage answers 403"));
+        HttpResponse<byte[]> get = mirror.get(blob());
+        assertThat(get.statusCode()).isEqualTo(403);
+        assertThat(TestMirror.text(get)).contains("the storage answers 403");
+    }
+
+    @Test
+    void theStatusDoesNotShowThatTheRingHasAWithdrawnBlob() throws Exception {
+        mirror.access.challenge = Optional.empty();
+        mirror.blobs.announced.add(layer.digest());
+
+        for (String query : new String[] {"", "?ns=other.test"}) {
+            assertThat(mirror.get("/v2/a/b/blobs/" + layer.digest() + query).statusCode())
+                    .isEqualTo(404);
+        }
     }
 
     @Test

@@ -407,7 +407,7 @@ class RegistryApiTest {
         "/v2/a/b/blobs/sha256:abc?ns=reg.test, 400, DIGEST_INVALID",
         "/v2/a/b/blobs/sha512:abcdef0123?ns=reg.test, 404, BLOB_UNKNOWN",
         "/v2/a/b/manifests/sha512:abcdef0123?ns=reg.test, 404, MANIFEST_UNKNOWN",
-        "/v2/a/b/tags/list?ns=reg.test, 404, NAME_UNKNOWN",
+        "/v2/a/b/tags/list?ns=reg.test, 424, UNAVAILABLE",
         "/v2/a/b/tags/list, 404, NAME_UNKNOWN",
         "/v2/a/b/tags/v1?ns=reg.test, 404, UNSUPPORTED",
         "/v2/a/b/referrers/v1?ns=reg.test, 400, DIGEST_INVALID",

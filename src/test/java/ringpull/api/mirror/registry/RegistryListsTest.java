@@ -78,7 +78,7 @@ class RegistryListsTest {
     void row29TheClientFallsBackIfTheRegistryIsUnreachable() throws Exception {
         HttpResponse<byte[]> get = mirror.get("/v2/team/image/referrers/" + SUBJECT + "?ns=reg.test");
 
-        assertThat(get.statusCode()).isEqualTo(404);
+        assertThat(get.statusCode()).isEqualTo(424);
         assertThat(TestMirror.text(get)).contains("unreachable").contains("reg.test does not answer");
         assertThat(mirror.lists.asked()).containsExactly("reg.test/team/image/referrers/" + SUBJECT);
     }

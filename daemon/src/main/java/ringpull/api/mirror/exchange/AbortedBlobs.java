@@ -7,7 +7,7 @@ import ringpull.core.blob.Digest;
 import ringpull.core.limits.Caches;
 
 /**
- * Blobs whose responses were aborted recently. Their clients resume at once, and must get a 404 instead of a second wait:
+ * Blobs whose responses were aborted recently. Their clients resume at once, and must get an error instead of a second wait:
  * containerd then downloads the rest from the registry, whereas a few responses without data fail the pull. Thread-safe.
  */
 final class AbortedBlobs {

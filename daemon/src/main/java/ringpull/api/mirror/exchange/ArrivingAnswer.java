@@ -14,7 +14,7 @@ import ringpull.fetch.Fetch;
 
 /**
  * Sends a blob to a client while it is being downloaded. Headers are delayed until bytes can follow, so that a failed
- * download is a 404. At the header timeout they are sent if the size is known. At the body timeout the next piece is read
+ * download has a status. At the header timeout they are sent if the size is known. At the body timeout the next piece is read
  * from the origin; if the origin does not respond, the response is aborted.
  */
 final class ArrivingAnswer implements AutoCloseable {
@@ -78,7 +78,7 @@ final class ArrivingAnswer implements AutoCloseable {
         }
         long offset = wanted.range().firstByte(fetch.sizeBytes().orElse(Long.MAX_VALUE));
         if (fetch.releasedEnd(offset) <= offset && fetch.state() != Fetch.State.VERIFIED) {
-            throw wanted.unknown(
+            throw wanted.refusal(
                     Reason.STALLED,
                     "no data was verified before the timeout; the download continues in the background");
         }
@@ -103,7 +103,7 @@ final class ArrivingAnswer implements AutoCloseable {
                 }
             }
             if (state == Fetch.State.FAILED) {
-                throw wanted.unknown(fetch.failureReason(), fetch.failureDetail());
+                throw wanted.refusal(fetch.failureReason(), fetch.failureDetail());
             }
             extraNanos = size.isEmpty() ? Math.max(extraNanos, context.overloadNanos(wanted)) : 0;
             long left = wanted.headersDueNanos() + extraNanos - System.nanoTime();
@@ -154,7 +154,7 @@ final class ArrivingAnswer implements AutoCloseable {
         if (!isAll && !(running && released > bytes.offset())) {
             return Optional.empty();
         }
-        file(size); // a file that cannot be opened is a 404, too
+        file(size); // a file that cannot be opened is an error status, too
         return Optional.of(wanted.type(sourceType));
     }
 
@@ -175,7 +175,7 @@ final class ArrivingAnswer implements AutoCloseable {
     private Head headAtTimeout(OptionalLong size) throws Refusal {
         String sourceType = fetch.mediaType();
         if (size.isEmpty() || !isReliable(size.getAsLong()) || !wanted.typeIsKnown(sourceType)) {
-            throw wanted.unknown(
+            throw wanted.refusal(
                     Reason.STALLED,
                     "timeout while waiting for the blob's size and type; the download continues in the background");
         }

@@ -87,7 +87,7 @@ public record BlobAnswer(ExchangeContext context) {
                 context.timeouts().nanos(Wait.CLIENT_CALL_MIN));
         return Tasks.inTime(
                         "mirror-deliver", () -> context.blobs().deliver(wanted.blob()), BlobAnswer::release, leftNanos)
-                .orElseThrow(() -> wanted.unknown(Reason.STALLED, "timeout while waiting for the store or the origin"));
+                .orElseThrow(() -> wanted.refusal(Reason.STALLED, "timeout while waiting for the store or the origin"));
     }
 
     private void sendFrom(Delivery delivery, WantedBlob wanted, ResponseSink reply)
@@ -110,7 +110,7 @@ public record BlobAnswer(ExchangeContext context) {
                     new PassThroughAnswer(wanted, stream, reply, context).send();
                 }
             }
-            case Delivery.Nowhere(Reason reason, String detail) -> throw wanted.unknown(reason, detail);
+            case Delivery.Nowhere(Reason reason, String detail) -> throw wanted.refusal(reason, detail);
         }
     }
 

@@ -61,7 +61,7 @@ public record ExchangeContext(
                 other, verifier, handoff, meters, journal, accessLog, timeouts, aborted, unconfirmed, turns);
     }
 
-    /** Returns how much longer to wait for headers in an overloaded ring. After a 404, every client would add its own download to the load. */
+    /** Returns how much longer to wait for headers in an overloaded ring. After an error, every client would add its own download to the load. */
     long overloadNanos(WantedBlob wanted) {
         long usualNanos = handoff.headerWait().toNanos();
         long limitNanos =

@@ -54,7 +54,7 @@ final class PassThroughAnswer {
         sizeBytes = stream.sizeBytes();
         long limitBytes = manifest ? ManifestJson.BYTES_MAX : Chunk.BLOB_BYTES_MAX;
         if (sizeBytes < 0 || sizeBytes > limitBytes) {
-            throw wanted.unknown(
+            throw wanted.refusal(
                     Reason.MALFORMED,
                     stream.endpoint() + " reports a size of " + sizeBytes + " bytes, and the limit is " + limitBytes);
         }
@@ -72,7 +72,7 @@ final class PassThroughAnswer {
         }
         if (!wanted.head()
                 && context.aborted().mayResume(wanted.digest(), wanted.range().isRange())) {
-            throw wanted.unknown(Reason.STALLED, "a response for this blob was just aborted");
+            throw wanted.refusal(Reason.STALLED, "a response for this blob was just aborted");
         }
         if (wanted.head() && wanted.typeIsKnown(sourceType)) {
             start(wanted.type(sourceType));
@@ -120,12 +120,8 @@ final class PassThroughAnswer {
         emit(withheldFrom, withheld);
     }
 
-    private MemoryBudget.Reservation reserve(long bytes) throws Refusal, Abort, InterruptedException {
-        try {
-            return MemoryBudget.current().reserve(bytes, Duration.ofNanos(maxWaitNanos()));
-        } catch (MemoryBudget.Exhausted e) {
-            throw wanted.failure(reply, Reason.BUSY, String.valueOf(e.getMessage()));
-        }
+    private MemoryBudget.Reservation reserve(long bytes) throws MemoryBudget.Exhausted, InterruptedException {
+        return MemoryBudget.current().reserve(bytes, Duration.ofNanos(maxWaitNanos()));
     }
 
     /** Sends a part that is already in memory, and needs no further verification. */
@@ -192,7 +188,7 @@ final class PassThroughAnswer {
 
     private String typeOf(byte[] manifest) throws Refusal {
         return ManifestType.of(manifest)
-                .orElseThrow(() -> wanted.unknown(Reason.NOT_MANIFEST, wanted.digest() + " is not a manifest"));
+                .orElseThrow(() -> wanted.refusal(Reason.NOT_MANIFEST, wanted.digest() + " is not a manifest"));
     }
 
     private void start(String type) throws IOException, InterruptedException {

@@ -14,8 +14,8 @@ import ringpull.core.blob.Reason;
 import ringpull.core.text.SafeText;
 
 /**
- * An error response, raised before any header was sent. The statuses make containerd try its next host at once: never 408
- * or 429, which it would retry here, and 401 only to relay a registry's challenge to a client without valid credentials.
+ * An error response, raised before any header was sent. The statuses make a client try its next host at once. So there is no 408 or 429,
+ * which containerd would retry here, and no 5xx, which stargz, SOCI and BuildKit would. 401 only relays a registry's challenge.
  */
 public final class Refusal extends Exception {
 
@@ -39,15 +39,41 @@ public final class Refusal extends Exception {
         this.detail = safe.length() <= DETAIL_CHARS_MAX ? safe : safe.substring(0, DETAIL_CHARS_MAX) + "…";
     }
 
-    /** The content was not found, or not in time. The client falls back to the registry. */
-    public static Refusal unknown(ContentKind kind, Reason reason, String detail) {
-        String code = kind == ContentKind.MANIFEST ? "MANIFEST_UNKNOWN" : "BLOB_UNKNOWN";
-        return new Refusal(HttpResponseStatus.NOT_FOUND, code, reason, detail);
+    /** The content cannot be sent, and the client falls back to the registry. */
+    public static Refusal of(ContentKind kind, Reason reason, String detail) {
+        return of(kind == ContentKind.MANIFEST ? "MANIFEST_UNKNOWN" : "BLOB_UNKNOWN", reason, detail);
     }
 
-    /** Like {@link #unknown}, for a list of tags or referrers. */
-    public static Refusal unlisted(Reason reason, String detail) {
-        return new Refusal(HttpResponseStatus.NOT_FOUND, "NAME_UNKNOWN", reason, detail);
+    /** The same for a list of tags or referrers, or for everything in a repository. */
+    public static Refusal ofRepository(Reason reason, String detail) {
+        return of("NAME_UNKNOWN", reason, detail);
+    }
+
+    /**
+     * If the registry fails too, containerd reports this response. So a failure must not be a 404, which is for content that the origin
+     * lacks, or that this node only declines to serve.
+     */
+    private static Refusal of(String unknownCode, Reason reason, String detail) {
+        return switch (reason) {
+            case NOT_FOUND,
+                    NOT_HELD,
+                    NOT_MANIFEST,
+                    NO_REGISTRY,
+                    TAG_INVALID,
+                    OTHER_ALGORITHM,
+                    FORBIDDEN,
+                    OVERLOADED,
+                    STORE_FULL,
+                    TOO_LARGE,
+                    STOPPED -> new Refusal(HttpResponseStatus.NOT_FOUND, unknownCode, reason, detail);
+            case DENIED -> new Refusal(HttpResponseStatus.FORBIDDEN, "DENIED", reason, detail);
+            default -> failed(reason, detail);
+        };
+    }
+
+    /** The origin or this node has failed, which says nothing about the content. */
+    public static Refusal failed(Reason reason, String detail) {
+        return new Refusal(HttpResponseStatus.FAILED_DEPENDENCY, "UNAVAILABLE", reason, detail);
     }
 
     /** @param header the registry's WWW-Authenticate header */
@@ -131,6 +157,26 @@ public final class Refusal extends Exception {
     /** The request is not valid HTTP, or is too large. */
     public static Refusal malformed(HttpResponseStatus status, String detail) {
         return new Refusal(status, "UNSUPPORTED", Reason.MALFORMED_REQUEST, detail);
+    }
+
+    /** Returns the same cause, with another status and code. */
+    public Refusal as(HttpResponseStatus otherStatus, String otherCode) {
+        Refusal other = new Refusal(otherStatus, otherCode, reason, detail);
+        other.headers.set(headers);
+        return other;
+    }
+
+    /** Adds the cause of a failure or denial to the status line, for a client that shows nothing else of the response. */
+    public Refusal withCauseInStatus() {
+        boolean isError =
+                status.equals(HttpResponseStatus.FAILED_DEPENDENCY) || status.equals(HttpResponseStatus.FORBIDDEN);
+        String phrase = status.reasonPhrase() + " (" + headerText() + ")";
+        return isError ? as(new HttpResponseStatus(status.code(), phrase), code) : this;
+    }
+
+    /** The cause and its author, in ASCII. */
+    public String headerText() {
+        return "Ringpull: " + detail.replaceAll("[^ -~]", "?");
     }
 
     public HttpResponseStatus status() {

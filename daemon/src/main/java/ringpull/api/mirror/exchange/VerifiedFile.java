@@ -226,6 +226,6 @@ public final class VerifiedFile {
     }
 
     private Refusal failed(Reason reason, String detail) {
-        return Refusal.unknown(blob.kind(), reason, detail);
+        return Refusal.of(blob.kind(), reason, detail);
     }
 }

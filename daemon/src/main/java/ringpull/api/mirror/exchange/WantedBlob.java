@@ -20,7 +20,7 @@ import ringpull.fetch.range.BlobPart;
  *
  * @param age of the cached tag resolution, if the registry is unreachable
  * @param protocolHeaders are added to the response
- * @param headersDueNanos the deadline for headers or a 404, on the monotonic clock
+ * @param headersDueNanos the deadline for headers or an error, on the monotonic clock
  * @param maxWait the client's timeout for the next byte
  */
 record WantedBlob(
@@ -69,14 +69,14 @@ record WantedBlob(
         return blob.kind() == ContentKind.MANIFEST ? range.selectLeniently(sizeBytes) : range.select(sizeBytes);
     }
 
-    Refusal unknown(Reason reason, String detail) {
-        return Refusal.unknown(blob.kind(), reason, detail);
+    Refusal refusal(Reason reason, String detail) {
+        return Refusal.of(blob.kind(), reason, detail);
     }
 
-    /** Throws a 404 if no headers were sent yet. Otherwise returns the exception that aborts the body. */
+    /** Throws a refusal if no headers were sent yet. Otherwise returns the exception that aborts the body. */
     Abort failure(ResponseSink reply, Reason reason, String detail) throws Refusal {
         if (!reply.started()) {
-            throw unknown(reason, detail);
+            throw refusal(reason, detail);
         }
         return new Abort(reason, detail);
     }
@@ -97,7 +97,7 @@ record WantedBlob(
             return type(sourceType);
         }
         return ManifestType.of(file)
-                .orElseThrow(() -> unknown(Reason.NOT_MANIFEST, digest() + " is in the store, but is not a manifest"));
+                .orElseThrow(() -> refusal(Reason.NOT_MANIFEST, digest() + " is in the store, but is not a manifest"));
     }
 
     /** Sends the status and the headers. */

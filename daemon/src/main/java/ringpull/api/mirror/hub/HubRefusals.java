@@ -45,20 +45,22 @@ final class HubRefusals {
 
     /**
      * Adapts the error for a model hub client, which has no fallback and is therefore told to retry. Such a client retries
-     * a HEAD after any 5xx, but a GET only after 429.
+     * a HEAD after any 5xx, but a GET only after 429. The error is final if the origin refuses or lacks the file, or may not be asked.
      */
     static Refusal adapt(Refusal why, boolean head) {
         int code = why.status().code();
         boolean tooLarge = why.reason() == Reason.TOO_LARGE;
-        boolean retryable = !tooLarge && (code == 404 || code == 429 || code == 503);
+        boolean isFinal = code == 404 && (why.reason() == Reason.NOT_FOUND || why.reason() == Reason.FORBIDDEN);
+        boolean retryable = !tooLarge && !isFinal && (code == 404 || code == 424 || code == 429 || code == 503);
         HttpResponseStatus retry = head && !why.headers().contains(RATE_LIMIT)
                 ? HttpResponseStatus.SERVICE_UNAVAILABLE
                 : HttpResponseStatus.TOO_MANY_REQUESTS;
         HttpResponseStatus status =
                 tooLarge ? HttpResponseStatus.REQUEST_ENTITY_TOO_LARGE : retryable ? retry : why.status();
-        Refusal refusal = new Refusal(status, why.code(), why.reason(), why.detail());
-        HttpHeaders headers = refusal.headers().set(why.headers());
-        headers.set("X-Error-Message", "Ringpull: " + why.detail().replaceAll("[^ -~]", "?"));
+        // A loader takes 404 for a file that the repository lacks, and hf_xet for an unknown version of its API.
+        Refusal refusal =
+                (isFinal ? Refusal.failed(why.reason(), why.detail()) : why.as(status, why.code())).withCauseInStatus();
+        HttpHeaders headers = refusal.headers().set("X-Error-Message", why.headerText());
         if (retryable && !headers.contains(HttpHeaderNames.RETRY_AFTER)) {
             headers.set(HttpHeaderNames.RETRY_AFTER, "1");
         }

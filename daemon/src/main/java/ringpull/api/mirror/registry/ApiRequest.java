@@ -77,10 +77,10 @@ record ApiRequest(Target target, boolean head, RequestedRange range, Optional<St
     /** Sends the client to the registry if that is excluded, or if the request could be part of a loop. */
     void checkMirrored(HttpRequest request, Predicate<String> excluded) throws Refusal {
         if (request.headers().contains(RegistrySettings.FORWARDED)) {
-            throw Refusal.unlisted(Reason.FORBIDDEN, "a daemon does not use another daemon's mirror from certs.d");
+            throw Refusal.ofRepository(Reason.FORBIDDEN, "a daemon does not use another daemon's mirror from certs.d");
         }
         if (registry.map(Repository::registryName).filter(excluded).isPresent()) {
-            throw Refusal.unlisted(Reason.FORBIDDEN, "[mirror] exclude lists this registry");
+            throw Refusal.ofRepository(Reason.FORBIDDEN, "[mirror] exclude lists this registry");
         }
     }
 
@@ -165,8 +165,8 @@ record ApiRequest(Target target, boolean head, RequestedRange range, Optional<St
             if (endpoint.equals("referrers") && Digest.tryParse(reference).isEmpty() && !isOtherDigest(reference)) {
                 throw Refusal.digestInvalid("not a digest: " + brief(reference));
             }
-            Repository where = repository.orElseThrow(
-                    () -> Refusal.unlisted(Reason.NO_REGISTRY, "the request names no registry: add ?ns=<registry>"));
+            Repository where = repository.orElseThrow(() ->
+                    Refusal.ofRepository(Reason.NO_REGISTRY, "the request names no registry: add ?ns=<registry>"));
             ListRequest list = new ListRequest(where, endpoint + "/" + reference, query);
             return new ApiRequest(new Target.OfList(list), head, new RequestedRange.Whole(), registry);
         }
@@ -213,15 +213,15 @@ record ApiRequest(Target target, boolean head, RequestedRange range, Optional<St
             throw Refusal.digestInvalid("not sha256:<64 lower-case hex digits>: " + brief(reference));
         }
         if (isOtherDigest(reference)) {
-            throw Refusal.unknown(kind, Reason.OTHER_ALGORITHM, "only sha256 digests are shared: " + brief(reference));
+            throw Refusal.of(kind, Reason.OTHER_ALGORITHM, "only sha256 digests are shared: " + brief(reference));
         }
         if (kind == ContentKind.BLOB) {
             throw Refusal.digestInvalid("not a digest: " + brief(reference));
         }
         if (!ImageName.isTag(reference)) {
-            throw Refusal.unknown(kind, Reason.TAG_INVALID, "neither a tag nor a digest: " + brief(reference));
+            throw Refusal.of(kind, Reason.TAG_INVALID, "neither a tag nor a digest: " + brief(reference));
         }
-        Repository where = repository.orElseThrow(() -> Refusal.unknown(
+        Repository where = repository.orElseThrow(() -> Refusal.of(
                 kind,
                 Reason.NO_REGISTRY,
                 "the request names no registry: add ?ns=<registry>, or request"

@@ -96,7 +96,7 @@ public final class RegistryProtocol implements Exchange.Protocol {
 
     @Override
     public void refuse(Refusal refusal) throws ClientGone, InterruptedException {
-        exchange.refuse(refusal, echoed, head);
+        exchange.refuse(RegistryRefusals.adapt(refusal, request), echoed, head);
     }
 
     /**
@@ -124,7 +124,7 @@ public final class RegistryProtocol implements Exchange.Protocol {
 
     private void answerList(ListRequest list) throws Refusal, ClientGone, InterruptedException {
         RegistryLists.Page page = exchange.inTime("mirror-list", Refusal.class, () -> list.fetch(registry.lists()))
-                .orElseThrow(() -> Refusal.unlisted(Reason.STALLED, "the registry did not answer in time"));
+                .orElseThrow(() -> Refusal.ofRepository(Reason.STALLED, "the registry did not answer in time"));
         sendJson(headers().add(list.headers(page)), page.json());
     }
 
@@ -136,13 +136,13 @@ public final class RegistryProtocol implements Exchange.Protocol {
         }
         Tags.TagOutcome outcome = exchange.inTime(
                         "mirror-tag", Refusal.class, () -> registry.tags().resolve(tag))
-                .orElseThrow(() -> Refusal.unknown(
+                .orElseThrow(() -> Refusal.of(
                         ContentKind.MANIFEST, Reason.STALLED, "the tag could not be resolved in time: " + tag));
         switch (outcome) {
             case Tags.TagOutcome.Unresolved(Reason reason, String _, var _)
             when reason == Reason.DENIED -> answerPrivately(repository, ContentKind.MANIFEST, tag.reference());
             case Tags.TagOutcome.Unresolved(Reason reason, String detail, var _) ->
-                throw Refusal.unknown(ContentKind.MANIFEST, reason, detail);
+                throw Refusal.of(ContentKind.MANIFEST, reason, detail);
             case Tags.TagOutcome.Resolved known -> {
                 registry.names().image(tag, known.digest());
                 startSignatureCheck(tag, known.digest(), Optional.empty());
@@ -175,10 +175,25 @@ public final class RegistryProtocol implements Exchange.Protocol {
         try {
             sendPublic(blob, Optional.empty());
         } catch (Refusal e) {
-            if (!(isPrivate || e.reason() == Reason.DENIED) || repository.isEmpty() || reply.started()) {
+            if (!(isPrivate || e.reason() == Reason.DENIED) || reply.started()) {
                 throw e;
             }
-            answerPrivately(repository.get(), blob.kind(), blob.digest().toString());
+            answerAfterDenial(repository.orElseThrow(() -> RegistryRefusals.declined(e)), blob, e);
+        }
+    }
+
+    private void answerAfterDenial(Repository repository, BlobRequest blob, Refusal denial)
+            throws Refusal, Abort, IOException, InterruptedException {
+        try {
+            answerPrivately(repository, blob.kind(), blob.digest().toString());
+        } catch (Refusal e) {
+            if (credentials().isPresent() || !e.status().equals(HttpResponseStatus.FORBIDDEN)) {
+                throw e;
+            }
+            // The client cannot log in here. A blob that the ring has was withdrawn, perhaps from another repository.
+            throw exchange.context().blobs().isHeld(blob.digest())
+                    ? RegistryRefusals.declined(e)
+                    : Refusal.of(blob.kind(), Reason.DENIED, denial.detail() + "; " + e.detail());
         }
     }
 
@@ -207,11 +222,15 @@ public final class RegistryProtocol implements Exchange.Protocol {
         AccessGrants grants = registry.privateImages().grants();
         AccessGrants.Answer answer = exchange.inTime(
                         "mirror-grant", Refusal.class, () -> grants.ask(repository, kind, reference, credentials))
-                .orElseThrow(() -> Refusal.unknown(kind, Reason.STALLED, "the registry did not answer in time"));
+                .orElseThrow(() -> Refusal.of(kind, Reason.STALLED, "the registry did not answer in time"));
         Grant grant = switch (answer) {
             case AccessGrants.Answer.Challenge(String header) -> throw Refusal.challenge(header);
-            case AccessGrants.Answer.Refused(Reason reason, String detail) ->
-                throw Refusal.unknown(kind, reason, detail);
+            case AccessGrants.Answer.Refused(Reason reason, String detail) -> {
+                // The client cannot log in here. A 403 would hide what the registry says to its credentials, such as a 404.
+                boolean declines = reason == Reason.DENIED && credentials.isEmpty() && head;
+                Refusal refusal = Refusal.of(kind, reason, detail);
+                throw declines ? RegistryRefusals.declined(refusal) : refusal;
+            }
             case AccessGrants.Answer.Granted(Grant granted) -> granted;
         };
         if (kind == ContentKind.MANIFEST) {
