@@ -61,6 +61,7 @@ class TidyTest {
             Map.entry("HomeCalls", "backs off between retries"),
             Map.entry("ShareFile", "waits until a file server's clock has advanced"),
             Map.entry("GracefulStop", "polls whether responses advance"),
+            Map.entry("RegistryProtocol", "polls for a download slot, and for space in the store"),
             Map.entry("RateLimiter", "paces bytes"),
             Map.entry("HttpEnvironment", "backs off between retries"),
             Map.entry("StatementMaker", "paces signatures"),

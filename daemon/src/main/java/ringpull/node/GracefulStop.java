@@ -53,6 +53,7 @@ final class GracefulStop {
     }
 
     void run(Runnable beforeLeaving) throws InterruptedException {
+        requests.beginStop();
         log.info("stopping: {} requests are running", requests.count());
         awaitClients();
         beforeLeaving.run();

@@ -118,6 +118,10 @@ public final class TestMirror implements AutoCloseable {
         return server.address();
     }
 
+    public RunningRequests running() {
+        return server.running();
+    }
+
     public RawClient connect() throws IOException {
         return new RawClient(address());
     }

@@ -51,6 +51,7 @@ import ringpull.api.mirror.exchange.Reply;
 import ringpull.api.mirror.hub.HubContext;
 import ringpull.api.mirror.hub.HubProtocol;
 import ringpull.api.mirror.registry.ContainerdRequests;
+import ringpull.api.mirror.registry.PodmanPulls;
 import ringpull.api.mirror.registry.RegistryContext;
 import ringpull.api.mirror.registry.RegistryProtocol;
 import ringpull.core.config.AddressRange;
@@ -89,6 +90,7 @@ public final class MirrorServer implements AutoCloseable {
     private final ClientShares shares;
     private final RunningRequests running;
     private final ContainerdRequests containerd;
+    private final PodmanPulls podman;
     private final ConnectionTable slots;
 
     /** Connections from outside {@code [hub] networks} on the port for Pods, and the watchdog's on the mirror's port. */
@@ -126,6 +128,7 @@ public final class MirrorServer implements AutoCloseable {
         this.shares = shares;
         this.running = running;
         containerd = new ContainerdRequests(clock, context.registry().excluded());
+        podman = new PodmanPulls(clock, running::isStopping);
         slots = new ConnectionTable(limits.connections(), System::nanoTime);
         otherSlots = new ConnectionTable(STRANGERS_MAX, System::nanoTime);
         this.epoll = epoll;
@@ -314,7 +317,7 @@ public final class MirrorServer implements AutoCloseable {
         Exchange exchange = Exchange.begin(request, reply, context.shared());
         Protocol protocol = HubProtocol.handles(request)
                 ? new HubProtocol(exchange, body, context.hub())
-                : new RegistryProtocol(exchange, context.registry(), containerd);
+                : new RegistryProtocol(exchange, context.registry(), containerd, podman);
         ClientRequest answering = new ClientRequest(exchange, protocol, slot);
         if (!answering.isFromWatchdog()) {
             lastRequest = clock.instant();

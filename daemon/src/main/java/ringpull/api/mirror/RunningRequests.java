@@ -5,6 +5,7 @@ import java.util.Collections;
 import java.util.IdentityHashMap;
 import java.util.Set;
 import ringpull.api.mirror.hub.HubProtocol;
+import ringpull.api.mirror.registry.RegistryProtocol;
 
 /** The requests that the mirror's ports are answering, for which a daemon waits before it stops. Thread-safe. */
 public final class RunningRequests {
@@ -14,6 +15,16 @@ public final class RunningRequests {
     private final Set<ClientRequest> running = Collections.newSetFromMap(new IdentityHashMap<>());
     private long loadEndsNanos = System.nanoTime();
     private long idleAtNanos = System.nanoTime();
+    private volatile boolean isStopping;
+
+    /** From now on, no pull begins that would fail when the daemon ends. */
+    public void beginStop() {
+        isStopping = true;
+    }
+
+    boolean isStopping() {
+        return isStopping;
+    }
 
     /** Answers the request on this thread. */
     void run(ClientRequest request) {
@@ -32,7 +43,14 @@ public final class RunningRequests {
         if (request.protocol() instanceof HubProtocol hub) {
             idleAtNanos = System.nanoTime() + BETWEEN_REQUESTS.toNanos();
             loadEndsNanos = hub.isForFile() ? idleAtNanos : loadEndsNanos;
+        } else if (hasNoFallback(request)) {
+            loadEndsNanos = System.nanoTime() + BETWEEN_REQUESTS.toNanos();
         }
+    }
+
+    private static boolean hasNoFallback(ClientRequest request) {
+        return request.protocol() instanceof HubProtocol
+                || (request.protocol() instanceof RegistryProtocol registry && registry.hasNoFallback());
     }
 
     /** Whether any request is running, or a loader has just read metadata and may request a file next. */
@@ -40,11 +58,11 @@ public final class RunningRequests {
         return !running.isEmpty() || idleAtNanos - System.nanoTime() > 0;
     }
 
-    /** Whether a model loader is being served. A response that has not advanced for this long does not count. */
+    /** Whether a client without a fallback is being served. A response that has not advanced for this long does not count. */
     public synchronized boolean hasLoad(Duration stall) {
         return loadEndsNanos - System.nanoTime() > 0
                 || running.stream()
-                        .anyMatch(request -> request.protocol() instanceof HubProtocol
+                        .anyMatch(request -> hasNoFallback(request)
                                 && request.exchange().reply().stallNanos() < stall.toNanos());
     }
 

@@ -25,6 +25,8 @@ final class ArrivingAnswer implements AutoCloseable {
     private final FetchChanges changes;
     private final ClientKeepAlive keepAlive;
     private @Nullable BlobFile file;
+    private long receivedBytes;
+    private long advancedNanos = System.nanoTime();
 
     /** The first bytes, if they came from the origin before the headers were sent. */
     private @Nullable ByteBuffer firstPiece;
@@ -72,8 +74,7 @@ final class ArrivingAnswer implements AutoCloseable {
 
     /** A client whose response was just aborted would fail its pull after a second timeout. */
     private void refuseResume() throws Refusal {
-        if (wanted.head()
-                || !context.aborted().mayResume(wanted.digest(), wanted.range().isRange())) {
+        if (!wanted.resumesAborted(context.aborted())) {
             return;
         }
         long offset = wanted.range().firstByte(fetch.sizeBytes().orElse(Long.MAX_VALUE));
@@ -223,6 +224,8 @@ final class ArrivingAnswer implements AutoCloseable {
             Optional<ByteBuffer> piece = keepAlive.originPiece(head.sizeBytes, offset, bytes.end());
             if (piece.isPresent()) {
                 offset += send(piece.get());
+            } else if (waitsLonger()) {
+                keepAlive.restartTimeout();
             } else if (fetch.releasedEnd(offset) <= offset) {
                 String waited = TimeUnit.NANOSECONDS.toSeconds(wanted.maxWait().toNanos()) + " s";
                 throw new Abort(
@@ -231,6 +234,16 @@ final class ArrivingAnswer implements AutoCloseable {
                                 + ", and no registry sent any over TLS; the download continues");
             }
         }
+    }
+
+    /** A client without a fallback waits for as long as the download advances. */
+    private boolean waitsLonger() {
+        long now = System.nanoTime();
+        if (fetch.receivedBytes() != receivedBytes) {
+            receivedBytes = fetch.receivedBytes();
+            advancedNanos = now;
+        }
+        return now - advancedNanos < wanted.patience().toNanos();
     }
 
     private void sendStored(BlobFile open, ByteRange bytes, long offset)

@@ -62,8 +62,8 @@ public record BlobAnswer(ExchangeContext context) {
                 if (!multipart.begin(range)) {
                     break;
                 }
-                long dueNanos =
-                        System.nanoTime() + context.handoff().headerWait().toNanos();
+                long dueNanos = System.nanoTime()
+                        + wanted.timeoutNanos(context.handoff().headerWait());
                 WantedBlob one = wanted.only(range, reply.started() ? dueNanos : wanted.headersDueNanos());
                 Delivery delivery = deliver(one);
                 if (delivery instanceof Delivery.PassThrough(var stream) && !(stream instanceof PartStream)) {

@@ -12,18 +12,32 @@ import java.util.concurrent.Callable;
 import java.util.function.Supplier;
 import ringpull.core.blob.Reason;
 import ringpull.core.limits.Tasks;
+import ringpull.core.limits.Wait;
 import ringpull.fetch.BlobRequest;
 
 /**
  * One request with its response and the record of its outcome. Used by the request's thread.
  *
  * @param headersDueNanos the deadline for headers or an error, on the monotonic clock
+ * @param patience how long a registry's client that has no fallback waits for progress; zero for other clients
  */
 public record Exchange(
-        HttpRequest request, Reply reply, ExchangeContext context, AnswerRecord record, long headersDueNanos) {
+        HttpRequest request,
+        Reply reply,
+        ExchangeContext context,
+        AnswerRecord record,
+        long headersDueNanos,
+        Duration patience) {
     public static Exchange begin(HttpRequest request, Reply reply, ExchangeContext context) {
         long dueNanos = System.nanoTime() + context.handoff().headerWait().toNanos();
-        return new Exchange(request, reply, context, new AnswerRecord(request, reply, context), dueNanos);
+        return new Exchange(
+                request, reply, context, new AnswerRecord(request, reply, context), dueNanos, Duration.ZERO);
+    }
+
+    /** Returns this exchange with a model loader's deadline, for a client whose pull would fail after an error. */
+    public Exchange withoutFallback() {
+        Duration stall = context.timeouts().of(Wait.LOADER_STALL);
+        return new Exchange(request, reply, context, record, System.nanoTime() + stall.toNanos(), stall);
     }
 
     public String userAgent() {
@@ -77,7 +91,8 @@ public record Exchange(
         record.serving(blob.digest());
         Duration maxWait = WantedBlob.maxWait(true, context.handoff().bodyWait(), context.timeouts());
         new LoaderAnswer(
-                        new WantedBlob(blob, Optional.empty(), false, range, headers, headersDueNanos, maxWait),
+                        new WantedBlob(
+                                blob, Optional.empty(), false, range, headers, headersDueNanos, maxWait, Duration.ZERO),
                         loader,
                         this,
                         from)
@@ -128,9 +143,10 @@ public record Exchange(
             ResponseSink sink)
             throws Refusal, Abort, IOException, InterruptedException {
         record.serving(blob.digest());
-        Duration maxWait =
-                WantedBlob.maxWait(range.isBounded(), context.handoff().bodyWait(), context.timeouts());
-        new BlobAnswer(from).send(new WantedBlob(blob, age, head, range, headers, headersDueNanos, maxWait), sink);
+        Duration maxWait = WantedBlob.maxWait(
+                range.isBounded() && patience.isZero(), context.handoff().bodyWait(), context.timeouts());
+        new BlobAnswer(from)
+                .send(new WantedBlob(blob, age, head, range, headers, headersDueNanos, maxWait, patience), sink);
     }
 
     /** Records the outcome of a response whose body was sent, and ends it. */

@@ -70,8 +70,7 @@ final class PassThroughAnswer {
             sendPart(part);
             return;
         }
-        if (!wanted.head()
-                && context.aborted().mayResume(wanted.digest(), wanted.range().isRange())) {
+        if (wanted.resumesAborted(context.aborted())) {
             throw wanted.refusal(Reason.STALLED, "a response for this blob was just aborted");
         }
         if (wanted.head() && wanted.typeIsKnown(sourceType)) {
@@ -162,7 +161,7 @@ final class PassThroughAnswer {
     private long maxWaitNanos() {
         long now = System.nanoTime();
         return reply.started()
-                ? context.handoff().bodyWait().toNanos() - (now - lastByteAt)
+                ? wanted.timeoutNanos(context.handoff().bodyWait()) - (now - lastByteAt)
                 : wanted.headersDueNanos() - now;
     }
 

@@ -22,6 +22,7 @@ import ringpull.fetch.range.BlobPart;
  * @param protocolHeaders are added to the response
  * @param headersDueNanos the deadline for headers or an error, on the monotonic clock
  * @param maxWait the client's timeout for the next byte
+ * @param patience how long a client that has no fallback waits for progress; zero for other clients
  */
 record WantedBlob(
         BlobRequest blob,
@@ -30,7 +31,8 @@ record WantedBlob(
         RequestedRange range,
         HttpHeaders protocolHeaders,
         long headersDueNanos,
-        Duration maxWait) {
+        Duration maxWait,
+        Duration patience) {
 
     WantedBlob {
         blob = part(head, range).map(blob::only).orElse(blob);
@@ -57,7 +59,17 @@ record WantedBlob(
 
     /** Returns the request for one of several ranges. */
     WantedBlob only(RequestedRange.From one, long dueNanos) {
-        return new WantedBlob(blob, age, head, one, protocolHeaders, dueNanos, maxWait);
+        return new WantedBlob(blob, age, head, one, protocolHeaders, dueNanos, maxWait, patience);
+    }
+
+    /** Returns this timeout, or the longer one of a client that has no fallback. */
+    long timeoutNanos(Duration usual) {
+        return Math.max(usual.toNanos(), patience.toNanos());
+    }
+
+    /** Whether this may be the resume of a response that was just aborted, by a client that can turn to the registry instead. */
+    boolean resumesAborted(AbortedBlobs aborted) {
+        return !head && patience.isZero() && aborted.mayResume(digest(), range.isRange());
     }
 
     Digest digest() {

@@ -1,5 +1,6 @@
 package ringpull.api.mirror.registry;
 
+import com.google.common.collect.Comparators;
 import io.netty.handler.codec.http.DefaultHttpHeaders;
 import io.netty.handler.codec.http.HttpHeaderNames;
 import io.netty.handler.codec.http.HttpHeaders;
@@ -32,6 +33,7 @@ import ringpull.core.blob.Grant;
 import ringpull.core.blob.ImageName;
 import ringpull.core.blob.Reason;
 import ringpull.core.blob.Repository;
+import ringpull.core.blob.Source;
 import ringpull.core.manifest.ManifestType;
 import ringpull.core.metrics.PullTimes;
 import ringpull.core.text.SafeText;
@@ -42,20 +44,31 @@ import ringpull.origin.RegistryLists;
 
 /** Answers a request of the registry API, or of containerd's image verifier. */
 public final class RegistryProtocol implements Exchange.Protocol {
-    private final Exchange exchange;
+    private static final Duration CAPACITY_PAUSE_MIN = Duration.ofMillis(100);
+
+    /** A check for space in the store may cost a request to the registry. */
+    private static final Duration CAPACITY_PAUSE_MAX = Duration.ofSeconds(30);
+
     private final HttpRequest request;
     private final Reply reply;
     private final AnswerRecord record;
     private final RegistryContext registry;
     private final ContainerdRequests containerd;
+    private final PodmanPulls podman;
 
     private final boolean head;
+    private final boolean isPodman;
 
     // These describe the request once it is parsed.
+    private Exchange exchange;
+    private volatile boolean isInPodmanPull;
     private RequestedRange range = new RequestedRange.Whole();
     private Map<String, String> echoed = Map.of();
 
-    public RegistryProtocol(Exchange exchange, RegistryContext registry, ContainerdRequests containerd) {
+    public RegistryProtocol(
+            Exchange exchange, RegistryContext registry, ContainerdRequests containerd, PodmanPulls podman) {
+        this.podman = podman;
+        this.isPodman = PodmanPulls.isClient(exchange.userAgent());
         this.containerd = containerd;
         this.exchange = exchange;
         this.request = exchange.request();
@@ -81,6 +94,12 @@ public final class RegistryProtocol implements Exchange.Protocol {
         registry.holds().filter(_ -> !range.isResume()).ifPresent(pulls -> pulls.requested(exchange.userAgent()));
         api.registry().ifPresent(name -> echoed = Map.of(ApiRequest.NAMESPACE_HEADER, name));
         api.checkMirrored(request, registry.excluded());
+        if (isPodman && podman.continuesPull(api.target())) {
+            isInPodmanPull = true;
+            exchange = exchange.withoutFallback();
+        } else if (isPodman && (api.target() instanceof Target.ByTag || api.target() instanceof Target.ByDigest)) {
+            podman.checkNotStopping();
+        }
         try (PullTimes.Request _ = exchange.context().meters().pulls().begin(api.pulled(), reply::sentBytes)) {
             switch (api.target()) {
                 case Target.Ping _ ->
@@ -88,10 +107,15 @@ public final class RegistryProtocol implements Exchange.Protocol {
                             headers().set("Docker-Distribution-Api-Version", "registry/2.0"),
                             "{}".getBytes(StandardCharsets.US_ASCII));
                 case Target.ByTag(ImageName tag) -> answerTag(tag);
-                case Target.ByDigest(BlobRequest blob) -> answerDigest(blob);
+                case Target.ByDigest(BlobRequest blob) -> answerWhenThereIsCapacity(blob);
                 case Target.OfList(ListRequest list) -> answerList(list);
             }
         }
+    }
+
+    /** Whether the request belongs to a pull that would fail if the daemon stopped. May be called on any thread. */
+    public boolean hasNoFallback() {
+        return isInPodmanPull;
     }
 
     @Override
@@ -144,6 +168,10 @@ public final class RegistryProtocol implements Exchange.Protocol {
             case Tags.TagOutcome.Unresolved(Reason reason, String detail, var _) ->
                 throw Refusal.of(ContentKind.MANIFEST, reason, detail);
             case Tags.TagOutcome.Resolved known -> {
+                if (isPodman && !isInPodmanPull && known.earlier().isPresent()) {
+                    PodmanPulls.checkComplete(
+                            exchange, known.digest(), known.earlier().get().why());
+                }
                 registry.names().image(tag, known.digest());
                 startSignatureCheck(tag, known.digest(), Optional.empty());
                 Journal journal = exchange.context().journal();
@@ -157,6 +185,27 @@ public final class RegistryProtocol implements Exchange.Protocol {
                     sendPublic(new BlobRequest(known.digest(), ContentKind.MANIFEST, Optional.of(repository)), age);
                 }
             }
+        }
+    }
+
+    /** A client without a fallback waits for a download slot, and for space in the store. */
+    private void answerWhenThereIsCapacity(BlobRequest blob) throws Refusal, Abort, IOException, InterruptedException {
+        for (Duration pause = CAPACITY_PAUSE_MIN;
+                ;
+                pause = Comparators.min(pause.multipliedBy(2), CAPACITY_PAUSE_MAX)) {
+            try {
+                answerDigest(blob);
+                return;
+            } catch (Refusal e) {
+                boolean isFull = e.reason() == Reason.OVERLOADED || e.reason() == Reason.STORE_FULL;
+                if (!isFull
+                        || exchange.patience().isZero()
+                        || reply.started()
+                        || exchange.leftNanos() < pause.toNanos()) {
+                    throw e;
+                }
+            }
+            Thread.sleep(pause);
         }
     }
 
@@ -226,7 +275,8 @@ public final class RegistryProtocol implements Exchange.Protocol {
         Grant grant = switch (answer) {
             case AccessGrants.Answer.Challenge(String header) -> throw Refusal.challenge(header);
             case AccessGrants.Answer.Refused(Reason reason, String detail) -> {
-                // The client cannot log in here. A 403 would hide what the registry says to its credentials, such as a 404.
+                // The client cannot log in here. A 403 would hide what the registry says to its credentials, such as a
+                // 404.
                 boolean declines = reason == Reason.DENIED && credentials.isEmpty() && head;
                 Refusal refusal = Refusal.of(kind, reason, detail);
                 throw declines ? RegistryRefusals.declined(refusal) : refusal;
@@ -280,6 +330,27 @@ public final class RegistryProtocol implements Exchange.Protocol {
 
     private void send(BlobRequest blob, Optional<Duration> age, HttpHeaders headers, ExchangeContext from)
             throws Refusal, Abort, IOException, InterruptedException {
+        Optional<Source> begun = blob.source().filter(_ -> isPodman && !isInPodmanPull);
+        begun.ifPresent(podman::begin); // first, because the client's next request may overtake this thread
+        try {
+            sendOrHold(blob, age, headers, from);
+        } catch (Refusal e) {
+            begun.ifPresent(podman::cancel);
+            throw e;
+        }
+        isInPodmanPull = isPodman;
+        if (blob.kind() == ContentKind.MANIFEST && blob.source().isPresent()) {
+            ImageName name = new ImageName(blob.source().get(), blob.digest().toString());
+            registry.names().image(name, blob.digest());
+            if (head) {
+                startSignatureCheck(name, blob.digest(), Optional.empty());
+            }
+        }
+        exchange.finish(Reason.OK);
+    }
+
+    private void sendOrHold(BlobRequest blob, Optional<Duration> age, HttpHeaders headers, ExchangeContext from)
+            throws Refusal, Abort, IOException, InterruptedException {
         Optional<HeldPulls.Hold> held = registry.holds()
                 .filter(_ -> !head && (range instanceof RequestedRange.Whole || range.isResume()))
                 .flatMap(pulls -> pulls.of(blob, range.isResume(), exchange.userAgent(), credentials(), from.blobs()));
@@ -290,14 +361,6 @@ public final class RegistryProtocol implements Exchange.Protocol {
         } else {
             exchange.sendBlob(blob, age, head, range, headers, from);
         }
-        if (blob.kind() == ContentKind.MANIFEST && blob.source().isPresent()) {
-            ImageName name = new ImageName(blob.source().get(), blob.digest().toString());
-            registry.names().image(name, blob.digest());
-            if (head) {
-                startSignatureCheck(name, blob.digest(), Optional.empty());
-            }
-        }
-        exchange.finish(Reason.OK);
     }
 
     private void sendHead(Digest digest, String mediaType, long sizeBytes, Optional<Duration> age)
