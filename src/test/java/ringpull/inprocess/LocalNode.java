@@ -22,6 +22,7 @@ import ringpull.core.limits.Timeouts;
 import ringpull.demo.NodeConfig;
 import ringpull.demo.NodeProcess;
 import ringpull.node.EmbeddedDaemon;
+import ringpull.node.SlowLinks;
 import ringpull.transport.Await;
 
 /** One daemon of a {@link LocalRing}. Tests reach it as users do: through its ports and its command line. */
@@ -100,6 +101,10 @@ public final class LocalNode {
     /** For tests that call other members as this one. */
     RingNode ring() {
         return daemon.ring();
+    }
+
+    void delayMessages(SlowLinks links) {
+        daemon.delayMessages(links);
     }
 
     /** Runs the periodic eviction now. */

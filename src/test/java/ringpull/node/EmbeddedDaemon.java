@@ -59,6 +59,11 @@ public final class EmbeddedDaemon {
         return daemon.members().ring;
     }
 
+    /** Delays what other members send to the control port, and its responses. */
+    public void delayMessages(SlowLinks links) {
+        links.install(daemon.members());
+    }
+
     /** Runs the periodic eviction now. */
     public void evict() {
         daemon.context().store().makeRoom();
