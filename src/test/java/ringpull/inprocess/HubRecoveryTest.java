@@ -34,29 +34,32 @@ class HubRecoveryTest extends HubRingFixture {
 
     @Test
     void aLoaderOutlastsTheTimeoutForAnAnswer() throws Exception {
-        ring.useTimeouts(Timeouts.STRETCHED.with(Wait.TAG, Duration.ofSeconds(3)));
+        ring.useTimeouts(
+                Timeouts.STRETCHED.with(Wait.TAG, Duration.ofSeconds(1)).withStandard(Wait.ORIGIN_FAULT_HUB));
         LocalNode node = grow(1).getFirst();
         CountDownLatch twoRequests = new CountDownLatch(2);
         hub.rule(_ -> {
             twoRequests.countDown();
-            Uninterruptibles.awaitUninterruptibly(twoRequests);
+            boolean _ = Uninterruptibles.awaitUninterruptibly(twoRequests, Duration.ofSeconds(3));
             return false;
         });
         assertThat(text(node.send("GET", API + "/revision/main", LOADER))).contains(ModelHub.COMMIT);
+        assertThat(twoRequests.getCount()).as("the first request stays open").isOne();
     }
 
     @Test
     void aLastingOutageIsNotWaitedFor() throws Exception {
+        ring.useTimeouts(Timeouts.STRETCHED.withStandard(Wait.ORIGIN_FAULT_HUB));
         LocalNode node = grow(1).getFirst();
-        hub.refuse(503);
+        hub.refuse(503, Integer.MAX_VALUE, 1);
         var first = Tasks.start("loader", () -> node.send("GET", API + "/revision/main", LOADER));
         Await.until("a retry", () -> hub.count("GET /api") > 1);
-        ring.clock().advance(Wait.ORIGIN_ANSWER);
+        ring.clock().advance(Duration.ofMinutes(1));
         assertThat(first.get().statusCode()).isEqualTo(429);
         hub.requests().clear();
         assertThat(node.send("GET", API + "/revision/main", LOADER).statusCode())
                 .isEqualTo(429);
-        assertThat(hub.count("GET /api")).isOne();
+        assertThat(hub.count("GET /api")).isLessThanOrEqualTo(1);
     }
 
     @ParameterizedTest

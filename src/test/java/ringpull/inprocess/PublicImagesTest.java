@@ -27,6 +27,7 @@ import ringpull.api.client.RegistryLogins;
 import ringpull.cli.Ran;
 import ringpull.core.blob.Digest;
 import ringpull.core.config.Config;
+import ringpull.core.limits.Wait;
 import ringpull.core.tar.TestTar;
 import ringpull.demo.NodeConfig;
 import ringpull.transport.Await;
@@ -221,7 +222,7 @@ class PublicImagesTest extends GatewayFixture {
         gets(node, byDigest(PUBLIC));
         assertThat(run(node, PUBLIC).toString()).contains("the tag may have moved");
 
-        registry.outage = 0;
+        endOutage();
         registry.isClosed = true;
         assertThat(isRefused(node, PUBLIC)).contains("401");
         node.stop();
@@ -230,9 +231,15 @@ class PublicImagesTest extends GatewayFixture {
         isRefused(node, PUBLIC);
         isRefused(node, byDigest(PUBLIC));
 
-        registry.outage = 0;
+        endOutage();
         registry.isClosed = false;
         gets(node, PUBLIC);
+    }
+
+    /** The nodes' pauses end too. */
+    private void endOutage() {
+        registry.outage = 0;
+        ring.clock().advance(Wait.ORIGIN_PROBE_INTERVAL);
     }
 
     @Test
@@ -354,6 +361,7 @@ class PublicImagesTest extends GatewayFixture {
             SquashfsImage resolved = SquashfsImage.resolve(user, request, _ -> {});
             assertThatThrownBy(() -> resolved.write(temp.resolve("f"), quiet)).hasMessageContaining("" + status);
             registry.loginStatus = 0;
+            endOutage();
 
             if (status == 401) {
                 assertThatThrownBy(() -> resolved.write(temp.resolve("f"), quiet))

@@ -21,7 +21,7 @@ import ringpull.core.tls.TestCertificates;
 import ringpull.origin.http.HostileServer;
 import ringpull.origin.http.TunnelProxy;
 
-/** Stands in front of all servers of a source. It records their requests, and spoils one. Thread-safe. */
+/** Stands in front of all servers of a source. It records their requests, and spoils one, or all of a kind. Thread-safe. */
 final class SpoilingFront implements AutoCloseable {
     enum Fault {
         NO_ANSWER,
@@ -66,6 +66,12 @@ final class SpoilingFront implements AutoCloseable {
         }
     }
 
+    /** A fault that any number of requests can meet. */
+    interface Lasting {
+        /** Returns whether it has sent the response. It may also just delay the request. */
+        boolean answers(String kind, HostileServer.Request request, OutputStream out) throws IOException;
+    }
+
     private final Optional<Row> row;
     private final Map<String, Integer> counts = new ConcurrentHashMap<>();
     private final ConcurrentLinkedDeque<Step> steps = new ConcurrentLinkedDeque<>();
@@ -77,6 +83,7 @@ final class SpoilingFront implements AutoCloseable {
     private final AtomicBoolean hasSpoiled = new AtomicBoolean();
     private final CountDownLatch closed = new CountDownLatch(1);
     private volatile Runnable move = () -> {};
+    private volatile Lasting lasting = (_, _, _) -> false;
 
     /** @param row empty to record only */
     SpoilingFront(Optional<Row> row) {
@@ -88,12 +95,20 @@ final class SpoilingFront implements AutoCloseable {
         return resource;
     }
 
+    void spoilAll(Lasting fault) {
+        lasting = fault;
+    }
+
     void onMove(Runnable action) {
         move = action;
     }
 
     List<Step> steps() {
         return new ArrayList<>(steps);
+    }
+
+    int requests() {
+        return counts.values().stream().mapToInt(count -> count).sum();
     }
 
     boolean hasSpoiled() {
@@ -154,6 +169,9 @@ final class SpoilingFront implements AutoCloseable {
             throws IOException {
         String kind = kind(server, request);
         int number = counts.merge(kind, 1, Integer::sum);
+        if (lasting.answers(kind, request, out)) {
+            return;
+        }
         Optional<Fault> fault = row.filter(one -> one.step.kind.equals(kind) && one.step.number == number)
                 .map(Row::fault);
         fault.ifPresent(_ -> hasSpoiled.set(true));

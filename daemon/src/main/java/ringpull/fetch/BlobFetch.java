@@ -7,6 +7,7 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 import ringpull.core.blob.BlobFile;
@@ -18,6 +19,7 @@ import ringpull.core.blob.PrivateTail;
 import ringpull.core.blob.Reason;
 import ringpull.core.trace.SourceCounts;
 import ringpull.fetch.verify.VerificationListener;
+import ringpull.jobs.load.Pause;
 import ringpull.store.BlobStore;
 import ringpull.store.PartialBlob;
 import ringpull.store.StoredBlob;
@@ -27,6 +29,9 @@ import ringpull.store.StoredBlob;
  * report progress, and clients read it from their own threads.
  */
 final class BlobFetch implements Fetch, VerificationListener {
+    /** The time that a client has between getting this download and subscribing to it. */
+    private static final long SUBSCRIBE_NANOS = TimeUnit.SECONDS.toNanos(2);
+
     private final Digest digest;
     private final BlobStore store;
     private final BooleanSupplier privateOffers;
@@ -49,6 +54,8 @@ final class BlobFetch implements Fetch, VerificationListener {
     private volatile long wanted;
     private volatile OptionalLong listedSizeBytes = OptionalLong.empty();
     private volatile boolean isStreamed;
+    private volatile Optional<Pause> pause = Optional.empty();
+    private volatile long subscriberDueNanos = System.nanoTime();
     private volatile Optional<FileVersion> storedVersion = Optional.empty();
     private volatile State state = State.RUNNING;
     private volatile String mediaType = "";
@@ -74,6 +81,25 @@ final class BlobFetch implements Fetch, VerificationListener {
         Optional<Thread> unused = Optional.ofNullable(thread).filter(_ -> listeners.isEmpty());
         unused.filter(_ -> !isVerified()).ifPresent(Thread::interrupt);
         return unused;
+    }
+
+    /** Records that a client or a command has asked for the blob, and is about to subscribe. */
+    void expectSubscriber() {
+        subscriberDueNanos = System.nanoTime() + SUBSCRIBE_NANOS;
+    }
+
+    boolean isAwaited() {
+        return System.nanoTime() - subscriberDueNanos < 0 || !listeners.isEmpty();
+    }
+
+    void paused(Optional<Pause> latest) {
+        pause = latest;
+        signal();
+    }
+
+    @Override
+    public Optional<Pause> pause() {
+        return pause;
     }
 
     SourceCounts counts() {

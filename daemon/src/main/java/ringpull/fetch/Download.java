@@ -127,7 +127,7 @@ final class Download {
             if (hadMismatch && fetch.isHandedOff()) {
                 throw last; // a client has bytes of the failed attempt; do not append others
             }
-            SourceOrder.Attempt attempt = next(order, last);
+            SourceOrder.Attempt attempt = next(order, last, hadMismatch);
             if (hadMismatch) {
                 swarm.leave(false);
                 blob.forget();
@@ -172,15 +172,28 @@ final class Download {
     }
 
     /**
-     * Returns the next attempt, which may use an origin that a client has named in the meantime. Throws the last
+     * Returns the next attempt, which may use an origin that a client has named in the meantime, or one whose pause has ended. Throws the last
      * failure if no source is left.
      */
-    private SourceOrder.Attempt next(SourceOrder order, FetchFailed last) throws FetchFailed {
+    private SourceOrder.Attempt next(SourceOrder order, FetchFailed last, boolean hadMismatch)
+            throws FetchFailed, InterruptedException {
         // Once bytes are released to clients, only an origin may continue the download: another holder might disagree
         // with them.
         Optional<SourceOrder.Attempt> attempt = fetch.hasReleased() ? Optional.empty() : order.next();
         if (attempt.isPresent()) {
             return attempt.get();
+        }
+        boolean mayUseHolders = !hadMismatch && !fetch.hasReleased();
+        List<Holder> tried = holdersOfThisSize();
+        if (origins.awaitRecovery(() -> mayUseHolders && !tried.containsAll(holdersOfThisSize()))) {
+            swarm.startOver();
+            List<Holder> holders = mayUseHolders ? holdersOfThisSize() : List.of();
+            return new SourceOrder.Attempt(
+                    holders.stream()
+                            .filter(holder ->
+                                    holder.sizeBytes() == holders.getFirst().sizeBytes())
+                            .toList(),
+                    true);
         }
         if (origins.endIfNoneIsLeft()) {
             throw last;

@@ -105,6 +105,7 @@ final class Downloads implements AutoCloseable {
     ProvisionalDownload begin(BlobRequest request, long sizeBytes, ProvisionalDownload.Role role) {
         BlobFetch fetch = new BlobFetch(request.digest(), store, false, () -> false);
         fetch.origins().join(request);
+        var _ = fetch.onChange(() -> {}); // the caller waits until it closes the download
         Journal events = new Journal(InstantSource.system());
         PendingEvidence unused = // no digest can show who was at fault
                 new PendingEvidence(Reputation.inMemory(InstantSource.system()), ChunkRereader.NONE, events);
@@ -143,7 +144,8 @@ final class Downloads implements AutoCloseable {
         BlobVerifier verifier = new BlobVerifier(fetch, ladders, hashing, hints);
         SizeCheck sizes = new SizeCheck(
                 request, manifestSizes, fetch.origins(), sources.origin(), store, trace, engine.timeouts());
-        PartialDownload blob = new PartialDownload(request, store, fetch, verifier, sizes, manifestSizes);
+        PartialDownload blob =
+                new PartialDownload(request, store, fetch, verifier, sizes, manifestSizes, engine.timeouts());
         HolderChoice choice = new HolderChoice(request, sources.ring(), cases, manifestSizes, engine.timeouts());
         OriginReads reads =
                 new OriginReads(fetch.origins(), sources.origin(), sources.transport(), blob, trace, engine.timeouts());

@@ -76,6 +76,14 @@ public interface Fetch {
 
     State state();
 
+    /** Present while the download has no source, because its origin is paused. A caller with a short deadline can give up at once. */
+    default Optional<Pause> pause() {
+        return Optional.empty();
+    }
+
+    /** @param untilNanos when the origin may be asked again, in {@link System#nanoTime} */
+    record Pause(Reason reason, String detail, long untilNanos) {}
+
     /** The version of the file that this download has verified and stored; empty if it has stored none. */
     default Optional<FileVersion> storedVersion() {
         return Optional.empty();

@@ -174,7 +174,7 @@ public final class Fetcher implements Blobs, AutoCloseable {
         if (request.source().isPresent() && storeFull.contains(digest)) {
             return pastTheStore(request);
         }
-        return download(request);
+        return download(request, true);
     }
 
     @Override
@@ -183,13 +183,17 @@ public final class Fetcher implements Blobs, AutoCloseable {
         if (isAllowed(digest, request.source())
                 && !isStored(digest)
                 && !storeFull.contains(digest)
-                && download(request.whole()) instanceof Delivery.Arriving(Fetch fetch)) {
+                && download(request.whole(), false) instanceof Delivery.Arriving(Fetch fetch)) {
             fetch.willRead();
         }
     }
 
-    /** Starts or joins a blob's download. */
-    private Delivery download(BlobRequest request) throws InterruptedException {
+    /**
+     * Starts or joins a blob's download.
+     *
+     * @param isAwaited false if the download should end at its first failure
+     */
+    private Delivery download(BlobRequest request, boolean isAwaited) throws InterruptedException {
         Digest digest = request.digest();
         while (true) {
             BlobFetch fetch = running.get(digest);
@@ -207,6 +211,9 @@ public final class Fetcher implements Blobs, AutoCloseable {
                     return new Delivery.Nowhere(Reason.OVERLOADED, FETCHES_MAX + " downloads are already running");
                 }
                 BlobFetch own = newFetch(request);
+                if (isAwaited) {
+                    own.expectSubscriber();
+                }
                 fetch = startIfAbsent(request, own);
                 if (fetch == null) {
                     return new Delivery.Nowhere(
@@ -216,6 +223,9 @@ public final class Fetcher implements Blobs, AutoCloseable {
                     // It may have failed already, but another download would only ask the same origin again.
                     return new Delivery.Arriving(own);
                 }
+            }
+            if (isAwaited) {
+                fetch.expectSubscriber();
             }
             if (fetch.origins().join(request)) {
                 return new Delivery.Arriving(fetch);

@@ -18,6 +18,7 @@ import ringpull.core.trace.Transfer;
 import ringpull.fetch.swarm.SwarmClient;
 import ringpull.origin.Origin;
 import ringpull.origin.OriginException;
+import ringpull.origin.RequestKind;
 
 /**
  * Requests manifests and small blobs from a home, which returns each in a single message. The first choice is the home of the image's
@@ -52,8 +53,27 @@ final class HomeBlobs {
      * to be blamed for them later.
      *
      * @param request must name a repository
+     * @throws OriginException if the home has met a pause that applies to this node too
      */
-    Optional<Inline> ask(BlobRequest request, BlobTrace trace) throws InterruptedException {
+    Optional<Inline> ask(BlobRequest request, BlobTrace trace) throws OriginException, InterruptedException {
+        Optional<Inline> blob = askHomes(request, trace);
+        if (blob.isEmpty()) {
+            requireUnpaused(request);
+        }
+        return blob;
+    }
+
+    private void requireUnpaused(BlobRequest request) throws OriginException {
+        Optional<OriginException> pause = swarmClient
+                .homes()
+                .pauses()
+                .current(RequestKind.content(request.source().orElseThrow(), request.kind(), request.digest()));
+        if (pause.isPresent()) {
+            throw pause.get();
+        }
+    }
+
+    private Optional<Inline> askHomes(BlobRequest request, BlobTrace trace) throws InterruptedException {
         Digest digest = request.digest();
         Source source = request.source().orElseThrow();
         return switch (swarmClient.homes().imagePart(digest, request.kind(), source)) {

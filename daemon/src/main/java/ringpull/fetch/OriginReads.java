@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import ringpull.cluster.ring.Holders.Holder;
 import ringpull.core.limits.FoldedLog;
@@ -34,6 +35,11 @@ final class OriginReads implements AutoCloseable {
      * one.
      */
     private int tried;
+
+    private FetchFailed last = FetchFailed.notHeld();
+
+    /** The failure of one of those origins that may pass. */
+    private Optional<OriginException> temporary = Optional.empty();
 
     private OriginPull.Successor successor = OriginPull.Successor.NONE;
 
@@ -72,9 +78,41 @@ final class OriginReads implements AutoCloseable {
         tried += hasOthers ? 0 : 1;
     }
 
-    /** Makes all origins eligible again, after bytes from holders have failed verification. */
+    /** Makes all origins eligible again. */
     void restart() {
         tried = 0;
+        last = FetchFailed.notHeld();
+        temporary = Optional.empty();
+    }
+
+    /** Moves on to the next origin, because the current one has failed for this node, or for a member that read it for this node. */
+    void failed(OriginException failure) {
+        tried++;
+        trace.fallback("origin", String.valueOf(failure.getMessage()));
+        if (failure instanceof OriginException.Denied) {
+            log.warn("the origin denied access to {}: {}", trace.digest(), failure.getMessage());
+        }
+        last = new FetchFailed(failure.reason(), String.valueOf(failure.getMessage()));
+        if (blob.originWait().isTemporary(failure)) {
+            temporary = Optional.of(failure);
+        }
+    }
+
+    /**
+     * Waits if all origins have failed, and one may recover. Returns whether they should be tried again.
+     *
+     * @param hasNewHolder ends the wait early
+     */
+    boolean awaitRecovery(BooleanSupplier hasNewHolder) throws InterruptedException {
+        BooleanSupplier hasOther = () -> origins.get(tried).isPresent();
+        if (temporary.isEmpty()
+                || hasOther.getAsBoolean()
+                || !blob.originWait()
+                        .await(temporary.get(), () -> hasOther.getAsBoolean() || hasNewHolder.getAsBoolean())) {
+            return false;
+        }
+        restart();
+        return true;
     }
 
     /** Returns whether all origins have been tried, and if so stops further clients from joining the download. */
@@ -95,18 +133,12 @@ final class OriginReads implements AutoCloseable {
      * @throws OriginOpener.HolderIsFaster if one of the holders should take over
      */
     void download(Supplier<List<Holder>> holders) throws FetchFailed, StoreFull, IOException, InterruptedException {
-        FetchFailed last = FetchFailed.notHeld();
         for (var request = origins.get(tried); request.isPresent(); request = origins.get(tried)) {
             try {
                 downloadFrom(request.get(), holders);
                 return;
             } catch (OriginException e) {
-                tried++;
-                trace.fallback("origin", String.valueOf(e.getMessage()));
-                if (e instanceof OriginException.Denied) {
-                    log.warn("the origin denied access to {}: {}", trace.digest(), e.getMessage());
-                }
-                last = new FetchFailed(e.reason(), String.valueOf(e.getMessage()));
+                failed(e);
             }
         }
         throw last;

@@ -17,11 +17,14 @@ import ringpull.core.blob.ContentKind;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.PrivateTail;
 import ringpull.core.blob.Repository;
+import ringpull.core.blob.Source;
 import ringpull.core.blob.VerifiedBlob;
+import ringpull.core.limits.Timeouts;
 import ringpull.fetch.swarm.Arrival;
 import ringpull.fetch.verify.BlobVerifier;
 import ringpull.fetch.verify.LadderVerifier;
 import ringpull.fetch.verify.VerificationResult;
+import ringpull.origin.OriginException;
 import ringpull.store.BlobStore;
 import ringpull.store.PartialBlob;
 import ringpull.store.StoreFull;
@@ -41,6 +44,7 @@ final class PartialDownload implements Arrival, AutoCloseable {
     private final BlobVerifier verifier;
     private final SizeCheck sizes;
     private final ManifestSizes manifestSizes;
+    private final OriginWait originWait;
     private @Nullable PartialBlob partial;
 
     /**
@@ -59,7 +63,9 @@ final class PartialDownload implements Arrival, AutoCloseable {
             BlobFetch fetch,
             BlobVerifier verifier,
             SizeCheck sizes,
-            ManifestSizes manifestSizes) {
+            ManifestSizes manifestSizes,
+            Timeouts timeouts) {
+        this.originWait = new OriginWait(fetch, request.source().orElse(null) instanceof Source.Url, timeouts);
         this.request = request;
         this.repository = request.repository();
         this.store = store;
@@ -177,7 +183,22 @@ final class PartialDownload implements Arrival, AutoCloseable {
 
     @Override
     public void confirmSize() {
+        originWait.answered();
         fetch.confirmSize();
+    }
+
+    OriginWait originWait() {
+        return originWait;
+    }
+
+    @Override
+    public void originFailed(OriginException failure) {
+        originWait.failed(failure);
+    }
+
+    @Override
+    public Optional<OriginException> givenUp() {
+        return originWait.givenUp();
     }
 
     @Override
@@ -194,6 +215,7 @@ final class PartialDownload implements Arrival, AutoCloseable {
 
     /** Records bytes from an origin, and releases them to clients if the origin is authenticated. */
     void cameFromOrigin(ByteRange range, boolean authentic) {
+        originWait.answered();
         if (authentic) {
             fetch.release(range);
         }

@@ -99,10 +99,21 @@ public final class ProvisionalDownload implements AutoCloseable {
         if (parts.blob().isWhole()) {
             return;
         }
-        if (role == Role.FOLLOWER && sizeBytes - receivedBytes() > Math.max(Origin.SMALL_FILE_BYTES, sizeBytes / 8)) {
+        if (role == Role.FOLLOWER
+                && origin.areFresh()
+                && sizeBytes - receivedBytes() > Math.max(Origin.SMALL_FILE_BYTES, sizeBytes / 8)) {
             throw FetchFailed.notHeld();
         }
-        origin.download(List::of);
+        while (true) {
+            try {
+                origin.download(List::of);
+                return;
+            } catch (FetchFailed e) {
+                if (!origin.awaitRecovery(() -> false)) {
+                    throw e;
+                }
+            }
+        }
     }
 
     private boolean hasBytesFromMembers() {

@@ -7,6 +7,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 import ringpull.cluster.blame.Evidence;
 import ringpull.cluster.home.HomeAnswers;
@@ -25,6 +26,7 @@ import ringpull.core.trace.OriginCause;
 import ringpull.fetch.swarm.PullPlan;
 import ringpull.fetch.swarm.SwarmEngine;
 import ringpull.fetch.swarm.SwarmPull;
+import ringpull.origin.OriginException;
 import ringpull.store.PartialBlob;
 import ringpull.store.StoreFull;
 
@@ -93,10 +95,18 @@ final class SwarmAttempt {
             return share(holders);
         }
         Set<MemberId> used = new HashSet<>();
+        AtomicReference<@Nullable OriginException> paused = new AtomicReference<>();
         try (Hedge<Inline, RuntimeException> home = new Hedge<>(RuntimeException.class, _ -> {}, engine.timeouts())) {
             origins.get(0)
                     .filter(request -> isShared && (homes.mayServe(request) || isAnnouncedAsSmall(holders)))
-                    .ifPresent(request -> home.add(() -> homes.ask(request, trace)));
+                    .ifPresent(request -> home.add(() -> {
+                        try {
+                            return homes.ask(request, trace);
+                        } catch (OriginException e) {
+                            paused.set(e);
+                            return Optional.empty();
+                        }
+                    }));
             if (!holders.isEmpty()) {
                 PullPlan.Fallback fallback = areSilent -> areSilent && mayShare && takesOver(home, isShared);
                 used.addAll(pull(holders, false, fallback).download());
@@ -106,7 +116,10 @@ final class SwarmAttempt {
                 write(fromHome.get());
             }
         }
-        if (isShared && !blob.isWhole() && repository().isPresent()) {
+        OriginException pause = paused.get();
+        if (pause != null && !blob.isWhole()) {
+            originReads.failed(pause); // the home is asked again after it, so that only one node reads the blob
+        } else if (isShared && !blob.isWhole() && repository().isPresent()) {
             used.addAll(share(List.of()));
         }
         return used;
@@ -141,7 +154,12 @@ final class SwarmAttempt {
     }
 
     private Set<MemberId> share(List<Holder> holders) throws IOException, InterruptedException {
-        return share(pull(holders, true, PullPlan.Fallback.NONE));
+        SwarmPull pull = pull(holders, true, PullPlan.Fallback.NONE);
+        Set<MemberId> used = share(pull);
+        if (!blob.isWhole()) {
+            pull.originFailure().ifPresent(originReads::failed);
+        }
+        return used;
     }
 
     private Set<MemberId> share(SwarmPull pull) throws IOException, InterruptedException {
@@ -213,6 +231,11 @@ final class SwarmAttempt {
             partial.received(new ByteRange(0, length));
         }
         blob.received();
+    }
+
+    /** Lets the next attempt take part in the swarm again. */
+    void startOver() {
+        shared = null;
     }
 
     /** Leaves the swarm, because the download has ended or restarts from scratch. */

@@ -18,7 +18,9 @@ import ringpull.core.blob.Chunk;
 import ringpull.core.blob.OriginReason;
 import ringpull.core.blob.Reason;
 import ringpull.core.limits.Hedge;
+import ringpull.core.limits.Retry;
 import ringpull.core.limits.Timeouts;
+import ringpull.core.limits.Wait;
 import ringpull.core.manifest.ContentPart;
 import ringpull.core.metrics.Meters;
 import ringpull.core.trace.BlobTrace;
@@ -39,6 +41,7 @@ final class UnstoredRead {
     private final BlobRequest request;
     private final Timeouts timeouts;
     private final long sizeBytes;
+    private final long start;
     private final long end;
     private final Sources sources;
     private final BlobTrace trace;
@@ -73,6 +76,7 @@ final class UnstoredRead {
         this.timeouts = timeouts;
         this.request = request;
         this.sizeBytes = sizeBytes;
+        this.start = bytes.offset();
         this.offset = bytes.offset();
         this.end = bytes.end();
         this.sources = sources;
@@ -187,7 +191,15 @@ final class UnstoredRead {
                 // A request for the rest of the blob is retried, and also works with an origin that ignores ranges.
             }
         }
-        return request.open(sources.origin(), from);
+        boolean hasBegun = from > start;
+        return new Retry(timeouts)
+                .call(
+                        Thread::sleep,
+                        () -> request.open(sources.origin(), from),
+                        failure -> failure instanceof OriginException e
+                                        && (e.retryAfter().isPositive() || (hasBegun && e.isUnanswered()))
+                                ? Optional.of(new Retry.Temporary(Wait.ORIGIN_FAULT, e.retryAfter()))
+                                : Optional.empty());
     }
 
     private void readOrigin(OriginStream stream) throws IOException, InterruptedException {

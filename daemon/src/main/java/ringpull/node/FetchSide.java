@@ -61,6 +61,7 @@ import ringpull.jobs.scrub.Verifier;
 import ringpull.origin.ClientLogins;
 import ringpull.origin.Origin;
 import ringpull.origin.Origins;
+import ringpull.origin.Pauses;
 import ringpull.origin.WatchedOrigin;
 import ringpull.origin.http.Authorities;
 import ringpull.origin.http.HttpEnvironment;
@@ -119,9 +120,11 @@ final class FetchSide {
         Closer parts = node.parts();
         List<Config.Registry> tables = live.of(LiveConfig.Part.REGISTRIES).registries();
         boolean tls = config.peer().certified();
-        HttpEnvironment http = HttpEnvironment.real().with(node.timeouts());
+        Pauses pauses = members.homes.pauses();
+ HttpEnvironment http = HttpEnvironment.real().with(node.timeouts()).with(pauses);
         authorities = http.authorities();
         registries = new OciOrigin(tables, site(config.mirror(), clock), http);
+ pauses.identifyRoutesWith(registries::route);
 
         records = new SharedRecords(store, store.tags(), members.recordPeers(), privateNames, clock);
         access = access(tls);
@@ -202,6 +205,10 @@ final class FetchSide {
                 LiveConfig.Part.HUB, parts, next -> models.prepare(next.hub().endpoints()));
         meters.problems().watch(Kind.ORIGIN, origin::problems);
         meters.problems().watch(Kind.ORIGIN, http.waiting()::problems);
+        meters.problems().watch(Kind.ORIGIN, pauses::problems);
+        meters.problems().watch(Kind.ORIGIN, registries::problems);
+        meters.gauge("ringpull.origin.pauses", pauses, all -> all.count(true), "429");
+        meters.gauge("ringpull.origin.pauses", pauses, all -> all.count(false), "5xx");
         meters.problems().watch(Kind.ORIGIN, pins::problems);
         meters.problems().watch(Kind.STORE, wrongHandoffs::problems);
     }

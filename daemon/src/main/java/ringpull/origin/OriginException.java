@@ -3,13 +3,21 @@ package ringpull.origin;
 import com.google.common.base.Throwables;
 import java.security.cert.CertificateException;
 import java.time.Duration;
+import java.util.Optional;
 import java.util.concurrent.RejectedExecutionException;
 import javax.net.ssl.SSLPeerUnverifiedException;
+import org.jspecify.annotations.Nullable;
+import ringpull.core.blob.OriginPause;
 import ringpull.core.blob.Reason;
 
 /** A failed request to an origin. The message names the endpoint and its response, and never contains a credential. */
 public abstract sealed class OriginException extends Exception {
     private final Extent extent;
+
+    // These are set before the exception is thrown.
+    private Duration retryAfter = Duration.ZERO;
+    private int status;
+    private transient @Nullable OriginPause sharedPause;
 
     /** The scope to which a {@link Denied} or {@link NotFound} applies. */
     public enum Extent {
@@ -61,47 +69,82 @@ public abstract sealed class OriginException extends Exception {
         };
     }
 
-    /** The origin's Retry-After; zero if it sent none. */
-    public Duration retryAfter() {
-        return Duration.ZERO;
+    /** The failure for a response of 429 or a server error, which pauses such requests. */
+    public static OriginException ofStatus(int status, String message, Duration retryAfter) {
+        OriginException failure = status == 429 ? new Busy(message, retryAfter) : new Unreachable(message, retryAfter);
+        failure.status = status;
+        return failure;
     }
 
-    /** No connection, a timeout or a 5xx, after the retries. A recorded tag may be used instead. */
+    /** The failure of a request that is paused. */
+    static OriginException of(OriginPause pause, boolean isShared) {
+        OriginException failure = ofStatus(pause.status(), pause.message(), pause.remaining());
+        failure.sharedPause = isShared ? pause : null;
+        return failure;
+    }
+
+    /** Returns the same temporary failure with another message. */
+    public final OriginException withMessage(String message) {
+        OriginException failure = status == 0 ? new Unreachable(message, this) : ofStatus(status, message, retryAfter);
+        failure.retryAfter = retryAfter;
+        failure.sharedPause = sharedPause;
+        if (failure instanceof Unreachable copy) {
+            copy.isUnanswered = isUnanswered();
+        }
+        return failure;
+    }
+
+    /** The rest of the pause of such requests, or the origin's Retry-After; zero if there is neither. */
+    public final Duration retryAfter() {
+        return retryAfter;
+    }
+
+    /** The HTTP status that has caused a pause; 0 for any other failure. */
+    public final int status() {
+        return status;
+    }
+
+    /** Whether the origin asks for fewer requests. */
+    public final boolean isOverload() {
+        return this instanceof Busy || status == 503 || (status != 0 && retryAfter.isPositive());
+    }
+
+    /** Whether a connection has failed in a way that may pass. That pauses nothing, because the cause may be this node's network. */
+    public boolean isUnanswered() {
+        return false;
+    }
+
+    /** The pause to pass on to members that wait for this request. */
+    public final Optional<OriginPause> sharedPause() {
+        return Optional.ofNullable(sharedPause);
+    }
+
+    /** No connection, a timeout or a 5xx. A recorded tag may be used instead. */
     public static final class Unreachable extends OriginException {
-        private final Duration retryAfter;
-        private final boolean isOverloaded;
+        private boolean isUnanswered;
 
         public Unreachable(String message) {
-            this(message, Duration.ZERO);
+            super(message);
         }
 
         public Unreachable(String message, Duration retryAfter) {
-            this(message, retryAfter, false);
-        }
-
-        /** @param isOverloaded whether the origin answered 503 */
-        public Unreachable(String message, Duration retryAfter, boolean isOverloaded) {
             super(message);
-            this.retryAfter = retryAfter;
-            this.isOverloaded = isOverloaded;
+            super.retryAfter = retryAfter;
         }
 
         public Unreachable(String message, Throwable cause) {
             super(message, cause);
-            this.retryAfter = Duration.ZERO;
-            this.isOverloaded = false;
         }
 
-        /** Returns the same failure with another message. */
-        public Unreachable withMessage(String message) {
-            return retryAfter.isPositive() || isOverloaded
-                    ? new Unreachable(message, retryAfter, isOverloaded)
-                    : new Unreachable(message, this);
+        /** Marks this as {@link #isUnanswered}. */
+        public Unreachable unanswered() {
+            isUnanswered = true;
+            return this;
         }
 
-        /** Returns whether the origin answered 503, so that an immediate retry would add to its load. */
-        public boolean isOverloaded() {
-            return isOverloaded;
+        @Override
+        public boolean isUnanswered() {
+            return isUnanswered;
         }
 
         /** Returns whether this node rejected the server's certificate. A retry does not change that. */
@@ -109,11 +152,6 @@ public abstract sealed class OriginException extends Exception {
             return Throwables.getCausalChain(this).stream()
                     .anyMatch(cause ->
                             cause instanceof CertificateException || cause instanceof SSLPeerUnverifiedException);
-        }
-
-        @Override
-        public Duration retryAfter() {
-            return retryAfter;
         }
     }
 
@@ -139,18 +177,11 @@ public abstract sealed class OriginException extends Exception {
         }
     }
 
-    /** 429 after the bounded retries. */
+    /** 429, or a limit of this node or a gateway. */
     public static final class Busy extends OriginException {
-        private final Duration retryAfter;
-
         public Busy(String message, Duration retryAfter) {
             super(message);
-            this.retryAfter = retryAfter;
-        }
-
-        @Override
-        public Duration retryAfter() {
-            return retryAfter;
+            super.retryAfter = retryAfter;
         }
     }
 

@@ -53,16 +53,18 @@ public final class Origins implements Origin {
 
     /** Tries each waiting client's credentials until the origin accepts one. */
     private OriginStream withAny(PrivateSource waiting, Request request) throws OriginException, InterruptedException {
-        OriginException.Denied denied = new OriginException.Denied("no client with access is waiting for it");
+        OriginException failure = new OriginException.Denied("no client with access is waiting for it");
         for (Grant grant : waiting.grants()) {
             try {
                 return checked(request.send(grant), grant);
             } catch (OriginException.Denied e) {
                 refused.accept(grant);
-                denied = e;
+                failure = e;
+            } catch (OriginException.Busy e) {
+                failure = e; // the limit may be that of this client alone
             }
         }
-        throw denied;
+        throw failure;
     }
 
     private static OriginStream checked(OriginStream stream, Grant grant) throws OriginException.Malformed {

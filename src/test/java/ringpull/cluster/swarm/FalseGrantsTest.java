@@ -8,6 +8,7 @@ import static ringpull.cluster.swarm.TestRing.messages;
 
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -58,7 +59,8 @@ class FalseGrantsTest {
                 List.of(),
                 false,
                 List.of(),
-                PullMessage.OriginAdvice.NONE);
+                PullMessage.OriginAdvice.NONE,
+                Optional.empty());
     }
 
     private static List<ChunkRun> readFromOrigin(List<SwarmEffect> effects) {

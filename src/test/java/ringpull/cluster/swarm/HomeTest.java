@@ -8,8 +8,10 @@ import static ringpull.cluster.swarm.TestRing.member;
 import static ringpull.cluster.swarm.TestRing.messages;
 import static ringpull.cluster.swarm.TestRing.recipients;
 
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -17,6 +19,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import ringpull.cluster.ring.MemberId;
 import ringpull.core.blob.Digest;
+import ringpull.core.blob.OriginPause;
 import ringpull.core.limits.Timeouts;
 import ringpull.core.limits.Wait;
 
@@ -199,7 +202,7 @@ class HomeTest {
                 .hasSize(1);
         assertThat(recipients(ring.passes(40 * MILLIS), PullMessage.Need.class)).containsExactly(REGISTRY_HOME);
 
-        List<SwarmEffect> then = ring.hears(REGISTRY_HOME, new PullMessage.Allow(REGISTRY, digest, streams, 0, 0));
+        List<SwarmEffect> then = ring.hears(REGISTRY_HOME, new PullMessage.Allow(REGISTRY, digest, streams, 0));
         return Stream.concat(leased(effects).stream(), leased(then).stream())
                 .distinct()
                 .toList();
@@ -252,21 +255,19 @@ class HomeTest {
     }
 
     @Test
-    void whatTheOriginTellsOnePullerHoldsForAll() {
+    void aPauseIsPassedOnUntilTheBlobAdvances() {
         leaseToMany(4);
+        hears(0, of(0).nonce(2).wants(SOURCE, 4).busy(2 * SECONDS));
 
-        hears(0, of(0).nonce(2).wants(SOURCE, 4).busy(30 * SECONDS));
-        List<PullMessage.Need> needs = messages(ring.passes(40 * MILLIS), PullMessage.Need.class);
-
-        assertThat(needs).hasSize(1);
-        assertThat(needs.getFirst().pauseNanos()).isBetween(29 * SECONDS, 30 * SECONDS);
-        for (int i = 0; i < PULLERS; i++) {
-            ring.happens(new SwarmEvent.Down(member(i))); // with their leases
-        }
-        ring.passes(28 * SECONDS);
-        assertThat(leased(hears(99, of(99).wants(SOURCE, 4)))).isEmpty();
+        assertThat(pauseOf(hears(99, of(99).wants(SOURCE, 4)))).contains(Duration.ofSeconds(2));
         ring.passes(2 * SECONDS);
-        assertThat(leased(hears(99, of(99).nonce(2).wants(SOURCE, 4)))).isNotEmpty();
+        assertThat(pauseOf(hears(99, of(99).nonce(2).wants(SOURCE, 4)))).contains(Duration.ZERO);
+        assertThat(pauseOf(hears(99, of(99).nonce(3).wants(SOURCE, 4).have(new ChunkRun(0, 1)))))
+                .isEmpty();
+    }
+
+    private static Optional<Duration> pauseOf(List<SwarmEffect> effects) {
+        return messages(effects, PullMessage.Grant.class).getLast().pause().map(OriginPause::remaining);
     }
 
     /** Puller 0 has all of the blob and is silent; puller 1 comes later and wants it. */

@@ -51,7 +51,7 @@ class LeasePolicyTest {
     @Test
     void pullerWaitsWhileOtherBlobsHaveAllStreamsOfTheRegistry() {
         for (int blob = 2; blob < 2 + 512; blob++) {
-            ring.hears(member(1), new PullMessage.Need("registry.test", digest(blob), 16, 0, 0, 0, member(1)));
+            ring.hears(member(1), new PullMessage.Need("registry.test", digest(blob), 16, 0, 0, member(1)));
         }
         report(of(0));
         ring.passes(100 * MILLIS);

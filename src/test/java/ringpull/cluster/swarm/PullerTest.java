@@ -14,6 +14,7 @@ import java.util.Collections;
 import java.util.Deque;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Queue;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
@@ -71,7 +72,8 @@ class PullerTest {
                         List.of(),
                         false,
                         List.of(),
-                        PullMessage.OriginAdvice.NONE)));
+                        PullMessage.OriginAdvice.NONE,
+                        Optional.empty())));
         passes(40 * SwarmLimits.MILLIS);
 
         assertThat(TestRing.messages(seen, PullMessage.Report.class).getLast().endedLeases())
@@ -372,7 +374,8 @@ class PullerTest {
                         List.of(),
                         false,
                         List.of(),
-                        PullMessage.OriginAdvice.NONE)));
+                        PullMessage.OriginAdvice.NONE,
+                        Optional.empty())));
         IntStream.range(0, 3).forEach(chunk -> happens(new SwarmEvent.ChunksReceived(BLOB, 7, chunk, false)));
 
         attests(new ChunkRun(0, 1));

@@ -10,6 +10,7 @@ import static ringpull.cluster.swarm.TestRing.recipients;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -50,7 +51,8 @@ class RegistrationTest {
                 List.of(),
                 false,
                 List.of(),
-                PullMessage.OriginAdvice.NONE);
+                PullMessage.OriginAdvice.NONE,
+                Optional.empty());
     }
 
     /** Nanoseconds from the home's death until the next in rank hears of this puller. */
@@ -113,7 +115,8 @@ class RegistrationTest {
                 List.of(),
                 true,
                 List.of(),
-                PullMessage.OriginAdvice.NONE);
+                PullMessage.OriginAdvice.NONE,
+                Optional.empty());
 
         assertThat(ring.hears(NEXT, hopeless)).noneMatch(effect -> effect instanceof SwarmEffect.Alone);
     }

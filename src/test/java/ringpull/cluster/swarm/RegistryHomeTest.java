@@ -22,10 +22,10 @@ class RegistryHomeTest {
     private final TestRing ring = new TestRing(2);
     private final Map<Digest, PullMessage.Allow> allowed = new HashMap<>();
 
-    private List<SwarmEffect> needs(int blob, int streams, long pauseNanos, int hops) {
+    private List<SwarmEffect> needs(int blob, int streams, int hops) {
         MemberId home = member(blob);
         List<SwarmEffect> effects =
-                ring.hears(home, new PullMessage.Need(REGISTRY, digest(blob), streams, 0, pauseNanos, hops, home));
+                ring.hears(home, new PullMessage.Need(REGISTRY, digest(blob), streams, 0, hops, home));
         learn(effects);
         return effects;
     }
@@ -52,7 +52,7 @@ class RegistryHomeTest {
     @CsvSource({"1, 16", "2, 32", "4, 64", "5, 64", "63, 64", "64, 64", "65, 65", "512, 512", "600, 512"})
     void theBlobsOfARegistryShareSixtyFourStreamsOrGetOneEach(int blobs, int streams) {
         for (int blob = 0; blob < blobs; blob++) {
-            needs(blob, 1_000, 0, 0);
+            needs(blob, 1_000, 0);
             assertThat(all()).as("never more, not even for a moment").isLessThanOrEqualTo(streams);
         }
 
@@ -66,8 +66,7 @@ class RegistryHomeTest {
     @CsvSource({"1, 256", "2, 480", "4, 512", "64, 512", "128, 512", "600, 512"})
     void addedStreamsAreLimitedPerBlobAndPerRegistry(int blobs, int streams) {
         for (int blob = 0; blob < blobs; blob++) {
-            learn(ring.hears(
-                    member(blob), new PullMessage.Need(REGISTRY, digest(blob), 16, 1_000, 0, 0, member(blob))));
+            learn(ring.hears(member(blob), new PullMessage.Need(REGISTRY, digest(blob), 16, 1_000, 0, member(blob))));
         }
 
         assertThat(all()
@@ -80,12 +79,12 @@ class RegistryHomeTest {
     @Test
     void whatABlobNeedsNoMoreGoesToTheOthers() {
         for (int blob = 0; blob < 8; blob++) {
-            needs(blob, 16, 0, 0);
+            needs(blob, 16, 0);
         }
         assertThat(allowed(7).streams()).isEqualTo(8);
 
         for (int blob = 0; blob < 4; blob++) {
-            needs(blob, 0, 0, 0);
+            needs(blob, 0, 0);
         }
 
         assertThat(allowed(7).streams()).isEqualTo(16);
@@ -94,11 +93,11 @@ class RegistryHomeTest {
     @Test
     void aBlobsHomeThatIsSilentLosesItsShare() {
         for (int blob = 0; blob < 8; blob++) {
-            needs(blob, 16, 0, 0);
+            needs(blob, 16, 0);
         }
         learn(ring.passes(4 * SECONDS));
         for (int blob = 4; blob < 8; blob++) {
-            needs(blob, 16, 0, 0);
+            needs(blob, 16, 0);
         }
         assertThat(allowed(7).streams()).isEqualTo(8);
 
@@ -108,34 +107,11 @@ class RegistryHomeTest {
     }
 
     @Test
-    void pauseIsSentToAllPullers() {
-        for (int blob = 0; blob < 8; blob++) {
-            needs(blob, 16, 0, 0);
-        }
-
-        needs(3, 16, 20 * SECONDS, 0);
-
-        assertThat(allowed).hasSize(8);
-        assertThat(allowed.values()).allMatch(allow -> allow.pauseNanos() == 20 * SECONDS);
-        learn(ring.passes(4 * SECONDS));
-        needs(5, 16, SECONDS, 0);
-        assertThat(allowed(5).pauseNanos()).as("a shorter one changes nothing").isEqualTo(16 * SECONDS);
-    }
-
-    @Test
-    void noPauseIsLongerThanAMinute() {
-        needs(1, 16, 3_600 * SECONDS, 0);
-
-        assertThat(allowed(1).pauseNanos()).isEqualTo(SwarmLimits.PAUSE_MAX_NANOS);
-    }
-
-    @Test
     void whoIsNotTheRegistrysHomePassesItOnAFewTimes() {
         ring.order(RegistryHome.rendezvousKey(REGISTRY), member(77), ring.self);
 
-        assertThat(TestRing.recipients(needs(1, 16, 0, 0), PullMessage.Need.class))
-                .containsExactly(member(77));
-        assertThat(needs(1, 16, 0, SwarmLimits.HOPS_MAX)).isEmpty();
+        assertThat(TestRing.recipients(needs(1, 16, 0), PullMessage.Need.class)).containsExactly(member(77));
+        assertThat(needs(1, 16, SwarmLimits.HOPS_MAX)).isEmpty();
         assertThat(allowed).isEmpty();
     }
 }

@@ -6,8 +6,10 @@ import static ringpull.cluster.swarm.TestRing.SECONDS;
 import static ringpull.cluster.swarm.TestRing.digest;
 import static ringpull.cluster.swarm.TestRing.member;
 
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.SplittableRandom;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
@@ -19,6 +21,7 @@ import ringpull.cluster.ring.MemberId;
 import ringpull.cluster.swarm.SwarmEvent.Outcome;
 import ringpull.core.blob.Chunk;
 import ringpull.core.blob.Digest;
+import ringpull.core.blob.OriginPause;
 
 /**
  * Whatever members say, as long as it can be read: a swarm goes on, and wants nothing that its blob does not have. This node
@@ -177,7 +180,8 @@ class StrangeMessagesTest {
                             some(this::run),
                             random.nextInt(20) == 0,
                             some(this::run),
-                            PullMessage.OriginAdvice.NONE);
+                            PullMessage.OriginAdvice.NONE,
+                            pause());
                 case 2, 3 -> report(about);
                 case 4 -> new PullMessage.Hello(about, random.nextBoolean(), some(this::run), List.of(), 0);
                 case 5 -> new PullMessage.Have(about, some(this::run), List.of(), 0);
@@ -187,20 +191,16 @@ class StrangeMessagesTest {
                 default ->
                     any(
                             new PullMessage.Need(
-                                    "registry.test",
-                                    about,
-                                    (int) number(1 << 30),
-                                    (int) number(1 << 30),
-                                    number(1L << 60),
-                                    0,
-                                    someone()),
+                                    "registry.test", about, (int) number(1 << 30), (int) number(1 << 30), 0, someone()),
                             new PullMessage.Allow(
-                                    "registry.test",
-                                    about,
-                                    (int) number(1 << 30),
-                                    (int) number(1 << 30),
-                                    number(1L << 60)));
+                                    "registry.test", about, (int) number(1 << 30), (int) number(1 << 30)));
             };
+        }
+
+        private Optional<OriginPause> pause() {
+            return random.nextBoolean()
+                    ? Optional.empty()
+                    : Optional.of(new OriginPause("blobs", 503, "", Duration.ofNanos(number(1L << 60))));
         }
 
         private PullMessage.Report report(Digest about) {
@@ -221,7 +221,7 @@ class StrangeMessagesTest {
                     (int) number(Integer.MAX_VALUE),
                     random.nextBoolean(),
                     any(PullMessage.Trouble.values()),
-                    number(1L << 60),
+                    pause(),
                     some(this::someone),
                     some(this::someone),
                     new StreamDemand((int) number(Integer.MAX_VALUE), number(1L << 60)));

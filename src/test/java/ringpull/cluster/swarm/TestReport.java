@@ -1,9 +1,12 @@
 package ringpull.cluster.swarm;
 
+import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import ringpull.cluster.ring.MemberId;
 import ringpull.core.blob.Chunk;
 import ringpull.core.blob.Digest;
+import ringpull.core.blob.OriginPause;
 
 /** A report of a puller that wants nothing and has nothing, until it is said otherwise. */
 final class TestReport {
@@ -19,7 +22,7 @@ final class TestReport {
     private int slots;
     private StreamDemand demand = StreamDemand.NONE;
     private PullMessage.Trouble trouble = PullMessage.Trouble.NONE;
-    private long pauseNanos;
+    private Optional<OriginPause> pause = Optional.empty();
     private boolean isReregistering;
     private List<MemberId> silent = List.of();
 
@@ -78,7 +81,7 @@ final class TestReport {
 
     TestReport busy(long nanos) {
         trouble = PullMessage.Trouble.BUSY;
-        pauseNanos = nanos;
+        pause = Optional.of(new OriginPause("blobs", 429, "the origin answered 429", Duration.ofNanos(nanos)));
         return this;
     }
 
@@ -111,7 +114,7 @@ final class TestReport {
                 0,
                 isReregistering,
                 trouble,
-                pauseNanos,
+                pause,
                 List.of(puller),
                 silent,
                 demand);

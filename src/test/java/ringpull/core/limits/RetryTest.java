@@ -1,84 +1,63 @@
 package ringpull.core.limits;
 
-import static java.time.Duration.ZERO;
-import static java.time.Duration.ofMillis;
 import static java.time.Duration.ofSeconds;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
-import static org.assertj.core.api.Assertions.assertThatIOException;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.io.IOException;
 import java.time.Duration;
-import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 
 class RetryTest {
-    private static final Retry POLICY = new Retry(5, ofSeconds(10), ofMillis(100), 3, ofMillis(900));
+    private final AtomicLong nanos = new AtomicLong();
+    private final List<Long> attemptsAtMillis = new ArrayList<>();
 
-    private final List<Duration> pauses = new ArrayList<>();
-    private Instant now = Instant.EPOCH;
-    private int attempts;
-
-    private void sleep(Duration pause) {
-        pauses.add(pause);
-        now = now.plus(pause);
-    }
-
-    private int succeedAt(int attempt, Retry policy, Optional<Duration> retryAfter)
-            throws IOException, InterruptedException {
-        Retry.Call<Integer, IOException> call = () -> {
-            if (++attempts < attempt) {
-                throw new IOException("attempt " + attempts);
+    private void failUntil(Duration end, Optional<Retry.Temporary> failure) throws IOException, InterruptedException {
+        Retry.Call<Boolean, IOException> call = () -> {
+            attemptsAtMillis.add(nanos.get() / 1_000_000);
+            if (nanos.get() < end.toNanos()) {
+                throw new IOException("attempt " + attemptsAtMillis.size());
             }
-            return attempts;
+            return true;
         };
-        return policy.call(() -> now, this::sleep, call, _ -> retryAfter);
+        var _ = new Retry(TestClock.showing(nanos)).call(pause -> nanos.addAndGet(pause.toNanos()), call, _ -> failure);
     }
 
     @Test
-    void pausesGrowToTheirLimitAndTheLastFailureIsThrown() {
-        assertThatIOException()
-                .isThrownBy(() -> succeedAt(6, POLICY, Optional.of(ZERO)))
-                .withMessage("attempt 5");
-        assertThat(pauses).hasSize(4);
-        assertThat(pauses.get(0)).isBetween(ofMillis(100), ofMillis(199));
-        assertThat(pauses.get(1)).isBetween(ofMillis(300), ofMillis(599));
-        assertThat(pauses.subList(2, 4))
-                .allSatisfy(pause -> assertThat(pause).isBetween(ofMillis(900), ofMillis(1799)));
+    void aCommandOutlastsAFaultOfFortyFiveSeconds() throws Exception {
+        failUntil(ofSeconds(45), Optional.of(new Retry.Temporary(Wait.ORIGIN_FAULT, Duration.ZERO)));
+
+        assertThat(attemptsAtMillis)
+                .containsExactly(0L, 250L, 1_250L, 3_250L, 5_750L, 8_250L, 13_250L, 23_250L, 33_250L, 43_250L, 53_250L);
     }
 
     @Test
-    void theServersPauseIsObeyedUntilTheWindowEnds() {
-        assertThatIOException()
-                .isThrownBy(() -> succeedAt(4, POLICY, Optional.of(ofSeconds(5))))
-                .withMessage("attempt 3");
-        assertThat(pauses).containsExactly(ofSeconds(5), ofSeconds(5));
+    void theLastFailureIsThrownIfTheNextAttemptWouldBeTooLate() {
+        assertThatThrownBy(() -> failUntil(
+                        ofSeconds(45), Optional.of(new Retry.Temporary(Wait.ORIGIN_FAULT_BRIEF, Duration.ZERO))))
+                .hasMessage("attempt 3");
+        assertThat(nanos).hasValue(1_250_000_000);
     }
 
     @Test
-    void aPolicyWithoutPausesRetriesAtOnce() throws IOException, InterruptedException {
-        assertThat(succeedAt(3, new Retry(3, ofSeconds(1), ZERO, 1, ZERO), Optional.of(ZERO)))
-                .isEqualTo(3);
-        assertThat(now).isEqualTo(Instant.EPOCH);
+    void aPauseThatEndsTooLateIsNotWaitedFor() {
+        assertThatThrownBy(() -> failUntil(ofSeconds(45), Retry.Temporary.ifPaused(Wait.ORIGIN_FAULT, ofSeconds(121))))
+                .hasMessage("attempt 1");
     }
 
     @Test
-    void aFinalFailureIsNotRetried() {
-        assertThatIOException()
-                .isThrownBy(() -> succeedAt(2, POLICY, Optional.empty()))
-                .withMessage("attempt 1");
+    void aLongPauseIsCheckedEveryTenSeconds() throws Exception {
+        failUntil(ofSeconds(15), Retry.Temporary.ifPaused(Wait.ORIGIN_FAULT, ofSeconds(60)));
+
+        assertThat(attemptsAtMillis).containsExactly(0L, 10_000L, 20_000L);
     }
 
     @Test
-    void anInterruptIsNotRetried() {
-        Retry.Call<Integer, IOException> call = () -> {
-            throw new InterruptedException();
-        };
-        assertThatExceptionOfType(InterruptedException.class)
-                .isThrownBy(() -> POLICY.call(() -> now, this::sleep, call, _ -> Optional.of(ZERO)));
-        assertThat(pauses).isEmpty();
+    void aFinalFailureIsNotRepeated() {
+        assertThatThrownBy(() -> failUntil(ofSeconds(1), Optional.empty())).hasMessage("attempt 1");
     }
 }

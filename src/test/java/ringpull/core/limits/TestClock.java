@@ -2,6 +2,7 @@ package ringpull.core.limits;
 
 import java.time.Duration;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.LongSupplier;
 import ringpull.transport.Await;
 
 /** The clock of some {@link Timeouts}, which a test advances instead of waiting. Thread-safe. */
@@ -16,7 +17,12 @@ public final class TestClock {
 
     /** The standard timeouts, with a clock that shows only this value. */
     public static Timeouts showing(AtomicLong nanos) {
-        return Timeouts.STANDARD.with(new RunningTime(() -> 0, _ -> {}).skipping(nanos::get));
+        return following(nanos::get);
+    }
+
+    /** The same for a clock of the caller. */
+    public static Timeouts following(LongSupplier nanos) {
+        return Timeouts.STANDARD.with(new RunningTime(() -> 0, _ -> {}).skipping(nanos));
     }
 
     public Timeouts timeouts() {

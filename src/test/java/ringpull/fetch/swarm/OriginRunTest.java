@@ -198,7 +198,8 @@ class OriginRunTest {
                     chunks,
                     events,
                     threads,
-                    trace);
+                    trace,
+                    Timeouts.STRETCHED);
             SwarmRead lease = new SwarmRead(1, new ChunkRun(0, 1), events);
 
             Future<SwarmRead.Ended> read = threads.submit(() -> run[0].read(lease));
@@ -217,7 +218,15 @@ class OriginRunTest {
         BlobTrace trace = new BlobTrace(
                 blob.digest(), new Journal(InstantSource.system()), new Meters(new SimpleMeterRegistry()));
         return new OriginRun(
-                repository, Optional.empty(), origin, new Opened(chunks.partial()), chunks, events, threads, trace);
+                repository,
+                Optional.empty(),
+                origin,
+                new Opened(chunks.partial()),
+                chunks,
+                events,
+                threads,
+                trace,
+                Timeouts.STRETCHED);
     }
 
     private ArrivingChunks opened(PartialBlob partial) {

@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
-import com.google.common.util.concurrent.Uninterruptibles;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
@@ -25,8 +24,9 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
-import ringpull.core.limits.Tasks;
+import ringpull.core.blob.ByteRange;
 import ringpull.origin.OriginContract;
 import ringpull.origin.OriginException;
 import ringpull.origin.OriginStream;
@@ -41,35 +41,11 @@ class FailoverTest extends HttpFixture {
     }
 
     @Test
-    void aSiteIsDownIfItRefusesButNotIfAProbeFailsSlowly() throws Exception {
-        CountDownLatch otherAnswered = new CountDownLatch(1);
-        AtomicInteger asked = new AtomicInteger();
-        HostileServer server = plain((request, out) -> {
-            if (asked.incrementAndGet() == 1) {
-                Uninterruptibles.awaitUninterruptibly(otherAnswered);
-                out.close();
-            } else {
-                HostileServer.send(out, 200);
-            }
-        });
-        Endpoints slow = endpoints(server.url());
-
-        Future<Boolean> isDown = Tasks.start("probe", () -> slow.all().isDown());
-        Await.until("the probe", () -> asked.get() == 1);
-        now = now.plusSeconds(4);
-        assertThat(slow.ask()).isEqualTo(200);
-        otherAnswered.countDown();
-
-        assertThat(isDown.get()).isFalse();
-        assertThat(endpoints(nobody()).all().isDown()).isTrue();
-    }
-
-    @Test
     void retryAfterIsHonoured() throws Exception {
         AtomicInteger asked = new AtomicInteger();
         HostileServer server = plain((request, out) -> {
             if (asked.incrementAndGet() == 1) {
-                HostileServer.send(out, 429, "Retry-After: 3");
+                HostileServer.send(out, 429, "Retry-After: 1");
             } else {
                 HostileServer.send(out, 200, BYTES);
             }
@@ -77,7 +53,7 @@ class FailoverTest extends HttpFixture {
         try (OriginStream stream = endpoints(server.url()).open(0)) {
             assertThat(OriginContract.readAll(stream)).isEqualTo(BYTES);
         }
-        assertThat(pauses).containsExactly(Duration.ofSeconds(3));
+        assertThat(pauses).singleElement().matches(pause -> pause.toSeconds() == 1);
     }
 
     @Test
@@ -85,43 +61,40 @@ class FailoverTest extends HttpFixture {
         HostileServer server = plain((request, out) -> HostileServer.send(out, 429, "Retry-After: 3600"));
         Endpoints origin = endpoints(server.url());
         OriginException.Busy busy = catchThrowableOfType(OriginException.Busy.class, () -> origin.open(0));
-        assertThat(busy.retryAfter()).isEqualTo(Duration.ofHours(1));
+        assertThat(busy.retryAfter().toMinutes()).isEqualTo(60);
         assertThat(pauses).isEmpty();
         assertThat(server.requests()).hasSize(1);
     }
 
-    @Test
-    void retriesAreBoundedAndThenItIsBusy() throws Exception {
-        HostileServer server = plain((request, out) -> HostileServer.send(out, 429, "Retry-After: 1"));
+    @ParameterizedTest
+    @CsvSource({"429, 3", "503, 3", "500, 4"})
+    void aBriefFaultIsWaitedOutWithGrowingPauses(int status, int requests) throws Exception {
+        HostileServer server = plain((request, out) -> HostileServer.send(out, status));
         Endpoints origin = endpoints(server.url());
+
         assertThatThrownBy(() -> origin.open(0))
-                .isInstanceOf(OriginException.Busy.class)
-                .hasMessageContaining("429");
-        assertThat(server.requests()).hasSize(3);
+                .isInstanceOf(status == 429 ? OriginException.Busy.class : OriginException.Unreachable.class)
+                .hasMessageContaining("answered " + status);
+
+        assertThat(server.requests()).hasSize(requests);
+        assertThat(pauses).hasSize(2).isSorted();
     }
 
-    @Test
-    void waitsDoNotAddUpBeyondTheWindow() throws Exception {
-        HostileServer server = plain((request, out) -> {
-            now = now.plusSeconds(6); // the request itself took long
-            HostileServer.send(out, 503, "Retry-After: 5");
-        });
-        Endpoints origin = endpoints(server.url());
-        assertThatThrownBy(() -> origin.open(0)).isInstanceOf(OriginException.Unreachable.class);
-        assertThat(server.requests()).hasSize(1);
-    }
+    @ParameterizedTest
+    @CsvSource({
+        "You have reached your pull rate limit, true",
+        "no more for abcdefghijklmnop, false",
+        "no more for short, false"
+    })
+    void aFailureHasTheOriginsMessageUnlessThatQuotesTheToken(String message, boolean isShown) throws Exception {
+        byte[] body =
+                ("{\"errors\":[{\"code\":\"TOOMANYREQUESTS\",\"message\":\"" + message + "\"}]}").getBytes(US_ASCII);
+        Endpoints origin =
+                endpoints(plain((_, out) -> HostileServer.send(out, 429, body)).url());
+        String token = message.endsWith("short") ? "short" : "abcdefghijklmnopqrstuvwxyz";
 
-    @Test
-    void serverErrorsAreTriedAgainWithGrowingPauses() throws Exception {
-        HostileServer server = plain((request, out) -> HostileServer.send(out, 500));
-        Endpoints origin = endpoints(server.url());
-        assertThatThrownBy(() -> origin.open(0))
-                .isInstanceOf(OriginException.Unreachable.class)
-                .hasMessageContaining("500");
-        assertThat(server.requests()).hasSize(3);
-        assertThat(pauses).hasSize(2);
-        assertThat(pauses.get(0)).isBetween(Duration.ofMillis(200), Duration.ofMillis(400));
-        assertThat(pauses.get(1)).isBetween(Duration.ofMillis(800), Duration.ofMillis(1600));
+        assertThatThrownBy(() -> origin.openRun(new ByteRange(0, 1), Map.of("Authorization", "Bearer " + token)))
+                .matches(e -> String.valueOf(e.getMessage()).contains(message) == isShown);
     }
 
     @Test
@@ -167,23 +140,25 @@ class FailoverTest extends HttpFixture {
             if (well.get() && request.method().equals("GET")) {
                 HostileServer.send(out, 200, BYTES);
             } else if (request.method().equals("GET")) {
-                now = now.plusSeconds(12); // and no answer at all
+                pass(Duration.ofSeconds(12)); // and no answer at all
             }
         });
         Endpoints origin = endpoints(server.url());
         assertThatThrownBy(() -> origin.open(0)).isInstanceOf(OriginException.Unreachable.class);
-        assertThat(server.requests()).as("a blob may be long in coming").hasSize(1);
+        assertThat(server.requests())
+                .as("a blob may be long in coming, so it is repeated once")
+                .hasSize(2);
         for (int i = 0; i < 3; i++) {
             assertThatThrownBy(() -> origin.ask()).isInstanceOf(OriginException.Unreachable.class);
         }
         assertThatThrownBy(() -> origin.open(0)).isInstanceOf(OriginException.Unreachable.class);
-        assertThat(server.requests()).filteredOn("method", "GET").hasSize(2);
+        assertThat(server.requests()).filteredOn("method", "GET").hasSize(3);
 
         well.set(true);
         now = now.plusSeconds(30);
         assertThat(origin.ask()).isEqualTo(200);
         origin.open(0).close();
-        assertThat(server.requests()).filteredOn("method", "GET").hasSize(4);
+        assertThat(server.requests()).filteredOn("method", "GET").hasSize(5);
     }
 
     @Test
@@ -193,11 +168,10 @@ class FailoverTest extends HttpFixture {
             if (well.get()) {
                 HostileServer.send(out, 200);
             } else if (request.method().equals("GET")) {
-                now = now.plusSeconds(12); // and no answer at all
+                pass(Duration.ofSeconds(12)); // and no answer at all
             }
         });
         Endpoints origin = endpoints(server.url());
-        assertThatThrownBy(origin::ask).isInstanceOf(OriginException.Unreachable.class);
         for (int i = 0; i < 100; i++) {
             assertThat(answers(origin)).isFalse();
         }
@@ -214,7 +188,10 @@ class FailoverTest extends HttpFixture {
     /** Sends one request, without the retries that advance the clock. */
     private static boolean answers(Endpoints origin) throws InterruptedException {
         try (EndpointAnswer _ = origin.all()
-                .once(_ -> false, endpoint -> endpoint.send("GET", "tag", Map.of(), HttpEndpoint.Purpose.ANSWER))) {
+                .once(
+                        KIND,
+                        _ -> false,
+                        endpoint -> endpoint.send("GET", "tag", Map.of(), HttpEndpoint.Purpose.ANSWER))) {
             return true;
         } catch (OriginException e) {
             return false;

@@ -23,12 +23,16 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.io.TempDir;
 import ringpull.core.blob.ByteRange;
+import ringpull.core.blob.Repository;
+import ringpull.core.limits.TestClock;
 import ringpull.core.limits.Timeouts;
+import ringpull.core.limits.Wait;
 import ringpull.core.tls.Pem;
 import ringpull.core.tls.TestCertificates;
 import ringpull.origin.OriginContract;
 import ringpull.origin.OriginException;
 import ringpull.origin.OriginStream;
+import ringpull.origin.RequestKind;
 
 /**
  * Hostile servers, and surroundings whose time, names and authorities belong to the test. Here 127.0.0.2 counts as a
@@ -39,6 +43,8 @@ public abstract class HttpFixture {
     protected static final String PUBLIC = "127.0.0.2";
     protected static final byte[] BYTES = OriginContract.random(100_000);
 
+    static final RequestKind KIND = RequestKind.lookup(new Repository("registry.test", "team/app"), "v1");
+
     private final Deque<AutoCloseable> open = new ArrayDeque<>();
 
     /** The address of each name, or several with spaces between them. */
@@ -47,7 +53,13 @@ public abstract class HttpFixture {
     protected final List<Duration> pauses = new ArrayList<>();
     protected volatile Instant now = Instant.parse("2026-01-01T00:00:00Z");
     protected InstantSource clock = () -> now;
-    protected Timeouts timeouts = Timeouts.STRETCHED;
+    private final TestClock time = new TestClock(Timeouts.STRETCHED.withStandard(
+            Wait.ORIGIN_PAUSE,
+            Wait.ORIGIN_PROBE_INTERVAL,
+            Wait.ORIGIN_FAULT_BRIEF,
+            Wait.ORIGIN_FAULT_RUNTIME,
+            Wait.ORIGIN_FAULT));
+    protected Timeouts timeouts = time.timeouts();
     protected Proxies proxies = Proxies.NONE;
     private TestCertificates certificates;
     private TestCertificates.Issued certificate;
@@ -65,7 +77,7 @@ public abstract class HttpFixture {
         }
         names.clear();
         pauses.clear();
-        timeouts = Timeouts.STRETCHED;
+        timeouts = time.timeouts();
         proxies = Proxies.NONE;
         clock = () -> now;
     }
@@ -124,7 +136,12 @@ public abstract class HttpFixture {
 
     private void pause(Duration duration) {
         pauses.add(duration);
+        pass(duration);
+    }
+
+    protected final void pass(Duration duration) {
         now = now.plus(duration);
+        time.advance(duration);
     }
 
     private List<InetAddress> resolve(String host) throws UnknownHostException {
@@ -147,7 +164,7 @@ public abstract class HttpFixture {
 
         /** Asks for something small; returns the status. */
         int ask() throws OriginException, InterruptedException {
-            return all.ask(endpoint -> {
+            return all.ask(KIND, endpoint -> {
                 try (EndpointAnswer answer = endpoint.send("GET", "tag", Map.of(), HttpEndpoint.Purpose.ANSWER)) {
                     return answer.answer().status();
                 }
@@ -156,12 +173,14 @@ public abstract class HttpFixture {
 
         /** @param known how large the blob is, as somebody else says */
         OriginStream open(long offset, OptionalLong known) throws OriginException, InterruptedException {
-            return all.ask(endpoint -> HttpContent.open(blob(endpoint, Map.of()), offset, known));
+            return all.ask(KIND, endpoint -> HttpContent.open(blob(endpoint, Map.of()), offset, known));
         }
 
         OriginStream openRun(ByteRange run, Map<String, String> headers) throws OriginException, InterruptedException {
             return all.once(
-                    _ -> false, endpoint -> HttpContent.openRun(blob(endpoint, headers), run, OptionalLong.empty()));
+                    KIND,
+                    _ -> false,
+                    endpoint -> HttpContent.openRun(blob(endpoint, headers), run, OptionalLong.empty()));
         }
 
         private static HttpContent.Get blob(HttpEndpoint endpoint, Map<String, String> more) {

@@ -81,7 +81,8 @@ class OciOriginTest extends HostileFixture {
         assertThatThrownBy(() -> origin(registry(NAME, server.url())).resolve(repository(NAME), "v1"))
                 .isInstanceOfSatisfying(
                         OriginException.Unreachable.class,
-                        e -> assertThat(e.withMessage("other").isUntrusted()).isTrue());
+                        e -> assertThat(((OriginException.Unreachable) e.withMessage("other")).isUntrusted())
+                                .isTrue());
         assertThat(pauses).isEmpty();
     }
 

@@ -95,6 +95,10 @@ class RegistryRoundTripsTest extends HostileFixture {
     void aChallengeAfterTheLoginIsNotTriedAgainWithGet() {
         assertThatThrownBy(() -> origin.resolve(REPOSITORY, "v1")).isInstanceOf(OriginException.Denied.class);
 
-        assertThat(registry.requests()).map(HostileServer.Request::method).containsExactly("HEAD", "HEAD");
+        assertThat(registry.requests())
+                .filteredOn(request -> request.target().contains("/manifests/")
+                        && request.header("authorization").isPresent())
+                .map(HostileServer.Request::method)
+                .containsExactly("HEAD");
     }
 }

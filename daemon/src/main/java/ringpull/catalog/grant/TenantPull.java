@@ -24,7 +24,9 @@ import ringpull.core.blob.ImageName;
 import ringpull.core.blob.Reason;
 import ringpull.core.blob.Repository;
 import ringpull.core.blob.Source;
+import ringpull.core.limits.Retry;
 import ringpull.core.limits.Tasks;
+import ringpull.core.limits.Wait;
 import ringpull.core.manifest.ContentPart;
 import ringpull.core.manifest.Platform;
 import ringpull.core.text.Remedy;
@@ -97,11 +99,25 @@ public final class TenantPull implements AutoCloseable {
     /** Like {@link ContentPulls#inspect}. Nothing may be pulled afterwards. */
     public Image inspect(Optional<Platform> platform) throws OriginException, PullFailed, InterruptedException {
         isQuestion = true;
-        return manifests(platform, _ -> {}).image();
+        return manifestsOnce(platform, _ -> {}).image();
     }
 
     /** Like {@link ContentPulls#pullManifests}. */
     public ContentPulls.Pulled manifests(Optional<Platform> platform, Consumer<PartProgress> progress)
+            throws OriginException, PullFailed, InterruptedException {
+        Retry retry = services.pulls.retry();
+        while (true) {
+            try {
+                return manifestsOnce(platform, progress);
+            } catch (OriginException e) {
+                if (!retry.await(Retry.Temporary.ifPaused(Wait.ORIGIN_FAULT, e.retryAfter()), Thread::sleep)) {
+                    throw e;
+                }
+            }
+        }
+    }
+
+    private ContentPulls.Pulled manifestsOnce(Optional<Platform> platform, Consumer<PartProgress> progress)
             throws OriginException, PullFailed, InterruptedException {
         Repository repository = name.repository();
         services.registries.checkRegistry(repository);

@@ -79,7 +79,7 @@ public final class SharedHub implements Hub {
         this.isHeld = isHeld;
         this.reader = new AnswerReader(homes, documents, timeouts);
         this.outage = new OutageAnswers(origin, access, records, reader);
-        this.recovery = new HubRecovery(origin, timeouts.clock());
+        this.recovery = new HubRecovery(timeouts);
         this.writes = new RecentWrites(timeouts.clock());
     }
 
@@ -196,8 +196,8 @@ public final class SharedHub implements Hub {
     private Response answer(HubPath path, TagOutcome outcome) throws HubFailed, InterruptedException {
         return switch (outcome) {
             case TagOutcome.Unresolved(Reason reason, String why, Duration retryAfter) -> {
-                HubFailed failure = new HubFailed(
-                        reason, why, reason == Reason.BUSY ? origin.pause(path, retryAfter) : Duration.ZERO);
+                HubFailed failure =
+                        new HubFailed(reason, why, reason == Reason.BUSY ? origin.pause(path, retryAfter) : retryAfter);
                 if (reason != Reason.UNREACHABLE && reason != Reason.BUSY) {
                     throw failure;
                 }

@@ -10,6 +10,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BiPredicate;
 import java.util.function.Consumer;
@@ -22,7 +23,9 @@ import ringpull.core.blob.ImageName;
 import ringpull.core.blob.Reason;
 import ringpull.core.blob.Repository;
 import ringpull.core.blob.Source;
+import ringpull.core.limits.Retry;
 import ringpull.core.limits.Timeouts;
+import ringpull.core.limits.Wait;
 import ringpull.core.manifest.ContentPart;
 import ringpull.core.manifest.MalformedManifest;
 import ringpull.core.manifest.ManifestJson;
@@ -42,6 +45,7 @@ public final class ContentPulls {
     private final Blobs blobs;
     private final Journal journal;
     private final FetchWait wait;
+    private final Timeouts timeouts;
     private final Function<Grant, Digest> privateName;
 
     /**
@@ -54,6 +58,7 @@ public final class ContentPulls {
         this.blobs = blobs;
         this.journal = journal;
         this.wait = new FetchWait(timeouts);
+        this.timeouts = timeouts;
     }
 
     /** @param parts how each blob of the image ended, in the image's order */
@@ -70,6 +75,11 @@ public final class ContentPulls {
                 source instanceof Grant grant ? ContentPart.file(privateName.apply(grant), file.sizeBytes()) : file,
                 source));
         return stored;
+    }
+
+    /** Starts the schedule for a caller that resolves a name by itself. */
+    public Retry retry() {
+        return new Retry(timeouts);
     }
 
     public boolean isStored(Digest digest) {
@@ -147,13 +157,27 @@ public final class ContentPulls {
             throws InterruptedException {
         parts.keySet().forEach(part -> progress.accept(PartProgress.of(part, 0, PartProgress.State.WAITING, "")));
         Map<ContentPart, PartProgress> ends = new BatchPull(parts, blobs, progress).run();
+        // Once a pause has outlasted one blob's wait, the others do not wait for it again.
+        AtomicBoolean hasFailed = new AtomicBoolean();
+        FetchWait untilFailure = wait.outlastingPausesWhile(() -> !hasFailed.get());
         window.run(
                         parts.keySet().stream()
                                 .filter(part -> !ends.containsKey(part))
                                 .toList(),
-                        part -> new PartPull(
-                                        part, Objects.requireNonNull(parts.get(part)), blobs, journal, wait, progress)
-                                .run())
+                        part -> {
+                            PartProgress end = new PartPull(
+                                            part,
+                                            Objects.requireNonNull(parts.get(part)),
+                                            blobs,
+                                            journal,
+                                            untilFailure,
+                                            progress)
+                                    .run();
+                            if (end.reason() == Reason.BUSY || end.reason() == Reason.UNREACHABLE) {
+                                hasFailed.set(true);
+                            }
+                            return end;
+                        })
                 .forEach(end -> ends.put(end.part(), end));
         return parts.keySet().stream()
                 .map(part -> Objects.requireNonNull(ends.get(part)))
@@ -167,7 +191,7 @@ public final class ContentPulls {
      */
     public Pulled pullManifests(ImageName name, Optional<Platform> platform, Consumer<PartProgress> progress)
             throws PullFailed, InterruptedException {
-        ImageWalk walk = walk(name, platform, blobs, progress);
+        ImageWalk walk = walk(name, platform, blobs, progress, this::resolveDespitePauses);
 
         return new Pulled(walk.image(), walk.manifests());
     }
@@ -321,12 +345,26 @@ public final class ContentPulls {
     private ImageWalk walk(
             ImageName name, Optional<Platform> platform, BlobSupplier from, Consumer<PartProgress> progress)
             throws PullFailed, InterruptedException {
+        return walk(name, platform, from, progress, tags);
+    }
+
+    private Tags.TagOutcome resolveDespitePauses(ImageName tag) throws InterruptedException {
+        return Tags.outlastingPauses(tags, tag, Wait.ORIGIN_FAULT, timeouts);
+    }
+
+    private ImageWalk walk(
+            ImageName name,
+            Optional<Platform> platform,
+            BlobSupplier from,
+            Consumer<PartProgress> progress,
+            Tags resolver)
+            throws PullFailed, InterruptedException {
         Optional<Digest> digest = Digest.tryParse(name.reference());
         ImageWalk walk = new ImageWalk(name, platform, new ManifestReader(from, wait), journal, progress);
         if (digest.isPresent()) {
             walk.begin(digest.get(), Optional.empty());
         } else {
-            switch (tags.resolve(name)) {
+            switch (resolver.resolve(name)) {
                 case Tags.TagOutcome.Resolved tag -> walk.begin(tag.digest(), tag.earlier());
                 case Tags.TagOutcome.Unresolved(Reason reason, String detail, var _) ->
                     throw name.isPublished()

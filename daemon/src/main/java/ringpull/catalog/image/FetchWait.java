@@ -1,8 +1,10 @@
 package ringpull.catalog.image;
 
+import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.Reason;
 import ringpull.core.limits.Timeouts;
@@ -15,9 +17,20 @@ final class FetchWait {
     private static final long TICK_MILLIS = 200;
 
     private final Timeouts timeouts;
+    private final BooleanSupplier outlastsPause;
 
     FetchWait(Timeouts timeouts) {
+        this(timeouts, () -> true);
+    }
+
+    private FetchWait(Timeouts timeouts, BooleanSupplier outlastsPause) {
         this.timeouts = timeouts;
+        this.outlastsPause = outlastsPause;
+    }
+
+    /** Returns a wait that fails at an origin's pause, unless the condition holds. */
+    FetchWait outlastingPausesWhile(BooleanSupplier condition) {
+        return new FetchWait(timeouts, condition);
     }
 
     /** Called five times a second while the fetch runs, and once when it has ended. */
@@ -36,6 +49,13 @@ final class FetchWait {
             while (!over) {
                 observer.at(fetch);
                 over = ended.await(TICK_MILLIS, TimeUnit.MILLISECONDS);
+                Optional<Fetch.Pause> pause = over || outlastsPause.getAsBoolean() ? Optional.empty() : fetch.pause();
+                if (pause.isPresent()) {
+                    throw PullFailed.of(
+                            fetch.digest().toString(),
+                            pause.get().reason(),
+                            pause.get().detail());
+                }
                 long now = timeouts.clock().getAsLong();
                 if (fetch.receivedBytes() != received) {
                     received = fetch.receivedBytes();

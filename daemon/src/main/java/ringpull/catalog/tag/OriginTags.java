@@ -1,11 +1,14 @@
 package ringpull.catalog.tag;
 
+import com.google.common.collect.Comparators;
 import java.time.Duration;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
+import java.util.concurrent.FutureTask;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Predicate;
 import ringpull.cluster.home.HomeAnswers;
@@ -16,6 +19,7 @@ import ringpull.core.blob.Repository;
 import ringpull.core.blob.Source;
 import ringpull.core.limits.Caches;
 import ringpull.core.limits.FoldedLog;
+import ringpull.core.limits.Retry;
 import ringpull.core.limits.Tasks;
 import ringpull.core.limits.Timeouts;
 import ringpull.core.limits.Wait;
@@ -41,6 +45,12 @@ public final class OriginTags implements Tags, AutoCloseable {
     /** The repositories of which a home with other credentials has resolved a tag. This node's own denial says little about those. */
     private final Set<Source> openToOthers = Caches.set(REPOSITORIES_MAX);
 
+    /** The latest request for each tag. One to a slow origin stays open after its callers have left, and serves the next ones. */
+    private final Map<ImageName, Lookup> lookups = Caches.map(REPOSITORIES_MAX);
+
+    /** The servers that have recently kept a lookup waiting for too long. */
+    private final Set<String> slow;
+
     private final ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor();
 
     /** @param isImported whether a member has imported an image of this name from a file; no registry can withdraw that */
@@ -54,6 +64,7 @@ public final class OriginTags implements Tags, AutoCloseable {
         this.origin = origin;
         this.access = access;
         this.verdicts = access.verdicts();
+        this.slow = Caches.set(REPOSITORIES_MAX, timeouts.of(Wait.ORIGIN_ANSWER), timeouts.clock());
         this.isImported = isImported;
         this.staleMax = staleMax;
     }
@@ -88,12 +99,12 @@ public final class OriginTags implements Tags, AutoCloseable {
 
     @Override
     public TagOutcome resolve(ImageName tag) throws InterruptedException {
-        return despiteLimit(tag, ask(tag, timeouts.of(Wait.TAG)));
+        return despiteLimit(tag, ask(tag, limit(tag, timeouts.of(Wait.TAG))));
     }
 
     @Override
     public TagOutcome current(ImageName tag) throws InterruptedException {
-        return ask(tag, timeouts.of(Wait.TAG));
+        return ask(tag, limit(tag, timeouts.of(Wait.TAG)));
     }
 
     /** Replaces a rate-limit response with the recorded answer, if there is one. */
@@ -104,31 +115,79 @@ public final class OriginTags implements Tags, AutoCloseable {
         return outcome;
     }
 
+    /** Shortens the wait for an origin that is known to be slow, if an earlier answer can take its place. */
+    Duration limit(ImageName tag, Duration within) {
+        return tag.source() instanceof Repository
+                        && slow.contains(tag.source().wireHost())
+                        && recorded(tag, "", Duration.ZERO) instanceof TagOutcome.Resolved
+                ? Comparators.min(within, timeouts.of(Wait.HOME_RECALL))
+                : within;
+    }
+
     /** @param within the timeout, after which the origin counts as unreachable */
     TagOutcome ask(ImageName tag, Duration within) throws InterruptedException {
-        Future<Origin.TagAnswer> asked;
-        try {
-            asked = threads.submit(() -> origin.resolve(tag.source(), tag.reference()));
-        } catch (RejectedExecutionException e) {
-            return new TagOutcome.Unresolved(Reason.UNREACHABLE, "this daemon is stopping");
+        Lookup lookup = lookups.get(tag);
+        if (lookup == null || !lookup.servesOthers()) {
+            try {
+                lookup = new Lookup(tag);
+            } catch (RejectedExecutionException e) {
+                return new TagOutcome.Unresolved(Reason.UNREACHABLE, "this daemon is stopping");
+            }
         }
         try {
-            Optional<Origin.TagAnswer> answer = Tasks.within(within, asked, OriginException::ofTask);
-            if (answer.isEmpty()) {
-                return late(tag, within);
-            }
-            recordAccess(tag, true);
-            return fresh(tag, answer.get());
-        } catch (OriginException.Unreachable e) {
-            return recorded(tag, String.valueOf(e.getMessage()));
+            return Tasks.within(within, lookup.outcome, OriginException::ofTask).orElseGet(() -> late(tag, within));
         } catch (OriginException e) {
-            return unresolved(tag, e);
-        } finally {
-            asked.cancel(true);
+            return failed(tag, e);
         }
     }
 
+    /** One request to the origin. Its answer is recorded even if nobody waits for it any longer. */
+    private final class Lookup {
+        private final long startNanos = timeouts.clock().getAsLong();
+        private final Future<TagOutcome> outcome;
+        private volatile long keptUntilNanos = startNanos;
+
+        Lookup(ImageName tag) {
+            FutureTask<TagOutcome> task = new FutureTask<>(() -> run(tag));
+            outcome = task;
+            lookups.put(tag, this);
+            threads.execute(task);
+        }
+
+        private TagOutcome run(ImageName tag) throws InterruptedException {
+            try {
+                Origin.TagAnswer answer = origin.resolve(tag.source(), tag.reference());
+                recordAccess(tag, true);
+                if (isSlow()) {
+                    keptUntilNanos = timeouts.clock().getAsLong() + timeouts.nanos(Wait.TAG) / 2;
+                } else {
+                    lookups.remove(tag, this);
+                }
+                return fresh(tag, answer);
+            } catch (OriginException e) {
+                lookups.remove(tag, this);
+                return failed(tag, e);
+            }
+        }
+
+        private boolean isSlow() {
+            return timeouts.clock().getAsLong() - startNanos >= timeouts.nanos(Wait.TAG) / 2;
+        }
+
+        boolean servesOthers() {
+            return outcome.isDone() ? timeouts.clock().getAsLong() - keptUntilNanos < 0 : isSlow();
+        }
+    }
+
+    /** The outcome after a failure of this node's request, or of one that the tag's home has made for it. */
+    TagOutcome failed(ImageName tag, OriginException failure) {
+        return failure instanceof OriginException.Unreachable
+                ? recorded(tag, String.valueOf(failure.getMessage()), failure.retryAfter())
+                : unresolved(tag, failure);
+    }
+
     private TagOutcome fresh(ImageName tag, Origin.TagAnswer answer) {
+        slow.remove(tag.source().wireHost());
         verdicts.record(
                 tag, new TagRecords.TagRecord(answer.digest(), answer.mediaType(), answer.sizeBytes(), verdicts.now()));
         return new TagOutcome.Resolved(answer.digest(), answer.mediaType(), answer.sizeBytes(), Optional.empty());
@@ -145,14 +204,29 @@ public final class OriginTags implements Tags, AutoCloseable {
         return fresh(tag, new Origin.TagAnswer(answer.digest(), answer.mediaType(), answer.sizeBytes()));
     }
 
+    /** The lookup continues, so the hub's clients, which have no other source, may ask again at once. */
     TagOutcome late(ImageName tag, Duration within) {
-        return recorded(tag, tag.source().noun() + " did not answer within " + within.toSeconds() + " s");
+        if (within.compareTo(timeouts.of(Wait.TAG).dividedBy(2)) >= 0) {
+            slow.add(tag.source().wireHost());
+        }
+        return recorded(
+                tag,
+                tag.source().noun() + " did not answer within " + within.toSeconds() + " s",
+                tag.source() instanceof Source.Hub ? Retry.pause(timeouts, 0) : Duration.ZERO);
     }
 
-    private TagOutcome recorded(ImageName tag, String why) {
-        return recall(tag)
+    /** The hub's callers choose among the records themselves. */
+    private TagOutcome recorded(ImageName tag, String why, Duration retryAfter) {
+        TagOutcome earlier = recall(tag)
                 .map(known -> earlier(tag, known, why))
-                .orElseGet(() -> new TagOutcome.Unresolved(Reason.UNREACHABLE, why));
+                .orElse(new TagOutcome.Unresolved(Reason.UNREACHABLE, why));
+        return switch (earlier) {
+            case TagOutcome.Unresolved none -> new TagOutcome.Unresolved(none.reason(), none.detail(), retryAfter);
+            case TagOutcome.Resolved _ ->
+                tag.source() instanceof Source.Hub && retryAfter.isPositive()
+                        ? new TagOutcome.Unresolved(Reason.UNREACHABLE, why, retryAfter)
+                        : earlier;
+        };
     }
 
     /** Returns this node's own record for the tag, regardless of its age. */
@@ -250,7 +324,7 @@ public final class OriginTags implements Tags, AutoCloseable {
         }
         if (e.extent() != OriginException.Extent.NONE) {
             refused(tag, isDenial ? OriginVerdict.DENIED : OriginVerdict.MISSING);
-        } else if (isRefusal(unresolved) && recorded(tag, why) instanceof TagOutcome.Resolved earlier) {
+        } else if (isRefusal(unresolved) && recorded(tag, why, Duration.ZERO) instanceof TagOutcome.Resolved earlier) {
             return earlier;
         }
         return unresolved;

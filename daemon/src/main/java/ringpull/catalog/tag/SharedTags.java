@@ -22,6 +22,8 @@ import ringpull.core.limits.FoldedLog;
 import ringpull.core.limits.Tasks;
 import ringpull.core.limits.Timeouts;
 import ringpull.core.limits.Wait;
+import ringpull.origin.OriginException;
+import ringpull.origin.RequestKind;
 
 /**
  * Resolves tags together with the other members: the tag's home asks the origin once for all requests within a second. A node
@@ -88,9 +90,13 @@ public final class SharedTags implements Tags {
         if (origin.seemsPrivate(tag)) {
             denialExpected.run();
         }
-        TagOutcome outcome = hasPeers.getAsBoolean()
-                ? recalled(origin.despiteLimit(tag, throughHome(tag, denialExpected)), tag)
-                : origin.resolve(tag);
+        TagOutcome outcome = Tags.outlastingPauses(
+                name -> hasPeers.getAsBoolean()
+                        ? recalled(origin.despiteLimit(name, throughHome(name, denialExpected)), name)
+                        : origin.resolve(name),
+                tag,
+                Wait.ORIGIN_FAULT_RUNTIME,
+                timeouts);
         if (outcome instanceof TagOutcome.Resolved resolved) {
             homes.noteRoot(tag, resolved.digest());
             resolved.earlier().ifPresent(earlier -> log.warn("{}: {}", tag, earlier));
@@ -124,7 +130,7 @@ public final class SharedTags implements Tags {
     private TagOutcome throughHome(ImageName tag, Runnable denialExpected) throws InterruptedException {
         long start = nanoTime.getAsLong();
         HomeAnswers.TagResolution resolution =
-                homes.tag(tag, timeouts.of(Wait.TAG).minus(timeouts.of(Wait.HOME_RECALL)));
+                homes.tag(tag, origin.limit(tag, timeouts.of(Wait.TAG).minus(timeouts.of(Wait.HOME_RECALL))));
         Duration took = Duration.ofNanos(nanoTime.getAsLong() - start);
         return switch (resolution) {
             case HomeAnswers.Tag fromHome -> origin.adopt(tag, fromHome);
@@ -145,6 +151,11 @@ public final class SharedTags implements Tags {
                 yield withoutHome(tag, took);
             }
             case HomeAnswers.NoDigest.UNKNOWN -> withoutHome(tag, took);
+            case HomeAnswers.NoDigest.PAUSED -> {
+                Optional<OriginException> pause =
+                        homes.pauses().current(RequestKind.lookup(tag.source(), tag.reference()));
+                yield pause.isPresent() ? origin.failed(tag, pause.get()) : withoutHome(tag, took);
+            }
         };
     }
 
@@ -153,7 +164,7 @@ public final class SharedTags implements Tags {
                 timeouts.of(Wait.TAG).minus(timeouts.of(Wait.HOME_RECALL)).minus(spent);
         Duration within =
                 left.compareTo(timeouts.of(Wait.TAG_ORIGIN_MIN)) < 0 ? timeouts.of(Wait.TAG_ORIGIN_MIN) : left;
-        return answer(tag, within).orElseGet(() -> origin.late(tag, within));
+        return answer(tag, origin.limit(tag, within)).orElseGet(() -> origin.late(tag, within));
     }
 
     /** If the origin did not respond, returns the newer of this node's record and the other members' records. */
@@ -278,7 +289,8 @@ public final class SharedTags implements Tags {
 
     private void ask(ImageName tag, Shared mine) {
         try {
-            TagOutcome outcome = origin.ask(tag, timeouts.of(Wait.TAG));
+            TagOutcome outcome =
+                    origin.ask(tag, timeouts.of(Wait.ORIGIN_CONTENT)); // each caller has a timeout of its own
             mine.answeredAt = nanoTime.getAsLong();
             if (origin.outage(tag, outcome).isPresent()) {
                 asked.remove(tag, mine); // an outage is not cached

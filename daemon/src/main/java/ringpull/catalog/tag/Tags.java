@@ -5,6 +5,9 @@ import java.util.Optional;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.ImageName;
 import ringpull.core.blob.Reason;
+import ringpull.core.limits.Retry;
+import ringpull.core.limits.Timeouts;
+import ringpull.core.limits.Wait;
 
 /** Resolves tags at their origin. While the origin is unreachable, its last known answer is used. */
 public interface Tags {
@@ -16,13 +19,26 @@ public interface Tags {
         return resolve(tag);
     }
 
+    /** Resolves a tag again while its origin is paused and no earlier answer can be used, for at most this time. */
+    static TagOutcome outlastingPauses(Tags tags, ImageName tag, Wait limit, Timeouts timeouts)
+            throws InterruptedException {
+        Retry retry = new Retry(timeouts);
+        while (true) {
+            TagOutcome outcome = tags.resolve(tag);
+            if (!(outcome instanceof TagOutcome.Unresolved failed
+                    && retry.await(Retry.Temporary.ifPaused(limit, failed.retryAfter()), Thread::sleep))) {
+                return outcome;
+            }
+        }
+    }
+
     /** The result of resolving a tag. */
     sealed interface TagOutcome {
         /** @param earlier present if the origin did not answer, and an earlier answer is used */
         record Resolved(Digest digest, String mediaType, long sizeBytes, Optional<Earlier> earlier)
                 implements TagOutcome {}
 
-        /** @param retryAfter the origin's Retry-After; zero if it sent none */
+        /** @param retryAfter when another lookup may succeed; zero unless the origin is paused or slow */
         record Unresolved(Reason reason, String detail, Duration retryAfter) implements TagOutcome {
             public Unresolved(Reason reason, String detail) {
                 this(reason, detail, Duration.ZERO);

@@ -29,6 +29,7 @@ final class GatewayCodec {
                         .setMessage(text(String.valueOf(e.getMessage())))
                         .setConclusive(e.extent() != Extent.NONE)
                         .setWholeRepository(e.extent() == Extent.REPOSITORY)
+                        .setStatus(e.status())
                         .setRetryAfterMillis(Math.clamp(e.retryAfter().toMillis(), 0, Integer.MAX_VALUE)))
                 .build();
     }
@@ -37,7 +38,10 @@ final class GatewayCodec {
         String message = "through " + gateway.name() + ": " + text(failure.getMessage());
         Duration retryAfter = Duration.ofMillis(Integer.toUnsignedLong(failure.getRetryAfterMillis()));
         OriginException e = switch (failure.getKind()) {
-            case UNREACHABLE, UNRECOGNIZED -> new OriginException.Unreachable(message, retryAfter);
+            case UNREACHABLE, UNRECOGNIZED ->
+                failure.getStatus() == 0
+                        ? new OriginException.Unreachable(message, retryAfter).unanswered()
+                        : OriginException.ofStatus(failure.getStatus(), message, retryAfter);
             case NOT_FOUND -> new OriginException.NotFound(message);
             case DENIED ->
                 new OriginException.Denied(

@@ -243,6 +243,9 @@ public final class RoutedOrigin implements Origin {
                 route.open(true);
                 return Optional.of(answer);
             } catch (OriginException.Unreachable e) {
+                if (e.status() != 0 && route.gateways(call.source).isEmpty()) {
+                    throw e; // the origin has answered, so no gateway is needed
+                }
                 route.open(false);
                 ownFailure = e;
                 return Optional.empty();

@@ -10,6 +10,8 @@ import ringpull.core.blob.Digest;
 import ringpull.core.blob.ImageName;
 import ringpull.core.blob.OriginVerdict;
 import ringpull.core.blob.Source;
+import ringpull.core.limits.Timeouts;
+import ringpull.origin.Pauses;
 
 /**
  * The requests that a home answers directly, without a swarm: tags, manifests and small blobs. One implementation calls other
@@ -77,6 +79,8 @@ public interface HomeAnswers {
 
         /** The origin answered 404 less than a second ago. */
         ABSENT,
+        /** The origin has failed the home. {@link #pauses} has the pause, if it applies to this node's credentials too. */
+        PAUSED,
         /** The home is unreachable or could not resolve the tag. The caller may still succeed. */
         UNKNOWN
     }
@@ -186,6 +190,11 @@ public interface HomeAnswers {
     /** Reads a manifest or a small blob in place of the digest's home, from this node's store or from the origin. */
     default Optional<Inline> substitute(Digest digest, ContentKind kind, Source source) throws InterruptedException {
         return Optional.empty();
+    }
+
+    /** This node's pauses of origins. They include those that homes have passed on in place of an answer. */
+    default Pauses pauses() {
+        return new Pauses(Timeouts.STANDARD);
     }
 
     /** Reports a member that is silent as a holder, so that requests do not wait for it again as a home. */

@@ -10,8 +10,10 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import ringpull.cluster.ring.Address;
@@ -20,6 +22,7 @@ import ringpull.cluster.ring.MemberId;
 import ringpull.cluster.ring.wire.RingNode;
 import ringpull.cluster.ring.wire.TimedOutPorts;
 import ringpull.cluster.swarm.wire.Ping;
+import ringpull.core.blob.OriginPause;
 import ringpull.core.limits.Caches;
 import ringpull.core.limits.Hedge;
 import ringpull.core.limits.RunningTime;
@@ -39,14 +42,20 @@ final class HomeCalls {
     private static final Duration SILENCE_REMEMBERED = Duration.ofSeconds(10);
 
     private static final Duration BUSY_PAUSE = Duration.ofMillis(50);
+    /** A substitute gets this many times as long as the home, because two slow answers point to the origin. */
+    private static final int SLOW_FACTOR = 4;
+
     private static final int SILENT_MAX = 1_024;
     private static final Logger log = LoggerFactory.getLogger(HomeCalls.class);
 
     private final RingNode ring;
     private final TimedOutPorts timedOut;
     private final Set<MemberId> silent;
+    private final Consumer<OriginPause> paused;
 
-    HomeCalls(RingNode ring, LongSupplier nanoClock) {
+    /** @param paused receives the pauses that homes pass on */
+    HomeCalls(RingNode ring, LongSupplier nanoClock, Consumer<OriginPause> paused) {
+        this.paused = paused;
         this.ring = ring;
         this.timedOut = new TimedOutPorts(nanoClock);
         this.silent = Caches.set(SILENT_MAX, SILENCE_REMEMBERED, nanoClock);
@@ -68,24 +77,28 @@ final class HomeCalls {
     }
 
     /**
-     * Returns the first answer of these members. Returns empty if one of them responds without an answer, or all are silent.
+     * Returns the first answer of these members, which may have to read it from the origin. Returns empty if one of them responds without an answer,
+     * or all are silent. A member that waits for a slow origin keeps its request, but after some time the next one is asked too.
      *
      * @param order the home, then its substitutes
      */
     <T> Optional<T> askInOrder(List<Member> order, Request<T> request) throws InterruptedException {
-        return askInOrder(order, request, ring.timeouts());
+        return askInOrder(order, request, ring.timeouts(), ring.timeouts().nanos(Wait.HOME_CALL));
     }
 
     /** The same for a client whose timeout is a few seconds, whatever the load. */
     <T> Optional<T> askPromptly(List<Member> order, Request<T> request) throws InterruptedException {
-        return askInOrder(order, request, ring.timeouts().fixed());
+        return askInOrder(order, request, ring.timeouts().fixed(), Long.MAX_VALUE / SLOW_FACTOR);
     }
 
-    private <T> Optional<T> askInOrder(List<Member> order, Request<T> request, Timeouts timeouts)
+    private <T> Optional<T> askInOrder(List<Member> order, Request<T> request, Timeouts timeouts, long slowNanos)
             throws InterruptedException {
         List<Hedge.Attempt<Optional<T>, RuntimeException>> attempts = new ArrayList<>();
         for (Member member : order) {
-            attempts.add(new Asked<>(new Home(member, !attempts.isEmpty(), timeouts), request));
+            attempts.add(new Asked<>(
+                    new Home(member, !attempts.isEmpty(), timeouts),
+                    request,
+                    attempts.isEmpty() ? slowNanos : SLOW_FACTOR * slowNanos));
         }
         attempts.add(() -> Optional.of(Optional.empty()));
         return Hedge.first(attempts, timeouts).flatMap(answer -> answer);
@@ -126,6 +139,9 @@ final class HomeCalls {
         /** Whether the member has responded to a ping or to the last call. Its lack of an answer is then final. */
         private volatile boolean responds;
 
+        /** Whether the origin has answered it with a server error. Its own proxy may be the cause, so a substitute is asked too. */
+        private volatile boolean isFailing;
+
         private Home(Member member, boolean isSubstitute, Timeouts timeouts) {
             this.timeouts = timeouts;
             this.member = member;
@@ -134,6 +150,12 @@ final class HomeCalls {
 
         boolean isSubstitute() {
             return isSubstitute;
+        }
+
+        /** Records the pause that keeps the member from answering. */
+        void passedOn(OriginPause pause) {
+            paused.accept(pause);
+            isFailing = pause.status() != 429;
         }
 
         /** As {@link HomeCalls#ask}. A call that has timed out because this node was delayed is repeated once. */
@@ -155,6 +177,7 @@ final class HomeCalls {
                     break;
                 } catch (StatusRuntimeException e) {
                     failed(e.getStatus(), channel);
+                    PauseCalls.in(e).ifPresent(this::passedOn);
                     boolean isTimeout = e.getStatus().getCode() == Status.Code.DEADLINE_EXCEEDED;
                     if (isTimeout && prompt) {
                         responds = false;
@@ -193,16 +216,21 @@ final class HomeCalls {
     private final class Asked<T> implements Hedge.Attempt<Optional<T>, RuntimeException> {
         private final Home home;
         private final Request<T> request;
+        private final long slowNanos;
+        private volatile RunningTime.@Nullable Stopwatch watch;
 
-        Asked(Home home, Request<T> request) {
+        Asked(Home home, Request<T> request, long slowNanos) {
+            this.slowNanos = slowNanos;
             this.home = home;
             this.request = request;
         }
 
         @Override
         public Optional<Optional<T>> call() throws InterruptedException {
+            watch = ring.timeouts().clock().start();
             Optional<T> answer = request.to(home);
-            return answer.isPresent() || home.responds ? Optional.of(answer) : Optional.empty();
+            boolean isFinal = home.responds && (home.isSubstitute || !home.isFailing);
+            return answer.isPresent() || isFinal ? Optional.of(answer) : Optional.empty();
         }
 
         @Override
@@ -220,7 +248,9 @@ final class HomeCalls {
                 home.responds = false;
                 noteSilent(home.member.id());
             }
-            return silent.contains(home.member.id());
+            RunningTime.Stopwatch running = watch;
+            return silent.contains(home.member.id())
+                    || (running != null && running.elapsed().toNanos() > slowNanos);
         }
     }
 }

@@ -8,6 +8,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Future;
 import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
@@ -19,6 +20,7 @@ import ringpull.cluster.ring.Member;
 import ringpull.cluster.ring.MemberId;
 import ringpull.cluster.ring.Membership;
 import ringpull.cluster.ring.wire.RingNode;
+import ringpull.cluster.swarm.wire.PauseCodec;
 import ringpull.cluster.swarm.wire.SwarmDecoder;
 import ringpull.cluster.swarm.wire.SwarmEncoder;
 import ringpull.cluster.swarm.wire.SwarmMembers;
@@ -31,9 +33,13 @@ import ringpull.core.blob.NameMark;
 import ringpull.core.blob.Source;
 import ringpull.core.limits.Tasks;
 import ringpull.core.limits.Wait;
+import ringpull.origin.OriginException;
+import ringpull.origin.Pauses;
+import ringpull.origin.RequestKind;
 import ringpull.v1.SwarmBytes;
 import ringpull.v1.SwarmGrpc;
 import ringpull.v1.SwarmNotice;
+import ringpull.v1.SwarmPauseEvent;
 import ringpull.v1.SwarmPiece;
 import ringpull.v1.SwarmPieceWish;
 import ringpull.v1.SwarmTag;
@@ -63,6 +69,7 @@ public final class HomeClient implements HomeAnswers, AutoCloseable {
     private volatile Predicate<MemberId> trusted = member -> true;
     private final HomeCalls homeCalls;
     private final Notices notices;
+    private final Pauses pauses;
     private final FirstReaders firstReaders;
     private final ImageNames images = new ImageNames();
     private final LongSupplier nanoClock;
@@ -72,9 +79,23 @@ public final class HomeClient implements HomeAnswers, AutoCloseable {
         this.firstReaders = new FirstReaders(ring.timeouts().nanos(Wait.FIRST_READER));
         this.members = swarm.members();
         this.cluster = cluster;
-        this.homeCalls = new HomeCalls(ring, nanoClock);
+        this.homeCalls = new HomeCalls(ring, nanoClock, pause -> pauses().adopt(pause));
+        this.pauses = new Pauses(
+                ring.timeouts(),
+                new PauseCalls(
+                        homeCalls,
+                        key -> homes(members.equalsOrder(key, HomeCalls.HOMES_MAX)),
+                        () -> SwarmPauseEvent.newBuilder()
+                                .setCluster(cluster)
+                                .setSender(SwarmEncoder.bytes(ring.self().id()))),
+                Thread.ofVirtual().name("pause")::start);
         this.nanoClock = nanoClock;
         this.notices = new Notices(this::send, nanoClock, Notices.RETRY_PERIOD);
+    }
+
+    @Override
+    public Pauses pauses() {
+        return pauses;
     }
 
     /** Ignores the answers of all other members from now on. */
@@ -91,17 +112,23 @@ public final class HomeClient implements HomeAnswers, AutoCloseable {
     @Override
     public TagResolution tag(ImageName tag, Duration within) throws InterruptedException {
         SwarmTag question = question(tag);
+        AtomicBoolean isPaused = new AtomicBoolean();
         long startNanos = nanoClock.getAsLong();
         return homeCalls
                 .askPromptly(homes(tag), home -> {
                     TagResolution meaning = inTurns(
                             within.minusNanos(nanoClock.getAsLong() - startNanos),
                             nanoClock,
-                            () -> home.ask(Wait.HOME_CALL, true, on -> meaning(on.resolve(question)))
+                            () -> home.ask(Wait.HOME_CALL, true, on -> meaning(home, on.resolve(question)))
                                     .orElse(NoDigest.UNKNOWN));
-                    return Optional.of(meaning).filter(response -> response != NoDigest.UNKNOWN);
+                    if (meaning == NoDigest.PAUSED) {
+                        isPaused.set(true);
+                    }
+                    return meaning == NoDigest.UNKNOWN || meaning == NoDigest.PAUSED
+                            ? Optional.empty()
+                            : Optional.of(meaning);
                 })
-                .orElse(NoDigest.UNKNOWN);
+                .orElse(isPaused.get() ? NoDigest.PAUSED : NoDigest.UNKNOWN);
     }
 
     interface Turn {
@@ -119,14 +146,18 @@ public final class HomeClient implements HomeAnswers, AutoCloseable {
         return NoDigest.UNKNOWN;
     }
 
-    private static TagResolution meaning(SwarmTagAnswer answer) {
+    private static TagResolution meaning(HomeCalls.Home home, SwarmTagAnswer answer) {
+        if (answer.hasPause()) {
+            home.passedOn(PauseCodec.decode(answer.getPause()));
+            return NoDigest.PAUSED;
+        }
         return switch (answer.getState()) {
             case TOLD -> answer(answer);
             case ASKING -> NoDigest.ASKING;
             case BUSY -> new Busy(Duration.ofMillis(Integer.toUnsignedLong(answer.getRetryAfterMillis())));
             case ABSENT -> NoDigest.ABSENT;
             case DENIED -> new Denied(VerdictCodec.credential(answer.getCredential()));
-            case UNRECOGNIZED -> NoDigest.UNKNOWN;
+            case PAUSED, UNRECOGNIZED -> NoDigest.UNKNOWN;
         };
     }
 
@@ -262,12 +293,16 @@ public final class HomeClient implements HomeAnswers, AutoCloseable {
 
     private Optional<Inline> whole(Digest digest, ContentKind kind, Source source) throws InterruptedException {
         boolean isManifest = kind == ContentKind.MANIFEST;
-        SwarmWish request =
-                request(digest, source).toBuilder().setManifest(isManifest).build();
-        Call<Inline> ofHome = on -> bytes(isManifest ? on.inline(request) : on.small(request));
-        Call<Inline> ofSubstitute = on -> bytes(on.substitute(request));
-        return homeCalls.askInOrder(
-                homes(digest), home -> home.ask(Wait.HOME_CALL, false, home.isSubstitute() ? ofSubstitute : ofHome));
+        return homeCalls.askInOrder(homes(digest), home -> {
+            SwarmWish request = request(digest, kind, source);
+            return home.ask(
+                    Wait.HOME_READ,
+                    false,
+                    on -> bytes(
+                            home.isSubstitute()
+                                    ? on.substitute(request)
+                                    : isManifest ? on.inline(request) : on.small(request)));
+        });
     }
 
     @Override
@@ -286,20 +321,25 @@ public final class HomeClient implements HomeAnswers, AutoCloseable {
         if (home(order).isEmpty()) {
             return order.indexOf(ring.self().id()) == 0 ? ImagePart.NotSent.OWN : ImagePart.NotSent.DECLINED;
         }
-        SwarmWish request = request(digest, source).toBuilder()
-                .setManifest(kind == ContentKind.MANIFEST)
-                .build();
+        AtomicBoolean isPaused = new AtomicBoolean();
         return homeCalls
-                .askInOrder(homes(order), home -> home.ask(Wait.HOME_CALL, false, on -> imagePart(on, request)))
-                .orElse(ImagePart.NotSent.TIMED_OUT);
+                .askInOrder(
+                        homes(order),
+                        home -> home.ask(
+                                Wait.HOME_READ, false, on -> imagePart(on, request(digest, kind, source), isPaused)))
+                .orElse(isPaused.get() ? ImagePart.NotSent.DECLINED : ImagePart.NotSent.TIMED_OUT);
     }
 
     /** A busy home is not asked again, because the digests' homes divide the load among all members. */
-    private static ImagePart imagePart(SwarmGrpc.SwarmBlockingStub home, SwarmWish request) {
+    private static ImagePart imagePart(SwarmGrpc.SwarmBlockingStub home, SwarmWish request, AtomicBoolean isPaused) {
         try {
             SwarmBytes sent = home.imagePart(request);
             return new ImagePart.Sent(bytes(sent), sent.getFirst());
         } catch (StatusRuntimeException e) {
+            if (PauseCalls.in(e).isPresent()) {
+                isPaused.set(true);
+                throw e;
+            }
             return switch (e.getStatus().getCode()) {
                 case NOT_FOUND, RESOURCE_EXHAUSTED, UNIMPLEMENTED -> ImagePart.NotSent.DECLINED;
                 default -> throw e;
@@ -359,6 +399,15 @@ public final class HomeClient implements HomeAnswers, AutoCloseable {
     /** Chooses the first reader, as the name's home. */
     MemberId firstReaderHere(ImageName name, MemberId asker) {
         return firstReaders.ask(name, asker, ring.timeouts().clock().getAsLong());
+    }
+
+    /** Passes on a pause that this node knows, so that the next home does not start over. */
+    private SwarmWish request(Digest digest, ContentKind kind, Source source) {
+        SwarmWish.Builder request = request(digest, source).toBuilder().setManifest(kind == ContentKind.MANIFEST);
+        pauses.current(RequestKind.content(source, kind, digest))
+                .flatMap(OriginException::sharedPause)
+                .ifPresent(pause -> request.setPause(PauseCodec.encode(pause)));
+        return request.build();
     }
 
     private SwarmWish request(Digest digest, Source source) {

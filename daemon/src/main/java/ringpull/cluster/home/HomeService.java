@@ -14,6 +14,7 @@ import ringpull.cluster.ring.MemberId;
 import ringpull.cluster.ring.wire.ControlPort;
 import ringpull.cluster.rpc.CallFailures;
 import ringpull.cluster.swarm.StatementFilter;
+import ringpull.cluster.swarm.wire.PauseCodec;
 import ringpull.cluster.swarm.wire.SwarmDecoder;
 import ringpull.cluster.swarm.wire.SwarmEncoder;
 import ringpull.cluster.swarm.wire.SwarmNode;
@@ -23,15 +24,20 @@ import ringpull.core.blob.Chunk;
 import ringpull.core.blob.ContentKind;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.ImageName;
+import ringpull.core.blob.OriginPause;
 import ringpull.core.blob.Source;
 import ringpull.core.limits.Caches;
 import ringpull.core.limits.Timeouts;
 import ringpull.core.limits.Wait;
+import ringpull.origin.Pauses;
+import ringpull.origin.RequestKind;
 import ringpull.v1.SwarmBytes;
 import ringpull.v1.SwarmGrpc;
 import ringpull.v1.SwarmHeard;
 import ringpull.v1.SwarmNotice;
 import ringpull.v1.SwarmNoticed;
+import ringpull.v1.SwarmPauseDecision;
+import ringpull.v1.SwarmPauseEvent;
 import ringpull.v1.SwarmPiece;
 import ringpull.v1.SwarmPieceWish;
 import ringpull.v1.SwarmPing;
@@ -108,10 +114,12 @@ public final class HomeService extends SwarmGrpc.SwarmImplBase {
                 yield Optional.of(answer(found).build());
             }
             case HomeAnswers.Busy(Duration retryAfter) ->
-                Optional.of(SwarmTagAnswer.newBuilder()
+                Optional.of(paused(tag(question))
+                        .orElseGet(SwarmTagAnswer::newBuilder)
                         .setState(SwarmTagAnswer.State.BUSY)
                         .setRetryAfterMillis(Math.clamp(retryAfter.toMillis(), 0, Integer.MAX_VALUE))
                         .build());
+            case HomeAnswers.NoDigest.UNKNOWN -> paused(tag(question)).map(SwarmTagAnswer.Builder::build);
             case HomeAnswers.Denied(String credential) ->
                 Optional.of(SwarmTagAnswer.newBuilder()
                         .setState(SwarmTagAnswer.State.DENIED)
@@ -124,11 +132,30 @@ public final class HomeService extends SwarmGrpc.SwarmImplBase {
         });
     }
 
+    private Optional<SwarmTagAnswer.Builder> paused(ImageName tag) {
+        return homes.pauses()
+                .forMember(RequestKind.lookup(tag.source(), tag.reference()))
+                .map(pause -> SwarmTagAnswer.newBuilder()
+                        .setState(SwarmTagAnswer.State.PAUSED)
+                        .setPause(PauseCodec.encode(pause)));
+    }
+
+    @Override
+    public void pause(SwarmPauseEvent question, StreamObserver<SwarmPauseDecision> responses) {
+        answer(
+                question.getCluster(),
+                question.getSender(),
+                responses,
+                () -> filter.accepts(SwarmDecoder.member(question.getSender()))
+                        ? Optional.of(PauseCalls.answer(homes.pauses(), question))
+                        : Optional.empty());
+    }
+
     private static Optional<SwarmTagAnswer.State> state(HomeAnswers.NoDigest noDigest) {
         return switch (noDigest) {
             case ASKING -> Optional.of(SwarmTagAnswer.State.ASKING);
             case ABSENT -> Optional.of(SwarmTagAnswer.State.ABSENT);
-            case UNKNOWN -> Optional.empty();
+            case PAUSED, UNKNOWN -> Optional.empty();
         };
     }
 
@@ -226,8 +253,7 @@ public final class HomeService extends SwarmGrpc.SwarmImplBase {
     }
 
     private Optional<HomeAnswers.Inline> read(SwarmWish request) throws InterruptedException {
-        ContentKind kind = request.getManifest() ? ContentKind.MANIFEST : ContentKind.BLOB;
-        return answers.substitute(SwarmDecoder.digest(request.getDigest()), kind, source(request));
+        return answers.substitute(SwarmDecoder.digest(request.getDigest()), kind(request), source(request));
     }
 
     private boolean isHomeOrSubstitute(Digest digest) {
@@ -242,6 +268,10 @@ public final class HomeService extends SwarmGrpc.SwarmImplBase {
 
     private Optional<HomeAnswers.Inline> withinBudget(SwarmWish request, Answer<HomeAnswers.Inline> read)
             throws InterruptedException {
+        if (!request.getManifest()) {
+            homes.pauses()
+                    .markListed(SwarmDecoder.digest(request.getDigest())); // the caller has its size from a manifest
+        }
         MemberId from = SwarmDecoder.member(request.getSender());
         Optional<HomeAnswers.Inline> found =
                 smallBlobs.isLeft(from, nanoClock.getAsLong()) ? read.get() : Optional.empty();
@@ -320,8 +350,27 @@ public final class HomeService extends SwarmGrpc.SwarmImplBase {
         Optional<T> get() throws InterruptedException;
     }
 
+    /** If the origin is paused, the caller learns that, so that it does not ask the origin itself. */
     private <T> void answer(SwarmWish request, StreamObserver<T> responses, Answer<T> answer) {
-        answer(request.getCluster(), request.getSender(), responses, answer);
+        answer(request.getCluster(), request.getSender(), responses, () -> {
+            Pauses pauses = homes.pauses();
+            if (request.hasPause() && filter.accepts(SwarmDecoder.member(request.getSender()))) {
+                pauses.adopt(PauseCodec.decode(request.getPause()));
+            }
+            Optional<T> found = answer.get();
+            Optional<OriginPause> pause = found.isPresent()
+                    ? Optional.empty()
+                    : pauses.forMember(RequestKind.content(
+                            source(request), kind(request), SwarmDecoder.digest(request.getDigest())));
+            if (pause.isPresent()) {
+                throw PauseCalls.failure(pause.get());
+            }
+            return found;
+        });
+    }
+
+    private static ContentKind kind(SwarmWish request) {
+        return request.getManifest() ? ContentKind.MANIFEST : ContentKind.BLOB;
     }
 
     /** Answers on a new thread, because the origin may be slow. The number of such threads is limited. */

@@ -88,9 +88,11 @@ final class Fallback {
         } else if (speed.measured(totals, checksHolders ? sizeBytes : 0, isOnItsOwn ? 1 : others, leases.isReading())) {
             slow();
         }
-        if (advice == PullMessage.OriginAdvice.WAIT
+        boolean isAdvancing = advice == PullMessage.OriginAdvice.WAIT
                 && !registration.isHomeless()
-                && totals.idleNanos() < context.timeouts().nanos(Wait.SWARM_ADVANCING)) {
+                && totals.idleNanos() < context.timeouts().nanos(Wait.SWARM_ADVANCING);
+        // A request that waits for a slow origin would only be sent again outside the swarm.
+        if (isAdvancing || (state != State.ORIGIN && leases.awaitsAnswer())) {
             waitingSinceNanos = context.nowNanos();
         }
         Duration limit = context.timeouts().of(Wait.SWARM_STALL);
@@ -155,6 +157,13 @@ final class Fallback {
     /** Returns to the holders if the origin, which has replaced them, refuses this node. */
     void checkOrigin() {
         if (leases.trouble() == PullMessage.Trouble.REFUSED) {
+            var _ = returnToHolders();
+        }
+    }
+
+    /** Returns to the holders if the origin, which has replaced them, keeps failing. */
+    void originPaused(long nanos) {
+        if (nanos > context.timeouts().nanos(Wait.ORIGIN_PAUSE) * 3 / 2) {
             var _ = returnToHolders();
         }
     }

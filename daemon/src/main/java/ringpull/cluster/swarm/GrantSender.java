@@ -95,7 +95,8 @@ final class GrantSender {
                 book == null ? List.of() : inOtherRacks(puller, book),
                 isRefusedByOrigin(),
                 book == null || !puller.isRack() ? List.of() : leasedToOthers(puller, book),
-                advice(puller));
+                advice(puller),
+                blob.pause(context.nowNanos()));
     }
 
     /** The first puller that still reads from holders compares them with the origin, so that the origin gets one probe for the swarm. */
@@ -115,7 +116,7 @@ final class GrantSender {
         LeaseBook book = blob.book();
         return own == PullMessage.OriginAdvice.WAIT
                         || budget.isQueued()
-                        || (book != null && book.isAdvancing(context.timeouts()))
+                        || (book == null ? blob.isFirstLeaseAlive : book.isAdvancing(context.timeouts()))
                 ? PullMessage.OriginAdvice.WAIT
                 : PullMessage.OriginAdvice.NONE;
     }

@@ -85,9 +85,10 @@ final class Home {
         puller.askedAtNanos = SwarmLimits.NEVER;
         puller.reportedAtNanos = context.nowNanos();
         puller.isRefusedByOrigin |= report.trouble() == PullMessage.Trouble.REFUSED;
-        if (report.trouble() == PullMessage.Trouble.BUSY && rackPuller == null) {
-            budget.pause(report.pauseNanos());
+        if (hasGained) {
+            blob.advanced(context.nowNanos());
         }
+        report.pause().ifPresent(pause -> blob.paused(pause, context.nowNanos()));
         sizeReported(report.sizeBytes());
         learn(puller, report);
         updateLagging(puller);
@@ -196,6 +197,7 @@ final class Home {
         if (rackPuller == null || !rackPuller.accept(from, grant)) {
             return;
         }
+        grant.pause().ifPresent(pause -> blob.paused(pause, context.nowNanos()));
         sizeReported(grant.sizeBytes());
         LeaseBook book = blob.book();
         if (book != null) {

@@ -201,6 +201,8 @@ final class LeaseGranter {
         report.leases().stream()
                 .filter(lease -> lease.id() == first.id)
                 .forEach(lease -> first.progressedAtNanos = context.nowNanos() - lease.stalledNanos());
+        blob.isFirstLeaseAlive = first.progressedAtNanos - first.grantedAtNanos
+                > context.timeouts().nanos(Wait.GRANT);
         if (report.endedLeases().contains(first.id)) {
             endFirstLease(first);
         }
@@ -208,6 +210,7 @@ final class LeaseGranter {
 
     private void endFirstLease(GrantedLease first) {
         first.puller.leases.remove(first.id);
+        blob.isFirstLeaseAlive = false;
         firstLease = null;
     }
 

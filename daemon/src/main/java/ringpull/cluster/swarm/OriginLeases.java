@@ -5,10 +5,13 @@ import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import ringpull.core.blob.Digest;
+import ringpull.core.blob.OriginPause;
+import ringpull.core.limits.Wait;
 
 /**
  * The leases that a puller holds for one blob. It reads them from the origin only while no holder can serve them.
@@ -26,8 +29,10 @@ import ringpull.core.blob.Digest;
  * lease advances past settled chunks, and not past those that were only received. If it ended earlier, the home would lease them to
  * another puller.
  *
- * <p>A cut read normally resumes at its first missing chunk. After repeated failures there, or if the origin is busy, the puller
- * returns the lease and pauses. During the pause, and after a refusal, {@link #leaseLimit} is zero unless holders serve the leases.
+ * <p>A cut read normally resumes at its first missing chunk. After repeated failures there, or if the origin is paused, the puller returns the lease and waits. During the pause, and after a refusal, {@link #leaseLimit} is zero unless holders serve the leases.
+ *
+ * <p>A read that still waits for the origin's response is not cancelled when the home revokes its lease, because the origin may only be slow. It
+ * continues unreported, until it has delivered its chunks or another read has.
  *
  * <p>Part of the swarm's state machine: it runs on that thread, and emits effects instead of doing I/O. See docs/design/downloads.md.
  */
@@ -44,8 +49,11 @@ final class OriginLeases {
     private final Map<Long, Task> tasks = new LinkedHashMap<>();
     private final Set<Long> ended = new LinkedHashSet<>();
     private final LeaseCount count = new LeaseCount();
+    final AnswerTime answers;
     private PullMessage.Trouble trouble = PullMessage.Trouble.NONE;
     private long pausedUntilNanos;
+    private @Nullable OriginPause pause;
+    private long pauseEndNanos;
     private boolean refused;
     private boolean usesHolders;
 
@@ -58,12 +66,25 @@ final class OriginLeases {
         int lastReadFrom = -1;
         int fruitlessReads;
         boolean isReading;
+        boolean isAnswered;
+        boolean isRevoked;
+
+        /** How long the wait for a response does not count as a stall. */
+        long extraNanos;
 
         Task(RunLease lease, long nowNanos) {
             this.lease = lease;
             this.next = lease.next();
             this.end = lease.end();
             this.progressedAtNanos = nowNanos;
+        }
+
+        boolean awaitsAnswer() {
+            return isReading && !isAnswered;
+        }
+
+        long stalledNanos(long nowNanos) {
+            return Math.max(0, nowNanos - progressedAtNanos - (awaitsAnswer() ? extraNanos : 0));
         }
     }
 
@@ -84,6 +105,7 @@ final class OriginLeases {
         this.context = context;
         this.digest = digest;
         this.registration = registration;
+        answers = new AnswerTime(context);
         usesHolders = holders.servesLeases();
     }
 
@@ -95,8 +117,13 @@ final class OriginLeases {
         return tasks.values().stream().anyMatch(task -> task.isReading);
     }
 
+    boolean awaitsAnswer() {
+        return tasks.values().stream().anyMatch(Task::awaitsAnswer);
+    }
+
     List<RunLease> leases() {
         return tasks.values().stream()
+                .filter(task -> !task.isRevoked)
                 .filter(task -> task.end > task.lease.first()) // skip leases of a blob that turned out empty
                 .map(task -> new RunLease(
                         task.lease.id(),
@@ -104,7 +131,7 @@ final class OriginLeases {
                         task.lease.first(),
                         task.next,
                         task.end,
-                        context.nowNanos() - task.progressedAtNanos))
+                        task.stalledNanos(context.nowNanos())))
                 .toList();
     }
 
@@ -119,9 +146,25 @@ final class OriginLeases {
 
         return refused
                         || context.nowNanos() < pausedUntilNanos
+                        || leavesLeaseToOthers()
                         || (source.isEmpty() && registration.scope().isEmpty())
                 ? 0
                 : count.limit(context.nowNanos());
+    }
+
+    /** Returns whether a lease is being revoked for lack of a response. This node's requests may be lost, so another puller should get it. */
+    private boolean leavesLeaseToOthers() {
+        PullerCounts pullers = registration.pullers();
+        return pullers != null
+                && pullers.downloading() + pullers.otherRacks() > 1
+                && tasks.values().stream().anyMatch(this::isOverdue);
+    }
+
+    private boolean isOverdue(Task task) {
+        return task.awaitsAnswer()
+                && task.stalledNanos(context.nowNanos())
+                        > context.timeouts().nanos(Wait.LEASE_STALL)
+                                - context.timeouts().nanos(Wait.GRANT);
     }
 
     StreamDemand demand() {
@@ -144,8 +187,9 @@ final class OriginLeases {
                 : context.nowNanos() < pausedUntilNanos ? trouble : PullMessage.Trouble.NONE;
     }
 
-    long pauseNanos() {
-        return trouble == PullMessage.Trouble.BUSY ? Math.max(0, pausedUntilNanos - context.nowNanos()) : 0;
+    /** Returns the pause that has ended a lease, until the home has seen that. */
+    Optional<OriginPause> pause() {
+        return Optional.ofNullable(pause).map(latest -> latest.lasting(pauseEndNanos - context.nowNanos()));
     }
 
     boolean isOriginRead(long read) {
@@ -196,6 +240,7 @@ final class OriginLeases {
             }
             release(task, exchange);
         }
+        tasks.values().removeIf(task -> task.isRevoked);
     }
 
     /** Continues the leases at the origin, or returns them if there is none. */
@@ -220,11 +265,17 @@ final class OriginLeases {
             }
         }
         ended.retainAll(leases.stream().map(RunLease::id).toList());
+        if (ended.isEmpty()) {
+            pause = null;
+        }
         for (Task task : new ArrayList<>(tasks.values())) {
             RunLease lease = granted.remove(task.lease.id());
             if (lease == null) {
                 release(task, exchange);
-                revoke(task);
+                task.isRevoked |= isOverdue(task);
+                if (!task.isRevoked || task.next >= task.end) {
+                    revoke(task);
+                }
             } else if (lease.end() < task.end) {
                 shorten(task, lease.end());
                 release(task, exchange);
@@ -264,6 +315,8 @@ final class OriginLeases {
         boolean isForOrigin = task.lease.kind() == RunLease.Kind.ORIGIN && !holders.servesLeases() && !source.isEmpty();
         if (isForOrigin && !task.isReading && first < task.end) {
             task.isReading = true;
+            task.isAnswered = false;
+            task.extraNanos = answers.extraNanos();
             task.fruitlessReads = task.lastReadFrom == first ? task.fruitlessReads + 1 : 0;
             task.lastReadFrom = first;
             beforeRead.run();
@@ -286,6 +339,7 @@ final class OriginLeases {
     void progressed(long read) {
         Task task = tasks.get(read);
         if (task != null) {
+            task.isAnswered = true;
             task.progressedAtNanos = context.nowNanos();
         }
     }
@@ -316,7 +370,9 @@ final class OriginLeases {
     void progress(ChunkExchange exchange) {
         for (Task task : new ArrayList<>(tasks.values())) {
             int next = Math.min(task.end, Math.max(task.next, exchange.settled().nextClear(task.next)));
-            if (next > task.next) {
+            if (next > task.next && task.isRevoked && task.awaitsAnswer()) {
+                revoke(task); // another read delivers these chunks
+            } else if (next > task.next) {
                 task.next = next;
                 task.progressedAtNanos = context.nowNanos();
                 count.succeeded();
@@ -335,13 +391,15 @@ final class OriginLeases {
         registration.reportSoon();
     }
 
-    void ended(long read, SwarmEvent.Outcome outcome, long pauseNanos, @Nullable ChunkExchange exchange) {
+    void ended(SwarmEvent.Ended end, @Nullable ChunkExchange exchange) {
+        long read = end.read();
+        long pauseNanos = end.pauseNanos();
         Task task = tasks.get(read);
         if (task == null || !task.isReading) {
             return;
         }
         task.isReading = false;
-        switch (outcome) {
+        switch (end.outcome()) {
             case DONE -> {
                 if (exchange != null) {
                     progress(exchange);
@@ -361,7 +419,13 @@ final class OriginLeases {
                 }
             }
             case BUSY -> {
-                trouble = PullMessage.Trouble.BUSY;
+                // A home of an earlier release stops all downloads from the registry for BUSY.
+                trouble = end.pause().isPresent() ? PullMessage.Trouble.BUSY : PullMessage.Trouble.NONE;
+                end.pause().ifPresent(latest -> {
+                    pause = latest;
+                    pauseEndNanos = context.nowNanos() + latest.remaining().toNanos();
+                });
+                answers.restart();
                 giveBack(task, Math.max(pauseNanos, LeaseCount.BACKOFF_NANOS), exchange);
                 count.overloaded(originTasks(), context.nowNanos());
             }
@@ -378,7 +442,9 @@ final class OriginLeases {
 
     /** Resumes an interrupted read. After repeated failures at the same chunk, returns the lease and backs off. */
     private void retry(Task task, @Nullable ChunkExchange exchange) {
-        if (task.fruitlessReads < FRUITLESS_READS_MAX) {
+        if (task.isRevoked) {
+            finish(task, exchange);
+        } else if (task.fruitlessReads < FRUITLESS_READS_MAX) {
             read(task, exchange);
         } else {
 
@@ -392,8 +458,17 @@ final class OriginLeases {
         finish(task, exchange);
     }
 
-    private static void reserve(Task task, @Nullable ChunkExchange exchange) {
-        if (exchange != null && task.isReading) {
+    /** Returns whether a read keeps members from supplying its chunks. An earlier request for them may be answered first. */
+    private boolean isReserving(Task task) {
+        return task.isReading
+                && !task.isRevoked
+                && (task.isAnswered
+                        || context.nowNanos() - task.progressedAtNanos
+                                < context.timeouts().nanos(Wait.SILENCE));
+    }
+
+    private void reserve(Task task, @Nullable ChunkExchange exchange) {
+        if (exchange != null && isReserving(task)) {
             exchange.reads().reserve(task.lease.id(), task.next, Math.min(task.end, exchange.chunks()));
         }
     }
@@ -405,7 +480,12 @@ final class OriginLeases {
         }
     }
 
-    void tick(boolean isComplete) {
+    void tick(boolean isComplete, @Nullable ChunkExchange exchange) {
+        for (Task task : tasks.values()) {
+            if (task.isReading && !isReserving(task)) {
+                release(task, exchange);
+            }
+        }
         if (pausedUntilNanos != 0 && context.nowNanos() >= pausedUntilNanos && !isComplete) {
             pausedUntilNanos = 0;
             trouble = PullMessage.Trouble.NONE;

@@ -1,9 +1,11 @@
 package ringpull.cluster.swarm;
 
 import java.util.List;
+import java.util.Optional;
 import ringpull.cluster.ring.MemberId;
 import ringpull.core.blob.Chunk;
 import ringpull.core.blob.Digest;
+import ringpull.core.blob.OriginPause;
 import ringpull.core.blob.Source;
 
 /** Messages between the members of a swarm. All are one-way and may be lost; important ones are resent. */
@@ -27,7 +29,7 @@ public sealed interface PullMessage {
      * @param neighbourCount number of members that it exchanges chunks with
      * @param isReregistering whether it has been registered with a home before
      * @param trouble the origin's latest error, if any
-     * @param pauseNanos remaining backoff requested by the origin
+     * @param pause the origin's pause, if that is why the puller has returned a lease
      * @param contacts members that others may exchange chunks with: the puller itself, or some members of its rack
      * @param silentHomes members ranked above the receiver that did not respond
      */
@@ -48,7 +50,7 @@ public sealed interface PullMessage {
             int neighbourCount,
             boolean isReregistering,
             Trouble trouble,
-            long pauseNanos,
+            Optional<OriginPause> pause,
             List<MemberId> contacts,
             List<MemberId> silentHomes,
             StreamDemand demand)
@@ -83,7 +85,7 @@ public sealed interface PullMessage {
                     neighbourCount,
                     isReregistering,
                     trouble,
-                    pauseNanos,
+                    pause,
                     contacts,
                     silentHomes,
                     demand);
@@ -128,6 +130,7 @@ public sealed interface PullMessage {
      * @param inOtherRacks the runs that other racks have; set only for a rack's home
      * @param isRefusedByOrigin whether the origin has refused every puller that could download from it
      * @param leasedToOtherRacks the runs that other racks are still reading, one for each lease; set only for a rack's home
+     * @param pause the latest one that a puller has reported, until the blob advances again
      */
     record Grant(
             Digest digest,
@@ -142,7 +145,8 @@ public sealed interface PullMessage {
             List<ChunkRun> inOtherRacks,
             boolean isRefusedByOrigin,
             List<ChunkRun> leasedToOtherRacks,
-            OriginAdvice advice)
+            OriginAdvice advice,
+            Optional<OriginPause> pause)
             implements PullMessage {}
 
     /**
@@ -177,17 +181,15 @@ public sealed interface PullMessage {
      * @param registry host and port as written in image references
      * @param streams number of streams wanted; 0 releases the share
      * @param addedStreams further streams, for pullers that have measured a gain from them
-     * @param pauseNanos remaining backoff requested by the registry
      */
-    record Need(String registry, Digest digest, int streams, int addedStreams, long pauseNanos, int hops, MemberId home)
+    record Need(String registry, Digest digest, int streams, int addedStreams, int hops, MemberId home)
             implements PullMessage {
         /** Returns a copy to forward to the member that this node considers the registry's home. */
         Need onward() {
-            return new Need(registry, digest, streams, addedStreams, pauseNanos, hops + 1, home);
+            return new Need(registry, digest, streams, addedStreams, hops + 1, home);
         }
     }
 
     /** The response to {@link Need}. It is sent again whenever the allowance changes. */
-    record Allow(String registry, Digest digest, int streams, int addedStreams, long pauseNanos)
-            implements PullMessage {}
+    record Allow(String registry, Digest digest, int streams, int addedStreams) implements PullMessage {}
 }

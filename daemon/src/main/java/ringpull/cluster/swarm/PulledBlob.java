@@ -4,10 +4,12 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import ringpull.cluster.ring.MemberId;
 import ringpull.core.blob.Chunk;
 import ringpull.core.blob.Digest;
+import ringpull.core.blob.OriginPause;
 
 /** A home's state for one blob: its size, its pullers and their leases. */
 final class PulledBlob {
@@ -22,6 +24,11 @@ final class PulledBlob {
     private final List<PullerRecord> pullers = new ArrayList<>();
     private long sizeBytes = -1;
     private @Nullable LeaseBook book;
+    private @Nullable OriginPause pause;
+    private long pausedUntilNanos;
+
+    /** Whether the reader of the lease that discovers the size is still waiting for the origin, or receiving. */
+    boolean isFirstLeaseAlive;
 
     /** The number of pullers that have finished, and of the others that read from holders and from the origin. */
     private int finished;
@@ -64,6 +71,26 @@ final class PulledBlob {
         LeaseBook opened = new LeaseBook(Chunk.count(bytes), nowNanos);
         book = opened;
         return opened;
+    }
+
+    void paused(OriginPause reported, long nowNanos) {
+        long untilNanos = nowNanos + reported.remaining().toNanos();
+        if (pause == null || untilNanos - pausedUntilNanos >= 0) {
+            pause = reported;
+            pausedUntilNanos = untilNanos;
+        }
+    }
+
+    /** Records that a puller has received chunks. */
+    void advanced(long nowNanos) {
+        if (nowNanos - pausedUntilNanos >= 0) {
+            pause = null;
+        }
+    }
+
+    /** Returns the origin's latest pause. It outlasts its time, so that the next reader asks for its turn before it probes the origin. */
+    Optional<OriginPause> pause(long nowNanos) {
+        return Optional.ofNullable(pause).map(latest -> latest.lasting(pausedUntilNanos - nowNanos));
     }
 
     /** Returns the pullers in order of registration. */

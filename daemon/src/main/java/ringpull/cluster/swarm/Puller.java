@@ -8,6 +8,7 @@ import org.jspecify.annotations.Nullable;
 import ringpull.cluster.ring.MemberId;
 import ringpull.core.blob.Chunk;
 import ringpull.core.blob.Digest;
+import ringpull.core.blob.OriginPause;
 import ringpull.core.blob.OriginReason;
 import ringpull.core.limits.Wait;
 
@@ -171,7 +172,7 @@ final class Puller {
                 neighboursInRack(),
                 registration.isReregistering(),
                 fallback.trouble(),
-                leases.pauseNanos(),
+                leases.pause(),
                 List.of(context.self()),
                 registration.silentHomes(),
                 leases.demand());
@@ -206,6 +207,7 @@ final class Puller {
         if (mode == Mode.HOLDER_LEASES && !isPresent) {
             fallback.followHome();
         }
+        grant.pause().ifPresent(this::originPaused);
         updateMode();
         sized(grant.sizeBytes());
         queriedRuns = grant.queriedRuns();
@@ -227,10 +229,21 @@ final class Puller {
         readMore();
     }
 
+    private void originPaused(OriginPause pause) {
+        if (mode == Mode.ORIGIN_LEASES && !isPresent) {
+            context.emit(new SwarmEffect.OriginPaused(digest, pause));
+            if (pause.remaining().isPositive()) {
+                leases.answers.restart();
+            }
+            fallback.originPaused(pause.remaining().toNanos());
+        }
+    }
+
     /** Records the blob's size and requests that its file be opened. */
     void sized(long bytes) {
         if (sizeBytes < 0 && digest.canHave(bytes)) {
             sizeBytes = bytes;
+            leases.answers.received();
             context.emit(new SwarmEffect.Open(digest, bytes));
             registration.reportSoon();
         }
@@ -316,11 +329,11 @@ final class Puller {
         readMore();
     }
 
-    void ended(long read, SwarmEvent.Outcome outcome, long pauseNanos) {
+    void ended(SwarmEvent.Ended read) {
         if (transfers == null) {
-            leases.ended(read, outcome, pauseNanos, null);
+            leases.ended(read, null);
         } else {
-            transfers.ended(read, outcome, pauseNanos);
+            transfers.ended(read);
             reportIfDue();
         }
     }
@@ -441,7 +454,7 @@ final class Puller {
 
     void tick() {
         reportIfDue();
-        leases.tick(isPresent);
+        leases.tick(isPresent, transfers == null ? null : transfers.exchange);
         if (transfers != null) {
             transfers.exchange.tick();
             if (!isPresent) {

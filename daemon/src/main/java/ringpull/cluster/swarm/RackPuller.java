@@ -7,12 +7,14 @@ import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.Random;
 import java.util.Set;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import ringpull.cluster.ring.MemberId;
+import ringpull.core.blob.OriginPause;
 
 /**
  * Represents a rack as one puller at the blob's home. It reports the rack's chunks, obtains leases for the rack, and
@@ -219,18 +221,15 @@ final class RackPuller {
                 some.add(contact.id);
             }
         }
-        PullMessage.Trouble trouble =
-                blob.hasSlowHolders() ? PullMessage.Trouble.SLOW_HOLDERS : PullMessage.Trouble.NONE;
-        long pauseNanos = 0;
+        Optional<OriginPause> pause = blob.pause(context.nowNanos())
+                .filter(latest -> latest.remaining().isPositive());
+        PullMessage.Trouble trouble = pause.isPresent()
+                ? PullMessage.Trouble.BUSY
+                : blob.hasSlowHolders() ? PullMessage.Trouble.SLOW_HOLDERS : PullMessage.Trouble.NONE;
         boolean isRefused = !pullers.isEmpty();
         for (PullerRecord puller : pullers) {
             isRefused &= (puller.isRefusedByOrigin && !puller.report.usesHolders())
                     || puller.report.source().isEmpty();
-            if (puller.report.trouble() == PullMessage.Trouble.BUSY) {
-                trouble = PullMessage.Trouble.BUSY;
-                long sinceNanos = context.nowNanos() - puller.reportedAtNanos;
-                pauseNanos = Math.max(pauseNanos, puller.report.pauseNanos() - sinceNanos);
-            }
         }
         reportedDemand = demand();
         reportedLeaseLimit = Math.max(leaseLimit(), reportedDemand.streams());
@@ -251,7 +250,7 @@ final class RackPuller {
                 contacts.size(),
                 registration.isReregistering(),
                 isRefused ? PullMessage.Trouble.REFUSED : trouble,
-                Math.max(0, pauseNanos),
+                pause,
                 List.copyOf(some),
                 registration.silentHomes(),
                 reportedDemand);

@@ -8,8 +8,7 @@ import ringpull.cluster.ring.MemberId;
 import ringpull.core.blob.Digest;
 
 /**
- * The home of a registry. It divides the ring-wide limit on streams to the registry among the homes of the blobs being
- * downloaded, and propagates a Retry-After to all of them. A reduced share takes effect as leases end, because aborting
+ * The home of a registry. It divides the ring-wide limit on streams to the registry among the homes of the blobs being downloaded. A reduced share takes effect as leases end, because aborting
  * a lease would waste bytes that were already sent.
  */
 final class RegistryHome {
@@ -26,7 +25,6 @@ final class RegistryHome {
     private final SwarmContext context;
     private final String registry;
     private final Map<Digest, Share> shares = new LinkedHashMap<>();
-    private long pausedUntilNanos;
 
     private static final class Share {
         final MemberId home;
@@ -60,13 +58,11 @@ final class RegistryHome {
     }
 
     boolean isOver() {
-        return shares.isEmpty() && context.nowNanos() >= pausedUntilNanos;
+        return shares.isEmpty();
     }
 
     void need(PullMessage.Need need) {
-        long until = context.nowNanos() + Math.clamp(need.pauseNanos(), 0, SwarmLimits.PAUSE_MAX_NANOS);
-        boolean pause = until > pausedUntilNanos && need.pauseNanos() > 0;
-        pausedUntilNanos = pause ? until : pausedUntilNanos;
+
         if (need.streams() == 0) {
             shares.remove(need.digest());
         } else if (shares.containsKey(need.digest()) || shares.size() < SwarmLimits.BLOBS_MAX) {
@@ -76,18 +72,17 @@ final class RegistryHome {
             share.allowedStreams = old == null ? -1 : old.allowedStreams;
             shares.put(need.digest(), share);
         }
-        divide(pause ? null : need.digest());
+        divide(need.digest());
     }
 
     void tick() {
         if (shares.values().removeIf(share -> context.nowNanos() - share.renewedAtNanos > SHARE_LIFETIME_NANOS)) {
-            divide(Digest.ofBytes(new byte[Digest.SIZE_BYTES]));
+            divide(null);
         }
     }
 
     /**
-     * Recomputes the shares and notifies each blob's home whose share changed or that asked. A null {@code asker}
-     * notifies all of them, which announces a new pause.
+     * Recomputes the shares and notifies each blob's home whose share changed or that asked.
      */
     private void divide(@Nullable Digest asker) {
         // Each blob gets a stream before any gets added ones.
@@ -102,20 +97,10 @@ final class RegistryHome {
             left -= allowed;
             sharers--;
             int added = (int) Math.min(share.wantedAdded, addedMax / Math.max(1, adders));
-            if (asker == null
-                    || entry.getKey().equals(asker)
-                    || allowed != share.allowedStreams
-                    || added != share.allowedAdded) {
+            if (entry.getKey().equals(asker) || allowed != share.allowedStreams || added != share.allowedAdded) {
                 share.allowedAdded = added;
                 share.allowedStreams = allowed;
-                context.send(
-                        share.home,
-                        new PullMessage.Allow(
-                                registry,
-                                entry.getKey(),
-                                allowed,
-                                added,
-                                Math.max(0, pausedUntilNanos - context.nowNanos())));
+                context.send(share.home, new PullMessage.Allow(registry, entry.getKey(), allowed, added));
             }
         }
     }

@@ -19,8 +19,7 @@ final class StreamBudget {
     private boolean wantsAdded;
     private long askedAtNanos = -SwarmLimits.NEVER;
     private long firstAskedAtNanos = SwarmLimits.NEVER;
-    private long pausedUntilNanos;
-    private long newPauseUntilNanos;
+
     private boolean isAnswered;
 
     StreamBudget(SwarmContext context, Digest digest) {
@@ -29,7 +28,7 @@ final class StreamBudget {
     }
 
     int streams() {
-        return context.nowNanos() < pausedUntilNanos ? 0 : allowedStreams;
+        return allowedStreams;
     }
 
     /** Returns whether other blobs have all of the registry's streams. */
@@ -43,17 +42,7 @@ final class StreamBudget {
             wantsAdded = true;
             askedAtNanos = -SwarmLimits.NEVER;
         }
-        return context.nowNanos() < pausedUntilNanos ? 0 : allowedAdded;
-    }
-
-    /** Starts a backoff that the origin requested. It applies to the whole ring. */
-    void pause(long nanos) {
-        long untilNanos = context.nowNanos() + Math.clamp(nanos, 0, SwarmLimits.PAUSE_MAX_NANOS);
-        if (untilNanos > pausedUntilNanos) {
-            pausedUntilNanos = untilNanos;
-            newPauseUntilNanos = untilNanos;
-            askedAtNanos = -SwarmLimits.NEVER;
-        }
+        return allowedAdded;
     }
 
     /** Periodically renews the request at the registry's home while there are chunks to lease, then releases it. */
@@ -75,7 +64,7 @@ final class StreamBudget {
             allowedStreams = STREAMS_WITHOUT_ANSWER;
         }
         isAnswered &= wanted;
-        long pauseNanos = Math.max(0, newPauseUntilNanos - context.nowNanos());
+
         var first = context.ranking().order(RegistryHome.rendezvousKey(registry), "", 1);
         if (!first.isEmpty()) {
             context.send(
@@ -85,7 +74,6 @@ final class StreamBudget {
                             digest,
                             wanted ? SwarmLimits.STREAMS_PER_BLOB : 0,
                             wanted && wantsAdded ? RegistryHome.ADDED_STREAMS_PER_BLOB : 0,
-                            pauseNanos,
                             0,
                             context.self()));
         }
@@ -96,9 +84,6 @@ final class StreamBudget {
             isAnswered = true;
             allowedStreams = Math.clamp(allow.streams(), 0, SwarmLimits.STREAMS_PER_BLOB);
             allowedAdded = Math.clamp(allow.addedStreams(), 0, RegistryHome.ADDED_STREAMS_PER_BLOB);
-            pausedUntilNanos = Math.max(
-                    pausedUntilNanos,
-                    context.nowNanos() + Math.clamp(allow.pauseNanos(), 0, SwarmLimits.PAUSE_MAX_NANOS));
         }
     }
 }

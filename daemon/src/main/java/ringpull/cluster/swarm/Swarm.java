@@ -108,7 +108,7 @@ public final class Swarm {
             case SwarmEvent.Quarantined(MemberId member) -> pullers.values().forEach(p -> p.distrust(List.of(member)));
             case SwarmEvent.Ended ended -> {
                 with(ended.digest(), puller -> {
-                    puller.ended(ended.read(), ended.outcome(), ended.pauseNanos());
+                    puller.ended(ended);
                     if (puller.hasNeighbours()) {
                         shareReads();
                     } else {

@@ -4,6 +4,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 import ringpull.cluster.ring.MemberId;
 import ringpull.core.blob.Digest;
+import ringpull.core.blob.OriginPause;
 import ringpull.core.blob.OriginReason;
 
 /** An action that the swarm asks its driver to perform. */
@@ -70,6 +71,9 @@ public sealed interface SwarmEffect {
 
     /** Time a read of the blob's first bytes from the origin, divided among so many streams, then report {@link SwarmEvent.OriginProbed}. */
     record ProbeOrigin(Digest digest, int bytes, int streams) implements Work {}
+
+    /** Record a pause that another puller has met. It precedes the reads that it may hold back. */
+    record OriginPaused(Digest digest, OriginPause pause) implements Work {}
 
     /** Record, for operators, that a much faster source replaces a holder. */
     record Outpaced(Digest digest, MemberId holder) implements Work {}

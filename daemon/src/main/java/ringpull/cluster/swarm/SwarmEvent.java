@@ -1,8 +1,10 @@
 package ringpull.cluster.swarm;
 
 import java.util.List;
+import java.util.Optional;
 import ringpull.cluster.ring.MemberId;
 import ringpull.core.blob.Digest;
+import ringpull.core.blob.OriginPause;
 
 /** An input to the swarm state machine. */
 public sealed interface SwarmEvent {
@@ -105,8 +107,18 @@ public sealed interface SwarmEvent {
     /** A member was quarantined and must no longer be read from. */
     record Quarantined(MemberId member) implements SwarmEvent {}
 
-    /** A read has ended, successfully or not. All of its {@link ChunksReceived} events precede this one. */
-    record Ended(Digest digest, long read, Outcome outcome, long pauseNanos) implements SwarmEvent {}
+    /**
+     * A read has ended, successfully or not. All of its {@link ChunksReceived} events precede this one.
+     *
+     * @param pauseNanos how long this node should leave the source alone
+     * @param pause the origin's pause, if other pullers should learn of it
+     */
+    record Ended(Digest digest, long read, Outcome outcome, long pauseNanos, Optional<OriginPause> pause)
+            implements SwarmEvent {
+        public Ended(Digest digest, long read, Outcome outcome, long pauseNanos) {
+            this(digest, read, outcome, pauseNanos, Optional.empty());
+        }
+    }
 
     /** The whole blob has been verified against its digest. */
     record Verified(Digest digest) implements SwarmEvent {}

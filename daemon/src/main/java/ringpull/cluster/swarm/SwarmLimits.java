@@ -72,8 +72,5 @@ public final class SwarmLimits {
     /** How long a home is considered dead after this member's own probes failed. */
     static final long TAKEOVER_NANOS = 15 * SECONDS;
 
-    /** Upper limit for the pause caused by an origin's Retry-After. */
-    static final long PAUSE_MAX_NANOS = 60 * SECONDS;
-
     private SwarmLimits() {}
 }

@@ -21,6 +21,7 @@ final class Transfers {
     }
 
     void progressed(long read) {
+        leases.answers.received();
         if (holders.progressed(read)) {
             leases.holderProgressed();
             return;
@@ -72,9 +73,10 @@ final class Transfers {
         }
     }
 
-    void ended(long read, SwarmEvent.Outcome outcome, long pauseNanos) {
-        if (!holders.ended(read, outcome) && !neighbours.ended(read, outcome, pauseNanos)) {
-            leases.ended(read, outcome, pauseNanos, exchange);
+    void ended(SwarmEvent.Ended read) {
+        if (!holders.ended(read.read(), read.outcome())
+                && !neighbours.ended(read.read(), read.outcome(), read.pauseNanos())) {
+            leases.ended(read, exchange);
         }
     }
 

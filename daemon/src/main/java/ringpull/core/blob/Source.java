@@ -20,7 +20,7 @@ public sealed interface Source permits Repository, Source.Hub, Source.Url, Sourc
 
     String wireHost();
 
-    /** Identifies the server. Members divide the streams to it among themselves under this name, and pause them together. */
+    /** Identifies the server. Members divide the streams to it among themselves under this name. */
     default String server() {
         return wireHost();
     }

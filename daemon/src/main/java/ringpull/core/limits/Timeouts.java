@@ -29,10 +29,15 @@ public record Timeouts(int factor, Map<Wait, Duration> exceptions, RunningTime c
             .with(Wait.STOP_BRIEF, Duration.ofSeconds(10))
             .with(Wait.ELIGIBLE_AFTER, Duration.ofMillis(50));
 
-    /** For ordinary tests: the same ring, with timeouts that a busy machine does not reach. */
+    /** For ordinary tests: the same ring, with timeouts that a busy machine does not reach. A failing origin is given up sooner. */
     public static final Timeouts STRETCHED = new Timeouts(
                     10, QUICK_RING.exceptions, RunningTime.PROCESS, Congestion.NONE)
-            .with(Wait.PROBE, Duration.ofSeconds(20));
+            .with(Wait.PROBE, Duration.ofSeconds(20))
+            .with(Wait.ORIGIN_PAUSE, Duration.ofMillis(100))
+            .with(Wait.ORIGIN_FAULT_BRIEF, Duration.ofMillis(1_200))
+            .with(Wait.ORIGIN_FAULT_RUNTIME, Duration.ofSeconds(2))
+            .with(Wait.ORIGIN_FAULT_HUB, Duration.ofSeconds(30))
+            .with(Wait.ORIGIN_FAULT, Duration.ofSeconds(10));
 
     /** The system property with which tests select the timeouts of a daemon process. */
     public static final String PROPERTY = "ringpull.timeouts";

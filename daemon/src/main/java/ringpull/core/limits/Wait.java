@@ -12,7 +12,7 @@ import java.util.Set;
  * The daemon's waits whose expiry changes a source, blames a peer or fails a request, with their standard lengths. Code
  * reads them from its {@link Timeouts}. {@code TimeoutsTest} has the order that they must keep.
  *
- * <p>Polls, retry pauses, cache lifetimes and configuration keys do not belong here. Nor do the limits with which a port
+ * <p>Polls, cache lifetimes and configuration keys do not belong here. Nor do the limits with which a port
  * drops idle or stalled clients, or waits for commands and helpers on this host.
  */
 public enum Wait {
@@ -107,6 +107,10 @@ public enum Wait {
     HOME_ANSWER(ofSeconds(2)),
     /** Other members' last answers for a tag, after the origin has failed. */
     HOME_RECALL(ofSeconds(1)),
+    /** A manifest or a small blob that its home reads from a slow origin. A substitute is asked too after {@link #HOME_CALL}. */
+    HOME_READ(ofMinutes(2)),
+    /** A call to the home of an origin's pause, before this node decides by itself. */
+    HOME_PAUSE(ofSeconds(1)),
     /** A range from its home. Its clients time out soon, and the origin must be tried before that. */
     HOME_PIECE(ofSeconds(2)),
     /** A sign of life from the member that reads a URL first, before another takes over. */
@@ -186,6 +190,18 @@ public enum Wait {
     DNS(ofSeconds(5)),
     /** A lookup of a host that a proxy reaches. Only on-site names matter there, and they resolve quickly. */
     DNS_BEHIND_PROXY(ofSeconds(1)),
+    /** The second pause after an origin's failures. {@link Retry} derives the others from it. */
+    ORIGIN_PAUSE(ofSeconds(1)),
+    /** The longest time without a probe, whatever an origin's Retry-After says. */
+    ORIGIN_PROBE_INTERVAL(ofMinutes(1)),
+    /** The end of an origin's fault, for any request. Its caller may have another source, or an earlier answer. */
+    ORIGIN_FAULT_BRIEF(ofSeconds(2)),
+    /** The same for a tag or an access check that a container runtime waits for. */
+    ORIGIN_FAULT_RUNTIME(ofSeconds(5)),
+    /** The same for a model's metadata. A loader then uses its own cache, so this also counts from the start of the outage. */
+    ORIGIN_FAULT_HUB(ofMinutes(1)),
+    /** The same for a command, and for a download that anyone waits for. */
+    ORIGIN_FAULT(ofMinutes(2)),
     /** A free connection. */
     ORIGIN_POOL(ofSeconds(10)),
     /** Connecting to one of a host's addresses, and again the TLS handshake. */

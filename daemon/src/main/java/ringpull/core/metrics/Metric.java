@@ -76,6 +76,13 @@ enum Metric {
             "Blob bytes that this node downloaded from origins, by the reason why no other node sent them, as in"
                     + " ringpull trace. The sum equals the received bytes from origins.",
             "reason"),
+    ORIGIN_PAUSES(
+            Kind.GAUGE,
+            "ringpull.origin.pauses",
+            "pauses",
+            "Kinds of requests that this node holds back because an origin keeps failing them, by status: 429 or 5xx."
+                    + " ringpull status has the origin's message.",
+            "status"),
     REUSED(
             Kind.COUNTER,
             "ringpull.reused.bytes",

@@ -597,6 +597,24 @@ public enum ProblemType {
     ORIGIN_STALLED(Text.PRIVATE, "an origin has not answered a request, and pulls wait for it"),
 
     /**
+     * A registry, hub or web server has answered 429 or a server error for more than a few seconds. The ring holds back that kind of
+     * request, and sends only a few probes each minute. Content that a node has is still served.
+     *
+     * <p>Fix: The text has the origin's own message. After a 429, wait or use a login with a higher limit. Otherwise check that server. The
+     * problem ends with the first success, or shortly after the last request.
+     */
+    ORIGIN_PAUSED(Text.PRIVATE, "requests to an overloaded or failing origin are paused"),
+
+    /**
+     * A registry has rejected this node's own login. The node does not send that password for five minutes, because many failed logins
+     * can lock the account. Meanwhile it mirrors only public images and those that are cached.
+     *
+     * <p>Fix: Correct the password in the registry's `[[registry]]` table, or in its `docker_config` file. The node uses a new password at
+     * once.
+     */
+    LOGIN_REJECTED(Text.PRIVATE, "a registry rejects this node's login"),
+
+    /**
      * The origin of a pinned tag or branch is unavailable, so the name resolves to the version that is pinned on
      * this node. That version may be outdated.
      *

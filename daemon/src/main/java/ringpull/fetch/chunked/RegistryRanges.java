@@ -1,10 +1,8 @@
 package ringpull.fetch.chunked;
 
-import com.google.common.collect.Comparators;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.time.Duration;
-import java.time.InstantSource;
 import java.util.Optional;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -27,12 +25,6 @@ import ringpull.origin.StreamThreads;
 
 /** Reads ranges of the new layer from the registry, and measures what they cost. Used by one thread. */
 final class RegistryRanges implements AutoCloseable {
-
-    private static final Duration PAUSE_MIN = Duration.ofSeconds(1);
-    private static final Duration PAUSE_MAX = Duration.ofSeconds(5);
-
-    /** Only a rate limit causes a pause. {@link Wait#REBUILD_STALL} limits the time. */
-    private static final Retry RETRY = new Retry(3, Duration.ofDays(1), Duration.ZERO, 1, Duration.ZERO);
 
     /** The size of the first read, which is the end of the layer. Usually it includes the table of contents. */
     private static final int SAMPLE_BYTES_MAX = 1 << 20;
@@ -123,7 +115,7 @@ final class RegistryRanges implements AutoCloseable {
         return threads.submit(() -> {
             byte[] bytes = new byte[(int) range.length()];
             ByteBuffer missing = copyFromTail(range, ByteBuffer.wrap(bytes));
-            var _ = RETRY.call(InstantSource.system(), Thread::sleep, () -> resume(range, missing), this::retryAfter);
+            var _ = new Retry(timeouts).call(Thread::sleep, () -> resume(range, missing), this::classify);
             return bytes;
         });
     }
@@ -161,14 +153,14 @@ final class RegistryRanges implements AutoCloseable {
         return bytes;
     }
 
-    private Optional<Duration> retryAfter(Exception failure) {
+    private Optional<Retry.Temporary> classify(Exception failure) {
         if (failure instanceof OriginException.Busy busy) {
             limited.run();
-            return Optional.of(Comparators.max(PAUSE_MIN, busy.retryAfter()))
-                    .filter(pause -> pause.compareTo(PAUSE_MAX) <= 0);
+            return Optional.of(new Retry.Temporary(Wait.ORIGIN_FAULT_RUNTIME, busy.retryAfter()));
         }
         boolean isCut = failure instanceof OriginException.Unreachable || failure instanceof IOException;
-        return isCut ? Optional.of(Duration.ZERO) : Optional.empty();
+        Duration retryAfter = failure instanceof OriginException e ? e.retryAfter() : Duration.ZERO;
+        return isCut ? Optional.of(new Retry.Temporary(Wait.ORIGIN_FAULT_BRIEF, retryAfter)) : Optional.empty();
     }
 
     private void request(ByteRange range, ByteBuffer into) throws OriginException, IOException, InterruptedException {

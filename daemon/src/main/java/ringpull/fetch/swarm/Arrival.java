@@ -7,6 +7,7 @@ import java.util.OptionalLong;
 import ringpull.cluster.ring.Member;
 import ringpull.core.blob.ByteRange;
 import ringpull.fetch.verify.LadderVerifier;
+import ringpull.origin.OriginException;
 import ringpull.store.PartialBlob;
 import ringpull.store.StoreFull;
 
@@ -24,6 +25,14 @@ public interface Arrival {
 
     /** Records that an origin reports the size with which the file was opened. */
     void confirmSize();
+
+    /** Records a failure of the origin that may pass. */
+    default void originFailed(OriginException failure) {}
+
+    /** Returns that failure if the download should end with it. Polled. */
+    default Optional<OriginException> givenUp() {
+        return Optional.empty();
+    }
 
     /** Signals that more chunks are present. */
     void received();

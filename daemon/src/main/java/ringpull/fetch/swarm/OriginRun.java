@@ -1,12 +1,15 @@
 package ringpull.fetch.swarm;
 
+import com.google.common.collect.Comparators;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 import ringpull.cluster.swarm.StreamDemand;
@@ -15,7 +18,9 @@ import ringpull.cluster.swarm.SwarmEvent.Outcome;
 import ringpull.core.blob.ByteRange;
 import ringpull.core.blob.Chunk;
 import ringpull.core.blob.Source;
+import ringpull.core.limits.Retry;
 import ringpull.core.limits.StreamLimit;
+import ringpull.core.limits.Timeouts;
 import ringpull.core.metrics.Meters;
 import ringpull.core.trace.BlobTrace;
 import ringpull.origin.Origin;
@@ -29,12 +34,6 @@ import ringpull.transport.ReadSink;
 /** Reads this node's share of a blob from the origin, on behalf of the whole swarm. Thread-safe. */
 final class OriginRun {
 
-    /** Limit for a Retry-After that reports an outage and not a rate limit. The pause stops all downloads from that origin. */
-    private static final long OUTAGE_PAUSE_MAX_NANOS = TimeUnit.SECONDS.toNanos(2);
-
-    /** The least pause after a 503 without Retry-After. It applies to this download on this node only. */
-    private static final long OVERLOAD_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
-
     private final Source repository;
     private final Optional<PullPlan.Handover> handover;
     private final Origin origin;
@@ -44,7 +43,11 @@ final class OriginRun {
     private final PullEvents events;
     private final ExecutorService threads;
     private final BlobTrace trace;
+    private final Timeouts timeouts;
     private final AtomicLong bytes = new AtomicLong();
+
+    /** The requests that have failed since the last response. */
+    private final AtomicInteger failures = new AtomicInteger();
 
     /**
      * Streams that were interrupted within a chunk, by chunk index. The next read of that chunk resumes at the same
@@ -55,6 +58,7 @@ final class OriginRun {
     /** Set once the origin has responded to a range request with the whole blob. */
     private volatile @Nullable WholeRead whole;
 
+    private volatile OriginException.@Nullable Denied denial;
     private volatile boolean ended;
     private SwarmEvent.@Nullable Streams reported;
 
@@ -68,7 +72,9 @@ final class OriginRun {
             ArrivingChunks chunks,
             PullEvents events,
             ExecutorService threads,
-            BlobTrace trace) {
+            BlobTrace trace,
+            Timeouts timeouts) {
+        this.timeouts = timeouts;
         this.repository = repository;
         this.handover = handover;
         this.origin = origin;
@@ -83,6 +89,11 @@ final class OriginRun {
     /** The number of bytes received so far. */
     long bytes() {
         return bytes.get();
+    }
+
+    /** The origin's refusal of this node, if that was its last answer. */
+    Optional<OriginException> denial() {
+        return Optional.ofNullable(denial);
     }
 
     SwarmRead.Ended read(SwarmRead read) throws IOException, InterruptedException {
@@ -140,6 +151,8 @@ final class OriginRun {
         }
         try {
             OriginStream stream = origin.openRun(repository, trace.digest(), new ByteRange(offset, end - offset));
+            failures.set(0);
+            denial = null;
             if (offset == 0 && stream.goOn()) {
                 return downloadAll(stream, new WholeRead(read, stream.sizeBytes(), events))
                         .follow(read);
@@ -296,24 +309,25 @@ final class OriginRun {
         }
     }
 
-    private static SwarmRead.Ended ended(OriginException e) {
-        return switch (e) {
-            case OriginException.Busy busy ->
-                new SwarmRead.Ended(Outcome.BUSY, busy.retryAfter().toNanos());
-            case OriginException.Unreachable unreachable
-            when unreachable.isUntrusted() -> SwarmRead.Ended.of(Outcome.REFUSED);
-            case OriginException.Unreachable unreachable ->
-                unreachable.retryAfter().isPositive()
-                        ? new SwarmRead.Ended(
-                                Outcome.BUSY,
-                                Math.min(
-                                        OUTAGE_PAUSE_MAX_NANOS,
-                                        unreachable.retryAfter().toNanos()))
-                        : new SwarmRead.Ended(Outcome.CUT, unreachable.isOverloaded() ? OVERLOAD_PAUSE_NANOS : 0);
-            case OriginException.NotFound _,
-                    OriginException.Denied _,
-                    OriginException.Forbidden _,
-                    OriginException.Malformed _ -> SwarmRead.Ended.of(Outcome.REFUSED);
-        };
+    /** The lease is returned, so that a puller with other credentials or a working network can take it. */
+    private SwarmRead.Ended ended(OriginException e) {
+        boolean isPaused = e instanceof OriginException.Busy || e.retryAfter().isPositive();
+        if (!isPaused && !(e instanceof OriginException.Unreachable lost && !lost.isUntrusted())) {
+            denial = e instanceof OriginException.Denied refusal ? refusal : null;
+            return SwarmRead.Ended.of(Outcome.REFUSED);
+        }
+        arrival.originFailed(e);
+        int earlier = failures.getAndIncrement();
+        if (!isPaused) {
+            return new SwarmRead.Ended(
+                    Outcome.CUT,
+                    earlier == 0 ? 0 : Retry.pause(timeouts, earlier - 1).toNanos());
+        }
+        events.moved(); // the swarm has not stalled
+        Duration pause = e.retryAfter().isPositive() ? e.retryAfter() : Retry.pause(timeouts, earlier);
+        return new SwarmRead.Ended(
+                Outcome.BUSY,
+                Comparators.min(pause, Retry.longestPause(timeouts)).toNanos(),
+                e.sharedPause());
     }
 }

@@ -24,13 +24,17 @@ import ringpull.cluster.swarm.SwarmEffect;
 import ringpull.cluster.swarm.SwarmEvent;
 import ringpull.cluster.swarm.Uploads;
 import ringpull.core.blob.Chunk;
+import ringpull.core.blob.ContentKind;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.OriginReason;
+import ringpull.core.blob.Repository;
 import ringpull.core.blob.Source;
 import ringpull.core.limits.FoldedLog;
 import ringpull.core.trace.BlobTrace;
 import ringpull.core.trace.OriginCause;
 import ringpull.fetch.verify.LadderSearch;
+import ringpull.origin.OriginException;
+import ringpull.origin.RequestKind;
 import ringpull.store.PartialBlob;
 import ringpull.store.StoreFull;
 
@@ -64,6 +68,7 @@ public final class SwarmPull {
     private final BlockingQueue<SwarmEffect> inbox = new LinkedBlockingQueue<>();
     private final Map<Long, SwarmRead> reads = new ConcurrentHashMap<>();
     private volatile @Nullable IOException failure;
+    private Optional<OriginException> givenUp = Optional.empty();
     private volatile long wantedOffset;
     private volatile boolean hasStarted;
     private volatile int uploadsMax;
@@ -82,7 +87,15 @@ public final class SwarmPull {
         holders = new HolderWatch(engine, arrival, events, plan.holders(), members::hasDelivered);
         Optional<Source> repository = plan.repository().get().filter(_ -> plan.isShared());
         origin = repository.map(from -> new OriginRun(
-                from, plan.handover(), engine.origin(), arrival, chunks, events, engine.threads(), trace));
+                from,
+                plan.handover(),
+                engine.origin(),
+                arrival,
+                chunks,
+                events,
+                engine.threads(),
+                trace,
+                engine.timeouts()));
         statements = new StatementMaker(events, engine.client().statements());
 
         long sizeBytes =
@@ -165,6 +178,9 @@ public final class SwarmPull {
                     return plan.isShared() && aloneBecause(alone.reason());
                 }
                 case null, default -> {
+                    if (isGivenUp(effect instanceof SwarmEffect.OriginPaused)) {
+                        return false;
+                    }
                     reportTotals();
                     watchHolders();
                     if (plan.fallback().takesOver(holders.areSilent())) {
@@ -176,6 +192,37 @@ public final class SwarmPull {
                 }
             }
         }
+    }
+
+    /** Returns whether the download ends because its origin fails. A pause keeps it in the swarm, but not from the holders. */
+    private boolean isGivenUp(boolean isPaused) {
+        if (origin.isEmpty() || !plan.announced().get().isEmpty()) {
+            return false;
+        }
+        if (isPaused) {
+            plan.repository()
+                    .get()
+                    .flatMap(source -> engine.client()
+                            .homes()
+                            .pauses()
+                            .current(RequestKind.content(source, ContentKind.BLOB, digest)))
+                    .ifPresent(pause -> {
+                        arrival.originFailed(pause);
+                        events.moved();
+                    });
+        }
+        givenUp = arrival.givenUp();
+        return givenUp.isPresent();
+    }
+
+    /** After {@link #download}, the origin's failure that makes another request of this node pointless. */
+    public Optional<OriginException> originFailure() {
+        // A URL may still have a response from before its signature expired, and a private blob further clients.
+        boolean isFinal = plan.repository()
+                .get()
+                .filter(source -> source instanceof Repository || source instanceof Source.Hub)
+                .isPresent();
+        return givenUp.or(() -> isFinal ? origin.flatMap(OriginRun::denial) : Optional.empty());
     }
 
     private void explain(OriginReason reason, Stream<Member> concerned) {
@@ -286,6 +333,10 @@ public final class SwarmPull {
             case SwarmEffect.LimitUploads e -> uploadsMax = e.readsAtOnce();
             case SwarmEffect.Open _, SwarmEffect.Present _, SwarmEffect.LeftHolders _, SwarmEffect.Alone _ ->
                 inbox.add(effect);
+            case SwarmEffect.OriginPaused e -> {
+                engine.client().homes().pauses().adopt(e.pause());
+                inbox.add(effect);
+            }
             case SwarmEffect.ProbeOrigin e -> background(() -> probe(e));
             case SwarmEffect.ReadOrigin e ->
                 begin(e.read(), e.run(), read -> origin.orElseThrow().read(read));
@@ -348,7 +399,8 @@ public final class SwarmPull {
         try {
             SwarmRead.Ended ended = source.read(read);
             if (!read.isCancelled() && reads.remove(read.id(), read)) {
-                events.post(new SwarmEvent.Ended(digest, read.id(), ended.outcome(), ended.pauseNanos()));
+                events.post(
+                        new SwarmEvent.Ended(digest, read.id(), ended.outcome(), ended.pauseNanos(), ended.pause()));
             }
         } catch (InterruptedIOException | ClosedByInterruptException | InterruptedException e) {
             Thread.currentThread().interrupt(); // cancelled

@@ -1,12 +1,14 @@
 package ringpull.fetch.swarm;
 
 import java.io.InterruptedIOException;
+import java.util.Optional;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import ringpull.cluster.swarm.ChunkRun;
 import ringpull.cluster.swarm.SwarmEvent;
+import ringpull.core.blob.OriginPause;
 
 /** A read of one run of chunks from the origin or from a member, on its own thread. */
 final class SwarmRead {
@@ -24,7 +26,11 @@ final class SwarmRead {
     private @Nullable Future<?> task;
 
     /** The outcome of a read, and how long to wait before the next request to its source. */
-    record Ended(SwarmEvent.Outcome outcome, long pauseNanos) {
+    record Ended(SwarmEvent.Outcome outcome, long pauseNanos, Optional<OriginPause> pause) {
+        Ended(SwarmEvent.Outcome outcome, long pauseNanos) {
+            this(outcome, pauseNanos, Optional.empty());
+        }
+
         static Ended of(SwarmEvent.Outcome outcome) {
             return new Ended(outcome, 0);
         }

@@ -7,11 +7,13 @@ import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
 import java.security.GeneralSecurityException;
 import java.time.Duration;
+import java.time.InstantSource;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import javax.net.ssl.SSLContext;
 import ringpull.core.limits.Retry;
+import ringpull.core.limits.Wait;
 import ringpull.origin.OriginException;
 import ringpull.origin.http.HttpAnswer;
 import ringpull.origin.http.HttpBody;
@@ -21,16 +23,16 @@ import ringpull.origin.http.HttpPools;
 import ringpull.origin.http.HttpRequestSpec;
 import ringpull.origin.http.HttpUrl;
 import ringpull.origin.http.Proxies;
+import ringpull.origin.http.RetryAfter;
 import ringpull.origin.http.Trust;
-import ringpull.origin.url.UrlOrigin;
 
 /** Sends small requests to buckets and token servers with the daemon's HTTP client. It follows no redirect. Thread-safe. */
 public final class CloudHttp implements AutoCloseable {
     /** A page of a listing has 1,000 keys of up to 1,024 bytes, each percent-encoded. */
     private static final int BODY_BYTES_MAX = 8 << 20;
 
-    private static final Retry FAULTS =
-            new Retry(3, Duration.ofSeconds(20), Duration.ofMillis(250), 2, Duration.ofSeconds(1));
+    /** A failure that is no overload. */
+    public static final Retry.Temporary FAULT = new Retry.Temporary(Wait.ORIGIN_FAULT_BRIEF, Duration.ZERO);
 
     private final HttpEnvironment httpEnvironment;
     private final HttpPools pools;
@@ -115,13 +117,11 @@ public final class CloudHttp implements AutoCloseable {
     public Reply send(String method, String url, Map<String, String> headers, Optional<HttpBody> body)
             throws IOException {
         try {
-            return httpEnvironment.retry(
-                    UrlOrigin.OVERLOAD,
-                    () -> httpEnvironment.retry(
-                            FAULTS,
-                            () -> attempt(method, url, headers, body),
-                            failure -> retryIf(failure instanceof IOException && !isOverload(failure))),
-                    failure -> retryIf(isOverload(failure)));
+            return httpEnvironment.retry(() -> attempt(method, url, headers, body), failure -> switch (failure) {
+                case TemporaryFailure e -> Optional.of(temporary(e.reply.status, e.reply.header("retry-after")));
+                case IOException _ -> Optional.of(FAULT);
+                default -> Optional.empty();
+            });
         } catch (InterruptedException e) {
             throw cancelled();
         }
@@ -134,9 +134,8 @@ public final class CloudHttp implements AutoCloseable {
     public Reply getDirectly(String url, Map<String, String> headers) throws IOException {
         try (CloudHttp direct = new CloudHttp(httpEnvironment, Proxies.NONE)) {
             return httpEnvironment.retry(
-                    FAULTS,
                     () -> direct.attempt("GET", url, headers, Optional.empty()),
-                    failure -> retryIf(failure instanceof IOException));
+                    failure -> failure instanceof IOException ? Optional.of(FAULT) : Optional.empty());
         } catch (TemporaryFailure e) {
             return e.reply;
         } catch (InterruptedException e) {
@@ -153,12 +152,13 @@ public final class CloudHttp implements AutoCloseable {
         return reply;
     }
 
-    private static boolean isOverload(Exception failure) {
-        return failure instanceof TemporaryFailure e && (e.reply.status == 429 || e.reply.status == 503);
-    }
-
-    private static Optional<Duration> retryIf(boolean mayHelp) {
-        return mayHelp ? Optional.of(Duration.ZERO) : Optional.empty();
+    /** Returns how long a response of 429 or a server error is waited out. S3 answers 503 until it has scaled up. */
+    public static Retry.Temporary temporary(int status, String retryAfter) {
+        return status == 429 || status == 503
+                ? new Retry.Temporary(
+                        Wait.ORIGIN_FAULT,
+                        RetryAfter.parse(retryAfter, InstantSource.system().instant()))
+                : FAULT;
     }
 
     private static IOException cancelled() {

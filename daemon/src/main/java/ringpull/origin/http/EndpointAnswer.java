@@ -16,6 +16,15 @@ public record EndpointAnswer(HttpAnswer answer, HttpEndpoint endpoint, String pa
         return answer.failure(path);
     }
 
+    /** Throws after a timeout, a rate limit or a server error, because such a response says nothing about what was requested. */
+    public void requireWorking() throws OriginException, InterruptedException {
+        int status = answer.status();
+        if (status == 408 || status == 429 || (status >= 500 && status != 501)) {
+            answer.discard();
+            throw failure();
+        }
+    }
+
     @Override
     public void close() {
         answer.close();

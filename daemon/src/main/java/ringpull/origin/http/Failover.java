@@ -1,7 +1,6 @@
 package ringpull.origin.http;
 
 import java.time.Duration;
-import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -12,28 +11,16 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import ringpull.core.limits.Hedge;
 import ringpull.core.limits.Retry;
+import ringpull.core.limits.Wait;
 import ringpull.origin.OriginException;
+import ringpull.origin.RequestKind;
 
 /**
- * Tries endpoints in order until one succeeds, and retries all of them after a pause if the failure is temporary. While an
- * endpoint is silent, the next one is asked too. The last endpoint is the origin itself and the others are its mirrors, so
+ * Tries endpoints in order until one succeeds. While an endpoint is silent, the next one is asked too. If all fail, {@link Pauses} decides
+ * when they are tried again. The last endpoint is the origin itself and the others are its mirrors, so
  * its failure is the one that is reported. Thread-safe.
  */
 public final class Failover<E extends HttpEndpoint> {
-    /** Each attempt asks every endpoint. */
-    private static final Retry RETRY =
-            new Retry(3, Duration.ofSeconds(10), Duration.ofMillis(200), 4, Duration.ofMillis(800));
-
-    /** The same, but its window outlasts a stalled body. */
-    private static final Retry RETRY_STALLED =
-            new Retry(3, Duration.ofSeconds(30), Duration.ofMillis(200), 4, Duration.ofMillis(800));
-
-    /** The longest Retry-After that is waited for: clients have limits too. */
-    private static final Duration RETRY_AFTER_MAX = Duration.ofSeconds(5);
-
-    private static final Retry RESUME =
-            new Retry(10, Duration.ofSeconds(30), Duration.ofMillis(200), 2, Duration.ofSeconds(3));
-
     private final List<E> endpoints;
     private final HttpEnvironment httpEnvironment;
 
@@ -42,36 +29,35 @@ public final class Failover<E extends HttpEndpoint> {
         this.httpEnvironment = httpEnvironment;
     }
 
-    /** Tries every endpoint, and retries after temporary failures. */
-    public <T> T ask(EndpointCall<E, T> attempt) throws OriginException, InterruptedException {
-        return ask(_ -> false, attempt);
+    /** Tries every endpoint, and outlasts a brief fault. */
+    public <T> T ask(RequestKind kind, EndpointCall<E, T> attempt) throws OriginException, InterruptedException {
+        return ask(kind, Wait.ORIGIN_FAULT_BRIEF, _ -> false, attempt);
     }
 
-    /** @param isSuspect which endpoints are asked only after all others */
-    public <T> T ask(Predicate<E> isSuspect, EndpointCall<E, T> attempt) throws OriginException, InterruptedException {
-        return ask(RETRY, isSuspect, attempt);
-    }
-
-    /** Like {@link #ask}, for an attempt that reads a whole file in the background. */
-    public <T> T download(EndpointCall<E, T> attempt) throws OriginException, InterruptedException {
-        return ask(RETRY_STALLED, _ -> false, attempt);
-    }
-
-    private <T> T ask(Retry policy, Predicate<E> isSuspect, EndpointCall<E, T> attempt)
+    /**
+     * @param limit how long a pause is waited for
+     * @param isSuspect which endpoints are asked only after all others
+     */
+    public <T> T ask(RequestKind kind, Wait limit, Predicate<E> isSuspect, EndpointCall<E, T> attempt)
             throws OriginException, InterruptedException {
-        return httpEnvironment.retry(
-                policy,
-                () -> once(isSuspect, attempt),
-                e -> retryAfter(e).filter(pause -> pause.compareTo(RETRY_AFTER_MAX) <= 0));
+        return httpEnvironment.retry(() -> once(kind, isSuspect, attempt), failure -> switch (failure) {
+            case OriginException e when e.status() != 0 -> Optional.of(new Retry.Temporary(limit, e.retryAfter()));
+            case OriginException e
+            when e.isUnanswered() || e instanceof OriginException.Busy ->
+                Optional.of(new Retry.Temporary(Wait.ORIGIN_FAULT_BRIEF, Duration.ZERO));
+            default -> Optional.empty();
+        });
     }
 
-    /** Like {@link #ask}, but retries for longer: for a download that has begun, and whose client has no other source. */
-    public <T> T resume(EndpointCall<E, T> attempt) throws OriginException, InterruptedException {
-        return httpEnvironment.retry(RESUME, () -> once(_ -> false, attempt), Failover::retryAfter);
+    /** Tries every endpoint, unless such requests are paused. */
+    public <T> T once(RequestKind kind, Predicate<E> isSuspect, EndpointCall<E, T> attempt)
+            throws OriginException, InterruptedException {
+        return httpEnvironment.pauses().attempt(kind, () -> tryEach(isSuspect, attempt));
     }
 
-    /** Tries every endpoint once. A refusal is inconclusive if another endpoint, which may have the content, did not answer. */
-    public <T> T once(Predicate<E> isSuspect, EndpointCall<E, T> attempt) throws OriginException, InterruptedException {
+    /** A refusal is inconclusive if another endpoint, which may have the content, did not answer. */
+    private <T> T tryEach(Predicate<E> isSuspect, EndpointCall<E, T> attempt)
+            throws OriginException, InterruptedException {
         Map<Integer, OriginException> failures = new ConcurrentSkipListMap<>();
         List<Hedge.Attempt<T, RuntimeException>> attempts = new ArrayList<>();
         for (E endpoint : inOrder(isSuspect)) {
@@ -124,20 +110,6 @@ public final class Failover<E extends HttpEndpoint> {
         return Hedge.first(attempts, httpEnvironment.timeouts().fixed()).isPresent();
     }
 
-    /** Whether no endpoint responds, and not because of a timeout. */
-    public boolean isDown() throws InterruptedException {
-        // A timeout does not mark a site as silent if this process was starved, or if the site has answered others.
-        Instant slow = httpEnvironment.clock().instant().plus(SilentSites.LOSS);
-        return !isSilent()
-                && !isReachable()
-                && !isSilent()
-                && httpEnvironment.clock().instant().isBefore(slow);
-    }
-
-    private boolean isSilent() {
-        return endpoints.stream().anyMatch(HttpEndpoint::isSilent);
-    }
-
     /** The configured order, but with doubtful and recently slow endpoints last. */
     private List<E> inOrder(Predicate<E> isSuspect) {
         Predicate<E> late = isSuspect.or(HttpEndpoint::isSlow);
@@ -150,14 +122,6 @@ public final class Failover<E extends HttpEndpoint> {
     /** The more informative of two failures. */
     private static OriginException verdict(@Nullable OriginException before, OriginException now) {
         return now instanceof OriginException.Unreachable && before instanceof OriginException.Busy ? before : now;
-    }
-
-    private static Optional<Duration> retryAfter(Exception failure) {
-        return switch (failure) {
-            case OriginException.Busy busy -> Optional.of(busy.retryAfter());
-            case OriginException.Unreachable e when !e.isUntrusted() -> Optional.of(e.retryAfter());
-            default -> Optional.empty();
-        };
     }
 
     /** The request that is sent to each endpoint until one succeeds. Calls for different endpoints may overlap. */

@@ -5,6 +5,7 @@ import java.io.FilterInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.SequenceInputStream;
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Arrays;
@@ -42,6 +43,9 @@ public final class HttpAnswer implements AutoCloseable {
     private static final Pattern MEDIA_TYPE =
             Pattern.compile("[A-Za-z0-9][A-Za-z0-9!#$&^_.+-]{0,126}/[A-Za-z0-9][A-Za-z0-9!#$&^_.+-]{0,126}");
 
+    private static final Pattern MESSAGE = Pattern.compile("\"message\"\\s*:\\s*\"([^\"\\\\]*+)\"");
+    private static final Pattern PLAIN_WORDS = Pattern.compile("[ -~]{1,300}");
+
     private final HttpPool pool;
     private final HttpRequestSpec question;
     private final HttpUrl url;
@@ -49,6 +53,8 @@ public final class HttpAnswer implements AutoCloseable {
     private final ClassicHttpResponse response;
     private final AtomicLong receivedBytes = new AtomicLong();
     private boolean finished;
+    private boolean isClosed;
+    private String errorBody = "";
 
     HttpAnswer(HttpPool pool, HttpRequestSpec question, HttpUriRequestBase request, ClassicHttpResponse response) {
         this.pool = pool;
@@ -147,6 +153,9 @@ public final class HttpAnswer implements AutoCloseable {
                 return Optional.empty();
             }
             finished();
+            if (status() >= 400 && bytes.length > 0) {
+                errorBody = new String(bytes, StandardCharsets.UTF_8);
+            }
             return Optional.of(bytes);
         } catch (MemoryBudget.Exhausted e) {
             throw new OriginException.Busy(String.valueOf(e.getMessage()), Duration.ZERO);
@@ -235,12 +244,28 @@ public final class HttpAnswer implements AutoCloseable {
         return switch (status()) {
             case 401, 403 -> new OriginException.Denied(message);
             case 404, 410 -> new OriginException.NotFound(message);
-            case 429 -> new OriginException.Busy(message, wait);
+            case 501, 505 -> new OriginException.Unreachable(message); // a missing feature is no overload
             default ->
-                status() == 408 || status() >= 500
-                        ? new OriginException.Unreachable(message, wait, status() == 503)
+                status() == 408 || status() == 429 || status() >= 500
+                        ? OriginException.ofStatus(status(), message + explanation(), wait)
                         : new OriginException.Malformed(message);
         };
+    }
+
+    /** Returns the message of a registry's or the hub's error in parentheses. It is empty if it might quote a credential. */
+    private String explanation() {
+        if (!finished && !isClosed) {
+            try {
+                discard();
+            } catch (InterruptedException e) {
+                Thread.currentThread().interrupt();
+            }
+        }
+        return header("X-Error-Message")
+                .or(() -> MESSAGE.matcher(errorBody).results().findFirst().map(found -> found.group(1)))
+                .filter(text -> PLAIN_WORDS.matcher(text).matches() && !question.mayBeQuotedIn(text))
+                .map(text -> " (" + text + ")")
+                .orElse("");
     }
 
     /** Converts a failure to read the body. */
@@ -269,6 +294,7 @@ public final class HttpAnswer implements AutoCloseable {
     /** Aborts the request without waiting for the rest of the body. */
     @Override
     public void close() {
+        isClosed = true;
         if (!finished) {
             request.cancel();
         }

@@ -201,9 +201,7 @@ public class HttpEndpoint {
         }
     }
 
-    final boolean isSilent() {
-        return pool.isSilent(base);
-    }
+    
 
     final void foundSlow() {
         slowUntil = pool.clock().instant().plus(SLOW_LASTS);

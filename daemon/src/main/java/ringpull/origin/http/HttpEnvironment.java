@@ -2,7 +2,6 @@ package ringpull.origin.http;
 
 import java.net.InetAddress;
 import java.net.UnknownHostException;
-import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Map;
@@ -14,6 +13,7 @@ import ringpull.core.limits.Retry;
 import ringpull.core.limits.Tasks;
 import ringpull.core.limits.Timeouts;
 import ringpull.core.text.Remedy;
+import ringpull.origin.Pauses;
 
 /**
  * The external dependencies of requests, which tests replace.
@@ -32,7 +32,8 @@ public record HttpEnvironment(
         Authorities authorities,
         Proxies proxies,
         Timeouts timeouts,
-        WaitingRequests waiting) {
+        WaitingRequests waiting,
+        Pauses pauses) {
 
     public HttpEnvironment(
             InstantSource clock,
@@ -42,7 +43,16 @@ public record HttpEnvironment(
             Authorities authorities,
             Proxies proxies,
             Timeouts timeouts) {
-        this(clock, pause, names, publicAddress, authorities, proxies, timeouts, new WaitingRequests(timeouts));
+        this(
+                clock,
+                pause,
+                names,
+                publicAddress,
+                authorities,
+                proxies,
+                timeouts,
+                new WaitingRequests(timeouts),
+                new Pauses(timeouts));
     }
     /** @throws IllegalArgumentException if the environment names a proxy that cannot be used */
     public static HttpEnvironment real() {
@@ -65,11 +75,11 @@ public record HttpEnvironment(
                 Timeouts.STANDARD);
     }
 
-    /** Runs {@link Retry#call} with this clock and this way to sleep. */
+    /** Runs {@link Retry#call} with this way to sleep. */
     public <T, E extends Exception> T retry(
-            Retry policy, Retry.Call<T, E> call, Function<Exception, Optional<Duration>> retryAfter)
+            Retry.Call<T, E> call, Function<Exception, Optional<Retry.Temporary>> classify)
             throws E, InterruptedException {
-        return policy.call(clock, pause, call, retryAfter);
+        return new Retry(timeouts).call(pause, call, classify);
     }
 
     public interface NameLookup {
@@ -83,5 +93,10 @@ public record HttpEnvironment(
 
     public HttpEnvironment with(Timeouts other) {
         return new HttpEnvironment(clock, pause, names, publicAddress, authorities, proxies, other);
+    }
+
+    /** Returns an environment that uses the ring's pauses. */
+    public HttpEnvironment with(Pauses shared) {
+        return new HttpEnvironment(clock, pause, names, publicAddress, authorities, proxies, timeouts, waiting, shared);
     }
 }

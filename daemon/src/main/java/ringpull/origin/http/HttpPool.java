@@ -312,10 +312,6 @@ public final class HttpPool {
         return silentSites.hasJustAnswered(url.site());
     }
 
-    boolean isSilent(HttpUrl url) {
-        return silentSites.isSilent(url.site());
-    }
-
     /** The timeout for response headers. */
     public Duration maxWait() {
         return timeouts.of(Wait.ORIGIN_ANSWER);

@@ -9,7 +9,7 @@ import java.util.Optional;
 import java.util.regex.Pattern;
 
 /** Reads a Retry-After header: seconds, or a date. */
-final class RetryAfter {
+public final class RetryAfter {
     /** An upper bound that prevents overflow. */
     private static final Duration MAX = Duration.ofDays(1);
 
@@ -25,7 +25,7 @@ final class RetryAfter {
     }
 
     /** Zero if the text is invalid or names a time in the past. */
-    static Duration parse(String text, Instant now) {
+    public static Duration parse(String text, Instant now) {
         Duration asked;
         try {
             asked = SECONDS.matcher(text).matches()

@@ -13,7 +13,7 @@ import ringpull.core.limits.Caches;
  */
 final class SilentSites {
     /** Failures that are faster than this are ignored. */
-    static final Duration LOSS = Duration.ofSeconds(2);
+    private static final Duration LOSS = Duration.ofSeconds(2);
 
     /** How long a site is skipped before one request tries it again. */
     private static final Duration LEFT_ALONE = Duration.ofSeconds(30);
@@ -67,12 +67,6 @@ final class SilentSites {
         if (itself) {
             responding.add(site);
         }
-    }
-
-    /** Whether the site has timed out, and has not answered since. */
-    synchronized boolean isSilent(String site) {
-        State state = sites.get(site);
-        return state != null && !state.leftAloneUntil.equals(Instant.MIN);
     }
 
     boolean hasJustAnswered(String site) {

@@ -129,7 +129,7 @@ public final class StorageLinks {
             Target target = new Target();
             EndpointAnswer reached =
                     ask.send(method, headers, purpose, (redirect, here) -> !here && target.isReached(redirect, false));
-            if (target.url().isPresent() && reached.answer().status() < 400) {
+            if (target.url().isPresent() && (reached.answer().status() < 400 || isThrottled(reached))) {
                 keep(endpoint, file, target.url());
             }
             return reached;
@@ -156,9 +156,9 @@ public final class StorageLinks {
         };
     }
 
-    /** A storage that throttles requests would do the same with a new URL. */
+    /** A storage that throttles or fails requests would do the same with a new URL. */
     private static boolean isThrottled(EndpointAnswer reached) {
-        return reached.answer().status() == 429 || reached.answer().status() == 503;
+        return reached.answer().status() == 429 || reached.answer().status() >= 500;
     }
 
     private final class Request {

@@ -26,6 +26,7 @@ import ringpull.core.limits.Timeouts;
 import ringpull.core.limits.Wait;
 import ringpull.origin.OriginException;
 import ringpull.origin.OriginStream;
+import ringpull.origin.RequestKind;
 import ringpull.origin.StreamThreads;
 import ringpull.origin.http.Failover;
 import ringpull.origin.http.HttpContent;
@@ -86,7 +87,9 @@ final class GitFiles implements AutoCloseable {
             if (slots.tryAcquire(timeouts.nanos(Wait.HUB_BODY), TimeUnit.NANOSECONDS)) {
                 try {
                     answer = new Failover<>(List.of(head.endpoint()), httpEnvironment)
-                            .download(_ -> download(version.path, head, Map.of(), keeper));
+                            .ask(
+                                    RequestKind.ofHub(version.path.text()),
+                                    _ -> download(version.path, head, Map.of(), keeper));
                     finished.accept(version.path, answer);
                 } finally {
                     slots.release();

@@ -3,8 +3,6 @@ package ringpull.origin.hub;
 import java.net.URI;
 import java.nio.ByteBuffer;
 import java.time.Duration;
-import java.time.Instant;
-import java.time.InstantSource;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -22,6 +20,7 @@ import ringpull.core.limits.Wait;
 import ringpull.origin.Origin;
 import ringpull.origin.OriginException;
 import ringpull.origin.OriginStream;
+import ringpull.origin.RequestKind;
 import ringpull.origin.http.EndpointAnswer;
 import ringpull.origin.http.Failover;
 import ringpull.origin.http.HttpContent;
@@ -53,7 +52,6 @@ public final class HubOrigin implements Origin {
     private final HttpPools pools;
     private final HttpEnvironment httpEnvironment;
     private final AnonymousAccess access;
-    private final HubPause pause;
 
     private final RecentAnswers recent;
     private final StorageLinks links;
@@ -90,7 +88,7 @@ public final class HubOrigin implements Origin {
         this.access = access;
         this.httpEnvironment = httpEnvironment;
         pools = new HttpPools("[hub]", httpEnvironment);
-        pause = new HubPause(httpEnvironment.clock());
+
         servers = servers(urls);
     }
 
@@ -159,7 +157,16 @@ public final class HubOrigin implements Origin {
 
     /** Records that the hub rate limited this node or another member. Returns the remaining delay. */
     public Duration pause(HubPath path, Duration retryAfter) {
-        return pause.begin(path, retryAfter);
+        RequestKind kind = RequestKind.ofHub(path.text());
+        if (retryAfter.isPositive()) {
+            httpEnvironment.pauses().adoptLimit(kind, "the hub is rate limiting requests; try again later", retryAfter);
+        }
+        return httpEnvironment
+                .pauses()
+                .current(kind)
+                .filter(OriginException.Busy.class::isInstance)
+                .map(OriginException::retryAfter)
+                .orElse(Duration.ZERO);
     }
 
     @Override
@@ -189,28 +196,23 @@ public final class HubOrigin implements Origin {
 
     /** Queries the hub without a token, bypassing the cache. */
     public HubAnswer ask(HubPath path) throws OriginException, InterruptedException {
-        pause.check(path);
-        try {
-            HubAnswer answer =
-                    path.isFile() ? askFile(path) : askEach(endpoint -> HubQueries.page(endpoint, path), page -> page);
-            access.record(path, answer.hubStatus(), answer.headers());
-            HubPath fixed = answer.fixed(path);
-            if (fixed.isFixed() && (answer.isCacheable() || answer.isRefusal())) {
-                recent.keep(fixed, answer);
-            }
-            return answer;
-        } catch (OriginException.Busy e) {
-            pause.begin(path, e.retryAfter());
-            throw e;
+        HubAnswer answer = path.isFile()
+                ? askFile(path)
+                : askEach(path, endpoint -> HubQueries.page(endpoint, path), page -> page);
+        access.record(path, answer.hubStatus(), answer.headers());
+        HubPath fixed = answer.fixed(path);
+        if (fixed.isFixed() && (answer.isCacheable() || answer.isRefusal())) {
+            recent.keep(fixed, answer);
         }
+        return answer;
     }
 
     /** A mirror that does not have a revision yet leaves the answer to the endpoints after it. */
-    private <T> T askEach(Failover.EndpointCall<HttpEndpoint, T> call, Function<T, HubAnswer> answer)
+    private <T> T askEach(HubPath path, Failover.EndpointCall<HttpEndpoint, T> call, Function<T, HubAnswer> answer)
             throws OriginException, InterruptedException {
         List<T> missing = new CopyOnWriteArrayList<>();
         try {
-            return servers.endpoints.ask(endpoint -> {
+            return servers.endpoints.ask(RequestKind.ofHub(path.text()), endpoint -> {
                 T result = call.at(endpoint);
                 if (answer.apply(result).header("x-error-code").equals(Optional.of("RevisionNotFound"))) {
                     missing.add(result);
@@ -229,7 +231,7 @@ public final class HubOrigin implements Origin {
         if (running.isPresent()) {
             return running.get();
         }
-        FileHead head = askEach(endpoint -> FileHead.ask(endpoint, path, Map.of()), FileHead::answer);
+        FileHead head = askEach(path, endpoint -> FileHead.ask(endpoint, path, Map.of()), FileHead::answer);
         HubAnswer answer = head.answer();
         if (answer.status() >= 400) {
             return answer;
@@ -258,7 +260,7 @@ public final class HubOrigin implements Origin {
     /** Asks for a file with a client's token, and downloads it if the hub states no digest. Nothing is cached or shared. */
     public HubAnswer describe(HubPath path, String authorization) throws OriginException, InterruptedException {
         Map<String, String> own = Map.of("Authorization", authorization);
-        return servers.endpoints.ask(endpoint -> {
+        return servers.endpoints.ask(RequestKind.ofHub(path.text()).with(Optional.of(authorization)), endpoint -> {
             FileHead head = FileHead.ask(endpoint, path, own);
             return head.needsHash()
                     ? GitFiles.download(path, head, own, Keeper.NONE).withoutContent()
@@ -279,7 +281,7 @@ public final class HubOrigin implements Origin {
         while (patient.isReachable()) {
             long startNanos = System.nanoTime();
             try {
-                return patient.once(_ -> false, endpoint -> {
+                return patient.once(read.kind(), _ -> false, endpoint -> {
                     try (EndpointAnswer reached = endpoint.send(
                             "HEAD", read.path().text(), own, HttpEndpoint.Purpose.CONTENT, FileHead::isLarge)) {
                         HubQueries.checkWorks(reached);
@@ -327,7 +329,7 @@ public final class HubOrigin implements Origin {
         HubPath path = path(source);
         Failover.EndpointCall<HttpEndpoint, OriginStream> call =
                 endpoint -> HttpContent.open(get(endpoint, source, path, digest), offsetBytes, OptionalLong.empty());
-        Download content = () -> offsetBytes > 0 ? servers.endpoints.resume(call) : servers.endpoints.ask(call);
+        Download content = () -> servers.endpoints.ask(RequestKind.content(source, ContentKind.BLOB, digest), call);
         if (source instanceof Grant) {
             return content.open();
         }
@@ -349,6 +351,7 @@ public final class HubOrigin implements Origin {
             throws OriginException, InterruptedException {
         HubPath path = path(source);
         Download content = () -> servers.endpoints.once(
+                RequestKind.content(source, ContentKind.BLOB, digest),
                 _ -> false,
                 endpoint -> HttpContent.openRun(get(endpoint, source, path, digest), run, OptionalLong.empty()));
         if (source instanceof Grant) {
@@ -386,7 +389,7 @@ public final class HubOrigin implements Origin {
         try {
             return download.open();
         } catch (OriginException.Busy e) {
-            pause.begin(path, e.retryAfter());
+            var _ = pause(path, e.retryAfter());
             throw e;
         } catch (OriginException.Denied | OriginException.NotFound | OriginException.Malformed e) {
             try {
@@ -425,55 +428,9 @@ public final class HubOrigin implements Origin {
         return servers.endpoints.isReachable();
     }
 
-    /** Whether requests fail at once without a response, for example because connections are refused. */
-    public boolean isDown() throws InterruptedException {
-        return servers.endpoints.isDown();
-    }
-
     @Override
     public void close() {
         gitFiles.close();
         pools.close();
-    }
-
-    /** The delay that a rate-limiting hub has requested. The hub limits file and API requests separately. Thread-safe. */
-    private static final class HubPause {
-        /** Hugging Face counts requests for five minutes at a time. */
-        private static final Duration PAUSE_MAX = Duration.ofMinutes(5);
-
-        private final InstantSource clock;
-        private Instant filesUntil = Instant.EPOCH;
-        private Instant apiUntil = Instant.EPOCH;
-
-        HubPause(InstantSource clock) {
-            this.clock = clock;
-        }
-
-        /** Begins a pause for paths like this one, or makes it longer; returns what is left of it. */
-        synchronized Duration begin(HubPath path, Duration wanted) {
-            Duration length = wanted.compareTo(PAUSE_MAX) < 0 ? wanted : PAUSE_MAX;
-            if (length.compareTo(left(path)) > 0) {
-                Instant until = clock.instant().plus(length);
-                if (path.isFile()) {
-                    filesUntil = until;
-                } else {
-                    apiUntil = until;
-                }
-            }
-            return left(path);
-        }
-
-        synchronized void check(HubPath path) throws OriginException.Busy {
-            Duration left = left(path);
-            if (left.isPositive()) {
-                throw new OriginException.Busy("the hub is rate limiting requests; try again later", left);
-            }
-        }
-
-        private Duration left(HubPath path) {
-            Duration left = Duration.between(clock.instant(), path.isFile() ? filesUntil : apiUntil);
-            boolean clockWentBack = left.compareTo(PAUSE_MAX) > 0;
-            return left.isNegative() || clockWentBack ? Duration.ZERO : left;
-        }
     }
 }

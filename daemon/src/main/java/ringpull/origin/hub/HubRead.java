@@ -2,6 +2,7 @@ package ringpull.origin.hub;
 
 import java.util.Map;
 import java.util.Optional;
+import ringpull.origin.RequestKind;
 
 /**
  * A read request of one client.
@@ -22,5 +23,9 @@ public record HubRead(HubPath path, boolean head, Optional<String> authorization
     @Override
     public String toString() {
         return (head ? "HEAD " : "GET ") + path; // without the token
+    }
+
+    RequestKind kind() {
+        return RequestKind.ofHub(path.text()).with(authorization);
     }
 }

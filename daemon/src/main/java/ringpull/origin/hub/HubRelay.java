@@ -84,7 +84,7 @@ final class HubRelay {
 
     /** Follows no redirect that leads away from the hub. */
     HubReply read(HubRead read) throws OriginException, InterruptedException {
-        return (read.head() ? heads : bodies).ask(endpoint -> {
+        return (read.head() ? heads : bodies).ask(read.kind(), endpoint -> {
             EndpointAnswer reached = send(endpoint, read);
             try {
                 return reply(read, reached);

@@ -17,6 +17,7 @@ import ringpull.core.blob.Source;
 import ringpull.core.config.Config;
 import ringpull.core.config.RegistryHosts;
 import ringpull.core.limits.Caches;
+import ringpull.core.text.Problem;
 import ringpull.origin.ClientAccess;
 import ringpull.origin.Origin;
 import ringpull.origin.OriginException;
@@ -25,7 +26,6 @@ import ringpull.origin.PublicContent;
 import ringpull.origin.RegistryLists;
 import ringpull.origin.RegistrySettings;
 import ringpull.origin.TenantAccess;
-import ringpull.origin.http.Failover;
 import ringpull.origin.http.HttpEnvironment;
 import ringpull.origin.http.HttpPool;
 import ringpull.origin.http.HttpPools;
@@ -35,7 +35,7 @@ import ringpull.origin.http.Reach;
 /**
  * OCI registries. {@link Registries} decides how each is reached.
  *
- * <p>{@link RegistryLogin} decides where credentials are sent, and {@link Failover} what is retried. Calls and streams block;
+ * <p>{@link RegistryLogin} decides where credentials are sent, and {@link Pauses} when a request is sent again. Calls and streams block;
  * interrupting a virtual thread aborts them. Thread-safe.
  */
 public final class OciOrigin
@@ -198,7 +198,9 @@ public final class OciOrigin
     @Override
     public TagAnswer resolve(Source source, String tag) throws OriginException, InterruptedException {
         Repository repository = repository(source);
-        return observed(new Subject(repository, ContentKind.MANIFEST, tag), client -> client.resolve(repository, tag));
+        TagAnswer answer = observed(new Subject(repository, ContentKind.MANIFEST, tag), client -> client.resolve(repository, tag));
+        httpEnvironment.pauses().markListed(answer.digest());
+        return answer;
     }
 
     @Override
@@ -300,6 +302,22 @@ public final class OciOrigin
         }
     }
 
+    /** The registries that reject this node's login. */
+    public List<Problem> problems() {
+        return registries.problems();
+    }
+
+    /** Identifies the login and the endpoints with which this node reads a source. Empty unless it is a registry. */
+    public String route(Source source) {
+        try {
+            return source instanceof Repository repository
+                    ? credentialId(source, false) + "@" + Integer.toHexString(client(repository.registry()).sites().hashCode())
+                    : "";
+        } catch (OriginException e) {
+            return ""; // it is never contacted
+        }
+    }
+
     @Override
     public void probe(Source source, ContentKind kind, Digest digest) throws OriginException, InterruptedException {
         Repository repository = repository(source);
@@ -348,6 +366,7 @@ public final class OciOrigin
     @Override
     public void expect(Digest digest, long sizeBytes) {
         sizes.put(digest, sizeBytes);
+ httpEnvironment.pauses().markListed(digest);
     }
 
     @Override

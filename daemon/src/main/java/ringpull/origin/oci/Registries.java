@@ -23,6 +23,7 @@ import ringpull.core.config.Config;
 import ringpull.core.config.RegistryHosts;
 import ringpull.core.config.RegistryPattern;
 import ringpull.core.limits.Caches;
+import ringpull.core.text.Problem;
 import ringpull.core.tls.Pem;
 import ringpull.origin.OriginException;
 import ringpull.origin.RegistrySettings;
@@ -56,6 +57,7 @@ final class Registries {
     private final HttpEnvironment httpEnvironment;
     private final Function<Digest, OptionalLong> sizes;
     private final RegistryPools pools;
+ private final RejectedLogins rejections;
     private final Map<String, Known> known = Caches.map(REGISTRIES_MAX);
 
     /** @param withCredentials whether the table's credentials may be sent there */
@@ -75,6 +77,7 @@ final class Registries {
         this.sizes = sizes;
         this.httpEnvironment = httpEnvironment;
         this.pools = new RegistryPools(connections, httpEnvironment);
+ this.rejections = new RejectedLogins(httpEnvironment.clock());
         for (Config.Registry table : tables) {
             Tls tls = Tls.of(table);
             if (tlsOfTables.put(table.name().toLowerCase(Locale.ROOT), tls) != null) {
@@ -102,6 +105,10 @@ final class Registries {
                 .or(() -> registry.equals(DOCKER_HUB)
                         ? RegistryPattern.table(tables, "index.docker.io")
                         : Optional.empty());
+    }
+
+    List<Problem> problems() {
+        return rejections.problems();
     }
 
     /** The pool for URLs. The reach applies to a host without a table of exactly its name. */
@@ -275,9 +282,7 @@ final class Registries {
             RegistryLogin login = new RegistryLogin(
                     route.settings.api(),
                     realms,
-                    route.withCredentials ? credentials : RegistryCredentials.NONE,
-                    pool,
-                    httpEnvironment.clock());
+                    route.withCredentials ? credentials : RegistryCredentials.NONE, pool, rejections, httpEnvironment.clock());
             endpoints.add(new RegistryEndpoint(
                     route.settings, pool, login, endpoints.size() == routes.size() - 1, httpEnvironment.clock()));
         }

@@ -19,6 +19,7 @@ import ringpull.origin.Origin.TagAnswer;
 import ringpull.origin.OriginException;
 import ringpull.origin.OriginStream;
 import ringpull.origin.RegistryLists;
+import ringpull.origin.RequestKind;
 import ringpull.origin.SignatureTags;
 import ringpull.origin.http.ContentEncoding;
 import ringpull.origin.http.EndpointAnswer;
@@ -97,12 +98,12 @@ final class RegistryClient {
     TagAnswer resolve(Repository repository, String tag) throws OriginException, InterruptedException {
         Matcher bundle = SignatureTags.BUNDLE.matcher(tag);
         if (bundle.matches()) {
-            return resolvers.ask(endpoint -> Referrers.resolve(
+            return resolvers.ask(RequestKind.lookup(repository, tag), endpoint -> Referrers.resolve(
                     bundle,
                     path -> (method, headers, purpose) -> endpoint.ask(method, repository, path, headers, purpose)));
         }
         return (Digest.tryParse(tag).isPresent() ? endpoints : resolvers)
-                .ask(endpoint -> tagAnswer(manifest(endpoint, repository, tag)));
+                .ask(RequestKind.lookup(repository, tag), endpoint -> tagAnswer(manifest(endpoint, repository, tag)));
     }
 
     private static HttpContent.Get manifest(RegistryEndpoint endpoint, Repository repository, String reference) {
@@ -118,8 +119,8 @@ final class RegistryClient {
 
     OriginStream openManifest(Repository repository, Digest digest, long offset)
             throws OriginException, InterruptedException {
-        return endpoints.ask(endpoint -> {
-            ManifestAnswer manifest = read(manifest(endpoint, repository, digest.toString()));
+        return endpoints.ask(RequestKind.content(repository, ContentKind.MANIFEST, digest), endpoint -> {
+ ManifestAnswer manifest = read(manifest(endpoint, repository, digest.toString()));
             byte[] bytes = verified(digest, manifest.bytes, endpoint);
             if (offset > bytes.length) {
                 throw new OriginException.Malformed(
@@ -132,8 +133,7 @@ final class RegistryClient {
 
     OriginStream openBlob(Repository repository, Digest digest, long offset)
             throws OriginException, InterruptedException {
-        return endpoints.ask(
-                suspect(digest),
+        return endpoints.ask(RequestKind.content(repository, ContentKind.BLOB, digest), Wait.ORIGIN_FAULT_BRIEF, suspect(digest),
                 endpoint -> given(
                         endpoint,
                         digest,
@@ -144,7 +144,7 @@ final class RegistryClient {
     /** Opens a range of a blob at the first endpoint that serves it. */
     OriginStream openRun(Repository repository, Digest digest, ByteRange run)
             throws OriginException, InterruptedException {
-        return endpoints.once(suspect(digest), endpoint -> {
+        return endpoints.once(RequestKind.content(repository, ContentKind.BLOB, digest), suspect(digest), endpoint -> {
             OriginStream stream = HttpContent.openRun(endpoint.ranges(repository, digest), run, sizes.apply(digest));
             return given(endpoint, digest, run.offset() == 0 && stream.sizeBytes() <= run.end(), stream);
         });
@@ -153,9 +153,7 @@ final class RegistryClient {
     /** Asks each endpoint once. Manifests are probed with HEAD, because some registries count each download. */
     void probe(Repository repository, ContentKind kind, Digest digest) throws OriginException, InterruptedException {
         forgetTokens(repository); // a token can outlive the access that it was issued for
-        var _ = endpoints.once(
-                _ -> false,
-                endpoint -> kind == ContentKind.MANIFEST
+        var _ = endpoints.once(kind == ContentKind.MANIFEST ? RequestKind.lookup(repository, digest.toString()) : RequestKind.content(repository, kind, digest), _ -> false, endpoint -> kind == ContentKind.MANIFEST
                         ? tagAnswer(manifest(endpoint, repository, digest.toString()))
                                 .digest()
                         : probeBlob(endpoint, repository, digest));
@@ -163,10 +161,15 @@ final class RegistryClient {
 
     void logInAhead(Repository repository, ContentKind kind, Digest digest)
             throws OriginException, InterruptedException {
-        var _ = endpoints.once(_ -> false, endpoint -> {
-            endpoint.logInAhead(repository, (kind == ContentKind.MANIFEST ? "manifests/" : "blobs/") + digest);
+        var _ = endpoints.once(RequestKind.lookup(repository, digest.toString()), _ -> false, endpoint -> {
+ endpoint.logInAhead(repository, (kind == ContentKind.MANIFEST ? "manifests/" : "blobs/") + digest);
             return true;
         });
+    }
+
+    /** The sites of the endpoints, in their order. */
+    List<String> sites() {
+        return all.stream().map(RegistryEndpoint::site).toList();
     }
 
     boolean hasOneEndpoint() {
@@ -214,7 +217,7 @@ final class RegistryClient {
 
     /** A page of one of the repository's lists. */
     RegistryLists.Page page(Repository repository, String list) throws OriginException, InterruptedException {
-        return resolvers.ask(endpoint -> RegistryPage.read(endpoint, repository, list));
+        return resolvers.ask(RequestKind.lookup(repository, list), endpoint -> RegistryPage.read(endpoint, repository, list));
     }
 
     private static HttpContent.Get blob(RegistryEndpoint endpoint, Repository repository, Digest digest) {

@@ -113,22 +113,52 @@ final class RegistryEndpoint extends HttpEndpoint {
         var _ = links.markSuspect(digest);
     }
 
+    /**
+     * While the login is rejected, requests are anonymous. Their refusals withdraw nothing, except in the repository for which the registry has
+     * refused the login too.
+     */
     private EndpointAnswer ask(
-            String method,
-            Repository repository,
-            String path,
-            Map<String, String> headers,
-            Purpose purpose,
-            Arrival arrival)
+            String method, Repository repository, String path, Map<String, String> headers, Purpose purpose, Arrival arrival)
             throws OriginException, InterruptedException {
         RepositoryScope scope = scope(repository);
+        Optional<RejectedLogins.Rejection> before = login.rejection(scope);
+        EndpointAnswer reached;
+        try {
+            reached = answerChallenge(scope, authorization -> sendAsNode(scope, authorization, method, path, headers, purpose, arrival));
+        } catch (OriginException.Denied e) {
+            throw login.rejection(scope).or(() -> before).map(why -> withoutLogin(why, scope, e)).orElse(e);
+        }
+        int status = reached.answer().status();
+        if (reached.home() && (status == 401 || status == 403 || status == 404)) {
+            Optional<RejectedLogins.Rejection> why = login.rejection(scope).or(() -> before);
+            if (why.isPresent()) {
+                throw withoutLogin(why.get(), scope, RegistryErrors.failure(reached));
+            }
+        }
+        return reached;
+    }
+
+    private static OriginException withoutLogin(RejectedLogins.Rejection why, RepositoryScope scope, OriginException anonymous) {
+        if (why.scope().equals(scope)) {
+            return new OriginException.Denied(why.message());
+        }
+        return anonymous instanceof OriginException.Denied
+                ? new OriginException.Denied(why.message(), OriginException.Extent.NONE)
+                : anonymous.inconclusive();
+    }
+
+    private interface Request {
+        EndpointAnswer send(Optional<String> authorization) throws OriginException, InterruptedException;
+    }
+
+    private EndpointAnswer answerChallenge(RepositoryScope scope, Request request) throws OriginException, InterruptedException {
         Optional<String> ready = login.ready(scope);
-        EndpointAnswer first = send(method, path, with(headers, ready), purpose, arrival);
+        EndpointAnswer first = request.send(ready);
         if (first.home() && ready.filter(RegistryLogin::isToken).isPresent() && offersNoToken(first.answer())) {
             first.close();
             login.forgetToken(scope);
             ready = Optional.empty();
-            first = send(method, path, headers, purpose, arrival);
+            first = request.send(ready);
         }
         if (first.answer().status() != 401 || !first.home()) {
             return first;
@@ -137,8 +167,33 @@ final class RegistryEndpoint extends HttpEndpoint {
         if (RegistryErrors.isForeign(first.answer())) {
             throw first.failure().inconclusive();
         }
-        String answer = login.answer(challenges, scope, ready.orElse(""));
-        return send(method, path, with(headers, Optional.of(answer)), purpose, arrival);
+        return request.send(Optional.of(login.answer(challenges, scope, ready.orElse(""))));
+    }
+
+    private EndpointAnswer sendAsNode(
+            RepositoryScope scope,
+            Optional<String> authorization,
+            String method,
+            String path,
+            Map<String, String> headers,
+            Purpose purpose,
+            Arrival arrival)
+            throws OriginException, InterruptedException {
+        EndpointAnswer reached = send(method, path, with(headers, authorization), purpose, arrival);
+        boolean isRefused = reached.home() && reached.answer().status() == 401 && offersNoToken(reached.answer());
+        if (authorization.isPresent() && !RegistryLogin.isToken(authorization.get()) && (isRefused || reached.answer().status() < 400)) {
+            try {
+                login.passwordSent(scope, isRefused ? Optional.ofNullable(reached.failure().getMessage()) : Optional.empty(), () -> {
+                    try (EndpointAnswer root = send("GET", "", with(Map.of(), authorization), Purpose.ANSWER)) {
+                        return root.home() && root.answer().status() == 401;
+                    }
+                });
+            } catch (OriginException | InterruptedException e) {
+                reached.close();
+                throw e;
+            }
+        }
+        return reached;
     }
 
     /** Obtains a token if this path needs one, with a HEAD request that registries do not count as a pull. */
@@ -150,7 +205,8 @@ final class RegistryEndpoint extends HttpEndpoint {
         List<String> challenges;
         try (EndpointAnswer reached = askAs(
                 Optional.empty(), "HEAD", repository, rest, RegistryClient.MANIFEST_HEADERS, Purpose.ANSWER, false)) {
-            challenges = reached.answer().status() == 401 && !RegistryErrors.isForeign(reached.answer())
+            reached.requireWorking();
+challenges = reached.answer().status() == 401 && !RegistryErrors.isForeign(reached.answer())
                     ? reached.answer().headers("WWW-Authenticate").toList()
                     : List.of();
         }

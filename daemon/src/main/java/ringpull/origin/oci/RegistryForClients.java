@@ -14,9 +14,11 @@ import ringpull.core.blob.ContentKind;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.Repository;
 import ringpull.core.limits.Caches;
+import ringpull.core.limits.Wait;
 import ringpull.origin.Origin.TagAnswer;
 import ringpull.origin.OriginException;
 import ringpull.origin.OriginStream;
+import ringpull.origin.RequestKind;
 import ringpull.origin.SignatureTags;
 import ringpull.origin.TenantAccess;
 import ringpull.origin.http.EndpointAnswer;
@@ -67,7 +69,7 @@ final class RegistryForClients {
         if (!endpoint.isConfidential()) {
             throw obstacle("does not use TLS", NEEDS_TLS);
         }
-        return asked.ask(registry -> {
+        return ask(RequestKind.lookup(repository, reference), "", registry -> {
             try (EndpointAnswer reached = registry.askAs(
                     Optional.empty(),
                     "HEAD",
@@ -158,10 +160,11 @@ final class RegistryForClients {
     /** See {@link TenantAccess#logIn}. */
     String logIn(Repository repository, String reference, String dockerConfig)
             throws OriginException, InterruptedException {
-        String header = asked.ask(registry -> {
+        String header = ask(RequestKind.lookup(repository, reference), dockerConfig, registry -> {
             List<String> challenges;
             try (EndpointAnswer reached = get(registry, repository, ContentKind.MANIFEST, reference, "")
                     .send("HEAD", Map.of(), Purpose.ANSWER)) {
+                reached.requireWorking();
                 boolean isChallenge = reached.answer().status() == 401 && reached.home();
                 challenges = isChallenge
                         ? reached.answer().headers("WWW-Authenticate").toList()
@@ -197,9 +200,12 @@ final class RegistryForClients {
     /** @param authorization may be empty */
     TagAnswer confirm(Repository repository, ContentKind kind, String reference, String authorization)
             throws OriginException, InterruptedException {
-        return asked.ask(registry -> kind == ContentKind.MANIFEST
-                ? manifest(registry, repository, reference, authorization)
-                : blob(registry, repository, Digest.parse(reference), authorization));
+        return ask(
+                RequestKind.lookup(repository, reference),
+                authorization,
+                registry -> kind == ContentKind.MANIFEST
+                        ? manifest(registry, repository, reference, authorization)
+                        : blob(registry, repository, Digest.parse(reference), authorization));
     }
 
     private static TagAnswer manifest(
@@ -245,20 +251,33 @@ final class RegistryForClients {
     OriginStream open(Repository repository, ContentKind kind, Digest digest, long offset, String authorization)
             throws OriginException, InterruptedException {
         checkUnlessAnonymous(authorization);
-        return asked.ask(registry -> HttpContent.open(
-                get(registry, repository, kind, digest.toString(), authorization), offset, sizes.apply(digest)));
+        return asked.ask(
+                RequestKind.content(repository, kind, digest).with(Optional.of(authorization)),
+                registry -> HttpContent.open(
+                        get(registry, repository, kind, digest.toString(), authorization),
+                        offset,
+                        sizes.apply(digest)));
     }
 
     OriginStream openRun(Repository repository, ContentKind kind, Digest digest, ByteRange run, String authorization)
             throws OriginException, InterruptedException {
         checkUnlessAnonymous(authorization);
-        return asked.once(_ -> false, registry -> {
-            // An anonymous grant must not share the URLs that this node's own credentials have obtained.
-            HttpContent.Get get = kind == ContentKind.BLOB && !authorization.isEmpty()
-                    ? registry.rangesAs(authorization, repository, digest)
-                    : get(registry, repository, kind, digest.toString(), authorization);
-            return HttpContent.openRun(get, run, sizes.apply(digest));
-        });
+        return asked.once(
+                RequestKind.content(repository, kind, digest).with(Optional.of(authorization)),
+                _ -> false,
+                registry -> {
+                    // An anonymous grant must not share the URLs that this node's own credentials have obtained.
+                    HttpContent.Get get = kind == ContentKind.BLOB && !authorization.isEmpty()
+                            ? registry.rangesAs(authorization, repository, digest)
+                            : get(registry, repository, kind, digest.toString(), authorization);
+                    return HttpContent.openRun(get, run, sizes.apply(digest));
+                });
+    }
+
+    /** @param credentials the client's; empty if it has none */
+    private <T> T ask(RequestKind kind, String credentials, Failover.EndpointCall<RegistryEndpoint, T> call)
+            throws OriginException, InterruptedException {
+        return asked.ask(kind.with(Optional.of(credentials)), Wait.ORIGIN_FAULT_RUNTIME, _ -> false, call);
     }
 
     private void checkUnlessAnonymous(String authorization) throws OriginException.Denied {

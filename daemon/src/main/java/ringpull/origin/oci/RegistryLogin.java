@@ -7,6 +7,8 @@ import java.util.Set;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import ringpull.core.limits.Caches;
+import ringpull.core.limits.Retry;
 import ringpull.origin.OriginException;
 import ringpull.origin.http.HttpPool;
 import ringpull.origin.http.HttpUrl;
@@ -28,6 +30,11 @@ final class RegistryLogin {
     private final RegistryCredentials credentials;
     private final TokenClient client;
     private final TokenCache tokens;
+    private final RejectedLogins rejections;
+
+    /** The scopes whose token is anonymous, because the login was rejected. */
+    private final Set<String> withoutLogin = Caches.set(TokenCache.SCOPES_MAX);
+
     private final AtomicBoolean warnedOfRealm = new AtomicBoolean();
     private volatile boolean asksForPassword;
 
@@ -36,8 +43,8 @@ final class RegistryLogin {
             HttpUrl endpoint,
             Set<String> trustedRealms,
             RegistryCredentials credentials,
-            HttpPool pool,
-            InstantSource clock) {
+            HttpPool pool, RejectedLogins rejections, InstantSource clock) {
+ this.rejections = rejections;
         this.endpoint = endpoint;
         this.trustedRealms = Set.copyOf(trustedRealms);
         this.credentials = credentials;
@@ -59,6 +66,10 @@ final class RegistryLogin {
 
     /** The header to send before any challenge, if the endpoint has required one before. */
     Optional<String> ready(RepositoryScope scope) throws OriginException {
+        if (withoutLogin.contains(scope.toPull()) && rejection(scope).isEmpty()) {
+            tokens.forget(scope.toPull());
+            withoutLogin.remove(scope.toPull());
+        }
         Optional<String> token = tokens.ready(scope.toPull()).map(value -> "Bearer " + value);
         if (token.isEmpty() && asksForPassword) {
             return basic(scope);
@@ -99,9 +110,14 @@ final class RegistryLogin {
                     throw new OriginException.Denied("a pull secret is not sent to " + realm.site() + " without TLS");
                 }
                 String service = challenge.parameters().getOrDefault("service", "");
-                return "Bearer "
-                        + client.fetch(realm, service, challenge.pullScope(scope.toPull()), secret)
-                                .value();
+                String named = challenge.pullScope(scope.toPull());
+                if (secret.isEmpty()) {
+                    return "Bearer " + client.fetch(realm, service, named, secret).value();
+                }
+                RejectedLogins.Login login = login(secret.get(), scope);
+                return "Bearer " + logIn(login, realm, service, named)
+                        .orElseThrow(() -> new OriginException.Denied(rejections.find(login).map(RejectedLogins.Rejection::message).orElse(endpoint + " rejects the login")))
+                        .value();
             }
         }
         if (secret.isPresent() && secret.get() instanceof RegistrySecret.Password password) {
@@ -117,6 +133,9 @@ final class RegistryLogin {
     }
 
     private Optional<String> basic(RepositoryScope scope) throws OriginException {
+        if (rejection(scope).isPresent()) {
+            return Optional.empty();
+        }
         return credentials.secret(endpoint, scope).flatMap(secret -> switch (secret) {
             case RegistrySecret.Password password -> Optional.of(password.basic());
             case RegistrySecret.IdentityToken token -> Optional.empty(); // only a token realm understands it
@@ -130,7 +149,58 @@ final class RegistryLogin {
         String rejectedToken = isToken(rejected) ? rejected.substring("Bearer ".length()) : "";
         String named = challenge.pullScope(scope.toPull());
         return tokens.get(
-                scope.toPull(), rejectedToken, () -> client.fetch(realm, service, named, secretFor(realm, scope)));
+                scope.toPull(), rejectedToken, () -> {
+            Optional<RegistrySecret> secret = secretFor(realm, scope);
+            if (secret.isPresent()) {
+                Optional<TokenCache.Token> token = logIn(login(secret.get(), scope), realm, service, named);
+                if (token.isPresent()) {
+                    return token.get();
+                }
+                withoutLogin.add(scope.toPull());
+            }
+            return client.fetch(realm, service, named, Optional.empty());
+        });
+    }
+
+    /** Returns empty if the login is rejected. */
+    private Optional<TokenCache.Token> logIn(RejectedLogins.Login login, HttpUrl realm, String service, String scope) throws OriginException, InterruptedException {
+        return rejections.send(
+                login,
+                () -> client.fetch(realm, service, scope, Optional.of(login.secret())),
+                () -> client.rejects(realm, service, login.secret()));
+    }
+
+    private RejectedLogins.Login login(RegistrySecret secret, RepositoryScope scope) {
+        return new RejectedLogins.Login(endpoint.site(), secret, scope, () -> isOwn(secret, scope));
+    }
+
+    private boolean isOwn(RegistrySecret secret, RepositoryScope scope) {
+        try {
+            return secret(scope).equals(Optional.of(secret));
+        } catch (OriginException.Denied e) {
+            return false;
+        }
+    }
+
+    /** Returns the reason if this node's requests for a repository are anonymous, although it has a login. */
+    Optional<RejectedLogins.Rejection> rejection(RepositoryScope scope) throws OriginException.Denied {
+        return rejections.isEmpty() ? Optional.empty() : secret(scope).flatMap(secret -> rejections.find(login(secret, scope)));
+    }
+
+    /**
+     * Records the response to a request that had this node's password.
+     *
+     * @param refusal empty unless that was a 401
+     * @param isRejected sends the password without a repository
+     */
+    void passwordSent(RepositoryScope scope, Optional<String> refusal, Retry.Call<Boolean, OriginException> isRejected)
+            throws OriginException.Denied, InterruptedException {
+        Optional<RegistrySecret> secret = refusal.isEmpty() && rejections.isEmpty() ? Optional.empty() : secret(scope);
+        if (secret.isPresent() && refusal.isPresent()) {
+            var _ = rejections.refused(login(secret.get(), scope), refusal.get(), isRejected);
+        } else if (secret.isPresent()) {
+            rejections.accepted(login(secret.get(), scope));
+        }
     }
 
     private HttpUrl realm(String text) throws OriginException {

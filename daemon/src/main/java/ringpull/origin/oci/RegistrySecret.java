@@ -17,6 +17,15 @@ sealed interface RegistrySecret {
                 .formatHex(Digest.of(text.getBytes(StandardCharsets.UTF_8)).bytes(), 0, 2);
     }
 
+    /** Identifies the secret on this node. */
+    default Digest hash() {
+        String text = switch (this) {
+            case Password password -> password.basic();
+            case IdentityToken(String token) -> token;
+        };
+        return Digest.of(text.getBytes(StandardCharsets.UTF_8));
+    }
+
     record Password(String username, String password) implements RegistrySecret {
         /** The value of an Authorization header. */
         String basic() {

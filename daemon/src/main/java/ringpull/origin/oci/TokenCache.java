@@ -11,7 +11,7 @@ import ringpull.origin.OriginException;
 /** The tokens of one endpoint by scope; each is fetched once for all that wait. Thread-safe. */
 final class TokenCache {
     /** Clients' requests create scopes, so they are limited. The least recently used is evicted. */
-    private static final int SCOPES_MAX = 1024;
+    static final int SCOPES_MAX = 1024;
 
     private final InstantSource clock;
     private final Map<String, Token> tokens = Caches.map(SCOPES_MAX);

@@ -59,6 +59,13 @@ final class TokenClient {
         }
     }
 
+    /** Whether the server refuses a login that asks for no repository. */
+    boolean rejects(HttpUrl realm, String service, RegistrySecret secret) throws OriginException, InterruptedException {
+        try (HttpAnswer answer = send(question(realm, service, "", Optional.of(secret)), true)) {
+            return (answer.status() == 401 || answer.status() == 403) && !RegistryErrors.isForeign(answer);
+        }
+    }
+
     /** A 404 from a token server does not refer to a tag, so it counts as an outage. */
     private static OriginException failure(HttpAnswer answer, String scope) throws InterruptedException {
         OriginException failure = answer.failure("a token for " + scope);
@@ -92,9 +99,11 @@ final class TokenClient {
     }
 
     private HttpRequestSpec question(HttpUrl realm, String service, String scope, Optional<RegistrySecret> secret) {
-        String query = "scope=" + encode(scope) + (service.isEmpty() ? "" : "&service=" + encode(service));
+        String query = (scope.isEmpty() ? "client_id=ringpull" : "scope=" + encode(scope))
+                + (service.isEmpty() ? "" : "&service=" + encode(service));
         if (secret.isPresent() && secret.get() instanceof RegistrySecret.IdentityToken(String token)) {
-            String form = "grant_type=refresh_token&client_id=ringpull&" + query + "&refresh_token=" + encode(token);
+            String form = "grant_type=refresh_token&" + (scope.isEmpty() ? "" : "client_id=ringpull&") + query
+                    + "&refresh_token=" + encode(token);
             return new HttpRequestSpec("POST", realm, Map.of(), Optional.of(HttpBody.form(form)), pool.maxWait());
         }
         Map<String, String> headers = secret.isPresent() && secret.get() instanceof RegistrySecret.Password password

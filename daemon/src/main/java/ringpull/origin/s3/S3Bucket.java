@@ -1,12 +1,13 @@
 package ringpull.origin.s3;
 
+import java.io.IOException;
 import java.net.URI;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.function.Function;
 import ringpull.origin.bucket.CloudHttp;
-import ringpull.origin.url.UrlOrigin;
 import software.amazon.awssdk.awscore.AwsRequestOverrideConfiguration;
+import software.amazon.awssdk.core.exception.SdkClientException;
 import software.amazon.awssdk.core.exception.SdkException;
 import software.amazon.awssdk.profiles.ProfileFile;
 import software.amazon.awssdk.regions.Region;
@@ -72,7 +73,8 @@ final class S3Bucket {
                 .region(region)
                 .serviceConfiguration(configuration())
                 .httpClient(session.http())
-                .overrideConfiguration(calls -> calls.defaultProfileFile(session.profiles()))
+                .overrideConfiguration(calls ->
+                        calls.defaultProfileFile(session.profiles()).retryStrategy(retries -> retries.maxAttempts(1)))
                 .build();
     }
 
@@ -113,9 +115,9 @@ final class S3Bucket {
     }
 
     /** Finds the bucket's region, which signatures depend on. The store reports it even when it denies access. */
-    private void locate() {
+    private void locate() throws InterruptedException {
         try {
-            client.headBucket(request -> request.bucket(name));
+            var _ = call(s3 -> s3.headBucket(request -> request.bucket(name)));
         } catch (S3Exception e) {
             region = e.awsErrorDetails()
                     .sdkHttpResponse()
@@ -132,14 +134,20 @@ final class S3Bucket {
         signer = newSigner();
     }
 
-    /** Sends a request, and repeats it while the store is overloaded. */
+    /** Sends a request, and repeats it like one to any other store. The SDK's own retries are off. */
     private <T> T call(Function<S3Client, T> request) throws InterruptedException {
-        return session.httpEnvironment().retry(UrlOrigin.OVERLOAD, () -> request.apply(client), S3Bucket::retryAfter);
-    }
-
-    private static Optional<Duration> retryAfter(Exception failure) {
-        boolean isOverload = failure instanceof S3Exception e && (e.statusCode() == 429 || e.statusCode() == 503);
-        return isOverload ? Optional.of(Duration.ZERO) : Optional.empty();
+        return session.httpEnvironment().retry(() -> request.apply(client), failure -> switch (failure) {
+            case S3Exception e
+            when S3Errors.mayPass(e) ->
+                Optional.of(CloudHttp.temporary(
+                        e.statusCode(),
+                        e.awsErrorDetails()
+                                .sdkHttpResponse()
+                                .firstMatchingHeader("Retry-After")
+                                .orElse("")));
+            case SdkClientException e when e.getCause() instanceof IOException -> Optional.of(CloudHttp.FAULT);
+            default -> Optional.empty();
+        });
     }
 
     /** Returns a URL with which anyone can read the object. */

@@ -86,6 +86,11 @@ final class S3Errors {
                 : new IOException(message, e);
     }
 
+    /** The SDK corrects its clock after a complaint about it. */
+    static boolean mayPass(AwsServiceException e) {
+        return isTemporary(error(e)) || e.isClockSkewException();
+    }
+
     private static boolean isTemporary(StoreError error) {
         return error.status() == 408
                 || error.status() == 429

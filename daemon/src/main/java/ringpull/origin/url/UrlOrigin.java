@@ -1,6 +1,5 @@
 package ringpull.origin.url;
 
-import java.time.Duration;
 import java.time.Instant;
 import java.util.Map;
 import java.util.Optional;
@@ -13,7 +12,6 @@ import ringpull.core.blob.ContentKind;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.Source;
 import ringpull.core.limits.Caches;
-import ringpull.core.limits.Retry;
 import ringpull.origin.Origin;
 import ringpull.origin.OriginException;
 import ringpull.origin.OriginStream;
@@ -28,9 +26,6 @@ import ringpull.origin.http.Reach;
  * Thread-safe.
  */
 public final class UrlOrigin implements Origin {
-    /** S3 answers SlowDown until it has scaled up, which takes longer than a registry's clients would wait. */
-    public static final Retry OVERLOAD =
-            new Retry(Integer.MAX_VALUE, Duration.ofMinutes(2), Duration.ofMillis(250), 2, Duration.ofSeconds(4));
 
     /** Only the most recent URLs are kept. A repeated request registers its URL again. */
     private static final int FILES_MAX = 10_000;

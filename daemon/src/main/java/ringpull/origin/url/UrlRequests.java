@@ -9,7 +9,9 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Predicate;
 import ringpull.core.blob.ImageName;
+import ringpull.core.limits.Wait;
 import ringpull.origin.OriginException;
+import ringpull.origin.RequestKind;
 import ringpull.origin.http.EndpointAnswer;
 import ringpull.origin.http.Failover;
 import ringpull.origin.http.HttpAnswer;
@@ -25,16 +27,13 @@ final class UrlRequests {
 
     private final HttpEndpoint endpoint;
     private final Failover<HttpEndpoint> site;
-    private final HttpEnvironment httpEnvironment;
+    private final RequestKind kind;
     private final Optional<WebFile.Renewal> renewal;
     private final Predicate<FileLink> mayReplace;
     private final boolean isOfBucket;
     private final ReentrantLock renewing = new ReentrantLock();
 
     private volatile Signed current;
-
-    /** Whether the server has shown that it is there, so that a failure is probably temporary. */
-    private volatile boolean isWorthWaiting;
 
     /** @param mayExpire false for a new signature until it has worked: if that is refused, another would be refused too */
     private record Signed(HttpUrl url, Map<String, String> headers, AtomicBoolean mayExpire) {
@@ -59,7 +58,7 @@ final class UrlRequests {
         this.mayReplace = mayReplace;
         this.endpoint = new HttpEndpoint(url.at("/"), pool, true);
         this.site = new Failover<>(List.of(endpoint), httpEnvironment);
-        this.httpEnvironment = httpEnvironment;
+        this.kind = RequestKind.ofWeb(UrlNames.source(url, ""));
         this.renewal = renewal;
         this.isOfBucket = renewal.isPresent() || link.isPrivate();
         this.current = new Signed(url, isOfBucket ? link.headers() : Map.of(), new AtomicBoolean(true));
@@ -78,18 +77,18 @@ final class UrlRequests {
         return current.url;
     }
 
-    /** Retries a few times, for a request that is not needed for the download. */
+    /** Outlasts a brief fault, for a request that is not needed, or whose download waits by itself. */
     <T> T briefly(Call<T> call) throws OriginException, InterruptedException {
-        return site.ask(_ -> call.run());
+        return site.ask(kind, _ -> call.run());
     }
 
-    /** Retries for as long as {@link UrlOrigin#OVERLOAD} allows, unless the server has never answered. */
+    /** Waits for a paused server as long as a command does. */
     <T> T withRetries(Call<T> call) throws OriginException, InterruptedException {
-        return httpEnvironment.retry(UrlOrigin.OVERLOAD, () -> briefly(call), failure -> switch (failure) {
-            case OriginException.Busy e when isWorthWaiting -> Optional.of(e.retryAfter());
-            case OriginException.Unreachable e when isWorthWaiting -> Optional.of(e.retryAfter());
-            default -> Optional.empty();
-        });
+        return site.ask(kind, Wait.ORIGIN_FAULT, _ -> false, _ -> call.run());
+    }
+
+    <T> T once(Call<T> call) throws OriginException, InterruptedException {
+        return site.once(kind, _ -> false, _ -> call.run());
     }
 
     /** Requests the file. An error in response to GET is thrown, except 416, which an empty file causes. */
@@ -101,7 +100,6 @@ final class UrlRequests {
             int status = reached.answer().status();
             if (status < 400 || status == 416) {
                 used.mayExpire.set(true);
-                isWorthWaiting = true;
                 StoredForm.requireFile(reached);
                 return reached;
             }
@@ -140,11 +138,7 @@ final class UrlRequests {
                     .failure(reached.path()
                             + (error.reason().isEmpty() ? "" : " (" + error.reason() + ")")
                             + (remedy.isEmpty() ? "" : ": " + remedy));
-            if (error.code().equals("SlowDown")
-                    || error.code().equals("ServerBusy")
-                    || failure instanceof OriginException.Busy) {
-                isWorthWaiting = true;
-            }
+
             return error.hasExpired() ? new OriginException.Denied(String.valueOf(failure.getMessage())) : failure;
         }
     }

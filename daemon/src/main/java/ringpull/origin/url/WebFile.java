@@ -230,7 +230,7 @@ public final class WebFile implements RemoteFile {
         @Override
         public OriginStream open(long offset) throws OriginException, InterruptedException {
             try {
-                OriginStream stream = requests.withRetries(() -> rest(offset));
+                OriginStream stream = requests.briefly(() -> rest(offset));
                 if (stream.sizeBytes() - offset > Origin.SMALL_FILE_BYTES) {
                     spare.keep(this::rest); // the stream may break, or be replaced by ranges
                 }
@@ -240,10 +240,10 @@ public final class WebFile implements RemoteFile {
             }
         }
 
-        /** The swarm chooses runs in any order, and decides about retries itself. */
+        /** The swarm chooses runs in any order. */
         @Override
         public OriginStream openRun(ByteRange run) throws OriginException, InterruptedException {
-            OriginStream stream = HttpContent.openRun(this, run, OptionalLong.empty());
+            OriginStream stream = requests.once(() -> HttpContent.openRun(this, run, OptionalLong.empty()));
             if (stream.sizeBytes() > run.length()) {
                 spare.keep(this::rest);
             }

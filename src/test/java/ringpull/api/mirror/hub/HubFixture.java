@@ -67,9 +67,9 @@ abstract class HubFixture {
         mirror = new TestMirror(directory);
         InstantSource clock = mirror.now::get;
         HttpEnvironment real = HttpEnvironment.real().with(timeouts);
-        HttpEnvironment withoutPauses = new HttpEnvironment(
+        HttpEnvironment http = new HttpEnvironment(
                 clock,
-                _ -> {},
+                real.pause(),
                 real.names(),
                 real.publicAddress(),
                 real.authorities(),
@@ -78,7 +78,7 @@ abstract class HubFixture {
         store = RocksBlobStore.open(directory.resolve("state"), Config.Store.UNLIMITED, clock);
         RepositoryAccess records = LocalTags.access(store.tags(), clock);
         HubAccess access = new HubAccess(records);
-        origin = new HubOrigin(List.of(server.url()), withoutPauses, access, HubOrigin.Keeper.NONE);
+        origin = new HubOrigin(List.of(server.url()), http, access, HubOrigin.Keeper.NONE);
         tags = new OriginTags(origin, records, _ -> false, Duration.ofDays(1), timeouts);
         BlobSupplier documents = request -> {
             try {

@@ -1,15 +1,35 @@
 package ringpull.cluster.swarm.sim;
 
+import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Predicate;
 import ringpull.cluster.swarm.SwarmEvent;
+import ringpull.core.blob.ContentKind;
+import ringpull.core.blob.Repository;
+import ringpull.core.limits.TestClock;
+import ringpull.core.limits.Timeouts;
+import ringpull.origin.OriginException;
+import ringpull.origin.PauseBook;
+import ringpull.origin.Pauses;
+import ringpull.origin.RequestKind;
 
 /** The origin: one link, shared by its streams piece by piece; it can be out of order. */
 public final class SimulatedOrigin {
     private static final int PIECE_BYTES = 256 << 10;
+    private static final Repository REPOSITORY = new Repository("registry.test", "app");
 
     private final SwarmSimulation simulation;
     private final Deque<Stream> streams = new ArrayDeque<>();
+    private final Timeouts timeouts;
+
+    /** The home of all pauses. Calls to it take no time. */
+    private final PauseBook book;
+
+    private final Map<SimulatedNode, Pauses> pauses = new HashMap<>();
     private boolean sending;
     private long bytesPerSecond;
     private long egress;
@@ -20,6 +40,8 @@ public final class SimulatedOrigin {
     private double busyShare;
     private long cutBytes;
     private boolean refuses;
+    private long delayNanos;
+    private Predicate<SimulatedNode> losesRequests = _ -> false;
     private long distanceNanos;
     private long streamBytesPerSecond = Long.MAX_VALUE;
 
@@ -44,6 +66,8 @@ public final class SimulatedOrigin {
     SimulatedOrigin(SwarmSimulation simulation) {
         this.simulation = simulation;
         bytesPerSecond = simulation.scenario().originBytes();
+        timeouts = TestClock.following(simulation::now);
+        book = new PauseBook(timeouts);
     }
 
     /** From now on it sends at this fraction of its rate. */
@@ -54,6 +78,16 @@ public final class SimulatedOrigin {
     /** From now on it answers this share of requests with 503 or 429. */
     public void busyShare(double share) {
         busyShare = share;
+    }
+
+    /** From now on it begins each response after this time. */
+    public void delay(double seconds) {
+        delayNanos = (long) (seconds * SwarmSimulation.SECOND);
+    }
+
+    /** From now on the requests of these nodes get no response. */
+    public void loseRequestsOf(Predicate<SimulatedNode> nodes) {
+        losesRequests = nodes;
     }
 
     /** From now on it cuts every connection after so many bytes. */
@@ -88,22 +122,47 @@ public final class SimulatedOrigin {
         return openMost;
     }
 
-    void read(SimulatedPull reader, long read, long offset) {
-        requests++;
-        long connect = 2 * (simulation.rtt() + distanceNanos);
-        simulation.after(connect, () -> opened(reader, read, offset));
+    Pauses pauses(SimulatedNode node) {
+        return pauses.computeIfAbsent(
+                node,
+                _ -> new Pauses(timeouts, (event, pause) -> Optional.of(book.decide(event, pause)), Runnable::run));
     }
 
-    private void opened(SimulatedPull reader, long read, long offset) {
+    void read(SimulatedPull reader, long read, long offset) {
+        Pauses own = pauses(reader.node);
+        own.markListed(reader.blob.digest());
+        try {
+            Pauses.Turn turn = own.begin(RequestKind.content(REPOSITORY, ContentKind.BLOB, reader.blob.digest()));
+            requests++;
+            if (!losesRequests.test(reader.node)) {
+                simulation.after(
+                        2 * (simulation.rtt() + distanceNanos) + delayNanos, () -> opened(reader, read, offset, turn));
+            }
+        } catch (OriginException pause) {
+            simulation.after(simulation.rtt(), () -> reader.paused(read, pause, timeouts));
+        } catch (InterruptedException e) {
+            throw new AssertionError(e);
+        }
+    }
+
+    private void opened(SimulatedPull reader, long read, long offset, Pauses.Turn turn) {
         if (!reader.reading(read)) {
             return;
         }
         if (refuses) {
             reader.end(read, SwarmEvent.Outcome.REFUSED, 0);
         } else if (simulation.random().nextDouble() < busyShare) {
-            boolean says = simulation.random().nextBoolean();
-            reader.end(read, SwarmEvent.Outcome.BUSY, says ? SwarmSimulation.SECOND : 0);
+            Duration retryAfter = Duration.ofSeconds(simulation.random().nextBoolean() ? 1 : 0);
+            try {
+                reader.paused(
+                        read,
+                        pauses(reader.node).failed(turn, OriginException.ofStatus(503, "busy", retryAfter)),
+                        timeouts);
+            } catch (InterruptedException e) {
+                throw new AssertionError(e);
+            }
         } else {
+            pauses(reader.node).succeeded(turn);
             reader.node.happen(new SwarmEvent.Sized(reader.blob.digest(), reader.blob.bytes()));
             reader.responded(read);
             open++;

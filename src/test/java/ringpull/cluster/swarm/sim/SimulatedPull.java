@@ -7,6 +7,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import ringpull.cluster.ring.MemberId;
 import ringpull.cluster.swarm.ChunkRun;
@@ -20,7 +21,11 @@ import ringpull.cluster.swarm.Uploads;
 import ringpull.core.blob.Chunk;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.Ladder;
+import ringpull.core.blob.OriginPause;
+import ringpull.core.limits.Retry;
+import ringpull.core.limits.Timeouts;
 import ringpull.core.limits.Wait;
+import ringpull.origin.OriginException;
 
 /** One blob on one node. It performs the swarm's effects as a daemon does, on a disk that is never slow. Without a ladder, it hashes the blob in order. */
 final class SimulatedPull {
@@ -168,6 +173,10 @@ final class SimulatedPull {
                     simulation.origin().read(this, read, 0);
                 }
             }
+            case SwarmEffect.OriginPaused e -> {
+                simulation.origin().pauses(node).adopt(e.pause());
+                movedAtNanos = e.pause().remaining().isPositive() ? simulation.now() : movedAtNanos;
+            }
             case SwarmEffect.LimitUploads e -> {
                 readsAtOnce = e.readsAtOnce();
                 admitsUntilNanos = isComplete ? admitsUntilNanos : Long.MAX_VALUE;
@@ -261,7 +270,22 @@ final class SimulatedPull {
         return running == null ? 0 : Math.min(running.endOffset, blob.bytes());
     }
 
+    void paused(long read, OriginException pause, Timeouts timeouts) {
+        movedAtNanos = simulation.now();
+        end(
+                read,
+                SwarmEvent.Outcome.BUSY,
+                Math.min(
+                        pause.retryAfter().toNanos(),
+                        Retry.longestPause(timeouts).toNanos()),
+                pause.sharedPause());
+    }
+
     void end(long read, SwarmEvent.Outcome outcome, long pauseNanos) {
+        end(read, outcome, pauseNanos, Optional.empty());
+    }
+
+    private void end(long read, SwarmEvent.Outcome outcome, long pauseNanos, Optional<OriginPause> pause) {
         if (!reading(read)) {
             return;
         }
@@ -272,7 +296,7 @@ final class SimulatedPull {
                         new SwarmEvent.OriginProbed(digest, probeRate(probedAtNanos), probeRate(probeBeganAtNanos)));
             }
         } else if (read != ALONE_READ) {
-            node.happen(new SwarmEvent.Ended(digest, read, outcome, pauseNanos));
+            node.happen(new SwarmEvent.Ended(digest, read, outcome, pauseNanos, pause));
         } else if (outcome != SwarmEvent.Outcome.REFUSED) {
             node.after(pauseNanos, this::readAlone);
         }

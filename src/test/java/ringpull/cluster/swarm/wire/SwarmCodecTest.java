@@ -5,8 +5,10 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
+import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
+import java.util.Optional;
 import java.util.SplittableRandom;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -23,6 +25,7 @@ import ringpull.cluster.swarm.Statement;
 import ringpull.cluster.swarm.StreamDemand;
 import ringpull.cluster.swarm.SwarmLimits;
 import ringpull.core.blob.Digest;
+import ringpull.core.blob.OriginPause;
 import ringpull.v1.SwarmHave;
 import ringpull.v1.SwarmMessage;
 import ringpull.v1.SwarmReport;
@@ -51,12 +54,13 @@ class SwarmCodecTest {
                         List.of(),
                         true,
                         List.of(new ChunkRun(3, 5), new ChunkRun(5, 9)),
-                        PullMessage.OriginAdvice.USE),
+                        PullMessage.OriginAdvice.USE,
+                        Optional.of(new OriginPause("blobs of a/b\t1", 429, "a answered 429", Duration.ofSeconds(1)))),
                 new PullMessage.Bye(DIGEST, true),
                 new PullMessage.Probe(A, B, -1),
                 new PullMessage.Alive(A, B, Long.MIN_VALUE),
-                new PullMessage.Need("registry.example:5000", DIGEST, 16, 240, 1_000, 2, A),
-                new PullMessage.Allow("registry.example", DIGEST, 0, 7, 5));
+                new PullMessage.Need("registry.example:5000", DIGEST, 16, 240, 2, A),
+                new PullMessage.Allow("registry.example", DIGEST, 0, 7));
     }
 
     @ParameterizedTest
@@ -87,7 +91,7 @@ class SwarmCodecTest {
                 20,
                 true,
                 trouble,
-                1_000_000_000,
+                Optional.of(new OriginPause("blobs of a/b\t1", 429, "a answered 429", Duration.ofSeconds(1))),
                 List.of(A),
                 List.of(B),
                 new StreamDemand(32, 10_000_000));

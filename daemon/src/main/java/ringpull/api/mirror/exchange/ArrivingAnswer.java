@@ -108,6 +108,7 @@ final class ArrivingAnswer implements AutoCloseable {
             }
             extraNanos = size.isEmpty() ? Math.max(extraNanos, context.overloadNanos(wanted)) : 0;
             long left = wanted.headersDueNanos() + extraNanos - System.nanoTime();
+            refuseIfPausedBeyond(left);
             if (left <= 0) {
                 // A false size aborts the body, so it needs a response that has one.
                 return headAtTimeout(extraNanos > 0 && !wanted.head() ? fetch.listedSizeBytes() : size);
@@ -121,6 +122,14 @@ final class ArrivingAnswer implements AutoCloseable {
                 continue;
             }
             changes.await(originTried || size.isEmpty() ? left : Math.min(left, Math.max(1, keepAlive.leftNanos())));
+        }
+    }
+
+    /** A client that cannot outlast the origin's pause learns the cause at once. */
+    private void refuseIfPausedBeyond(long leftNanos) throws Refusal {
+        Optional<Fetch.Pause> pause = fetch.pause();
+        if (pause.isPresent() && (leftNanos <= 0 || pause.get().untilNanos() - System.nanoTime() > leftNanos)) {
+            throw wanted.refusal(pause.get().reason(), pause.get().detail());
         }
     }
 

@@ -1,5 +1,6 @@
 package ringpull.api.mirror.exchange;
 
+import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.BlockingQueue;
@@ -25,7 +26,8 @@ public final class FetchChanges implements AutoCloseable {
             boolean isVerified,
             String mediaType,
             long releasedEnd,
-            long arrivedEnd) {
+            long arrivedEnd,
+            Optional<Fetch.Pause> pause) {
         static View of(Fetch fetch, long offset) {
             return new View(
                     offset,
@@ -35,7 +37,8 @@ public final class FetchChanges implements AutoCloseable {
                     fetch.isVerified(),
                     fetch.mediaType(),
                     fetch.releasedEnd(offset),
-                    fetch.arrivedEnd(offset));
+                    fetch.arrivedEnd(offset),
+                    fetch.pause());
         }
     }
 

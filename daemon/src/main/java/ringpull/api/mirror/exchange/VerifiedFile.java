@@ -9,6 +9,7 @@ import ringpull.core.blob.BlobFile;
 import ringpull.core.blob.ByteRange;
 import ringpull.core.blob.Reason;
 import ringpull.core.files.FileProblem;
+import ringpull.core.limits.Retry;
 import ringpull.core.limits.Wait;
 import ringpull.fetch.BlobRequest;
 import ringpull.fetch.Blobs;
@@ -194,11 +195,22 @@ public final class VerifiedFile {
                             Reason.STALLED, "no source has sent data for minutes: see ringpull trace " + blob.digest());
                 }
                 exchange.reply().downloadStalled(now - advancedNanos);
+                refuseIfLimited(fetch);
             }
         } finally {
             exchange.reply().downloadStalled(0);
         }
         return fetch.state() == Fetch.State.VERIFIED;
+    }
+
+    /** A loader is told of a long rate limit, because it can wait for that itself, or use its own token. */
+    private void refuseIfLimited(Fetch fetch) throws Refusal {
+        long longNanos = 2 * Retry.longestPause(context.timeouts()).toNanos();
+        Optional<Fetch.Pause> limit = fetch.pause()
+                .filter(pause -> pause.reason() == Reason.BUSY && pause.untilNanos() - System.nanoTime() > longNanos);
+        if (limit.isPresent() && !exchange.reply().started()) {
+            throw failed(Reason.BUSY, limit.get().detail());
+        }
     }
 
     private Optional<Refusal> sendAndClose(BlobFile file, String mediaType, Sender sender)

@@ -68,7 +68,6 @@ public final class SwarmDecoder {
                         digest(from.getDigest()),
                         number(need.getStreams()),
                         number(need.getAddedStreams()),
-                        nanos(need.getPauseNanos()),
                         number(need.getHops()),
                         member(need.getHome()));
             }
@@ -77,8 +76,7 @@ public final class SwarmDecoder {
                         text(from.getAllow().getRegistry(), SwarmLimits.SOURCE_CHARS),
                         digest(from.getDigest()),
                         number(from.getAllow().getStreams()),
-                        number(from.getAllow().getAddedStreams()),
-                        nanos(from.getAllow().getPauseNanos()));
+                        number(from.getAllow().getAddedStreams()));
             case BODY_NOT_SET ->
                 throw new IllegalArgumentException("a message of a kind that this release does not know");
         };
@@ -108,7 +106,7 @@ public final class SwarmDecoder {
                     case SWARM_TROUBLE_UNSPECIFIED, UNRECOGNIZED ->
                         m.getSlowHolders() ? PullMessage.Trouble.SLOW_HOLDERS : PullMessage.Trouble.NONE;
                 },
-                nanos(m.getPauseNanos()),
+                PauseCodec.decode(m.hasPause(), m.getPause()),
                 members(m.getContactsList(), SwarmLimits.MEMBERS_PER_MESSAGE),
                 members(m.getSilentList(), SwarmLimits.SILENT_HOMES),
                 new StreamDemand(
@@ -135,7 +133,8 @@ public final class SwarmDecoder {
                     case SWARM_ORIGIN_ADVICE_USE -> PullMessage.OriginAdvice.USE;
                     case SWARM_ORIGIN_ADVICE_UNSPECIFIED -> PullMessage.OriginAdvice.UNSUPPORTED;
                     case SWARM_ORIGIN_ADVICE_NONE, UNRECOGNIZED -> PullMessage.OriginAdvice.NONE;
-                });
+                },
+                PauseCodec.decode(m.hasPause(), m.getPause()));
     }
 
     private static List<RunLease> leases(List<SwarmLease> leases) {

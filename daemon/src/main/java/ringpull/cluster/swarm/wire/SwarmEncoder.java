@@ -71,7 +71,6 @@ public final class SwarmEncoder {
                                 .setRegistry(m.registry())
                                 .setStreams(m.streams())
                                 .setAddedStreams(m.addedStreams())
-                                .setPauseNanos(m.pauseNanos())
                                 .setHops(m.hops())
                                 .setHome(bytes(m.home())));
             case PullMessage.Allow m ->
@@ -79,8 +78,7 @@ public final class SwarmEncoder {
                         .setAllow(SwarmAllow.newBuilder()
                                 .setRegistry(m.registry())
                                 .setStreams(m.streams())
-                                .setAddedStreams(m.addedStreams())
-                                .setPauseNanos(m.pauseNanos()));
+                                .setAddedStreams(m.addedStreams()));
         }
         return to.build();
     }
@@ -102,7 +100,8 @@ public final class SwarmEncoder {
                 .setChunkNanos(m.demand().nanosPerChunk())
                 .setNeighbours(m.neighbourCount())
                 .setVeteran(m.isReregistering())
-                .setPauseNanos(m.pauseNanos())
+                .setPauseNanos(
+                        m.pause().map(pause -> pause.remaining().toNanos()).orElse(0L))
                 .addAllContacts(all(m.contacts(), SwarmEncoder::bytes))
                 .addAllSilent(all(m.silentHomes(), SwarmEncoder::bytes))
                 .setSlowHolders(m.trouble() == PullMessage.Trouble.SLOW_HOLDERS)
@@ -112,6 +111,7 @@ public final class SwarmEncoder {
                             case BUSY -> SwarmTrouble.SWARM_TROUBLE_BUSY;
                             case REFUSED -> SwarmTrouble.SWARM_TROUBLE_REFUSED;
                         });
+        m.pause().map(PauseCodec::encode).ifPresent(to::setPause);
         if (m.sizeBytes() >= 0) {
             to.setSizeBytes(m.sizeBytes());
         }
@@ -140,6 +140,7 @@ public final class SwarmEncoder {
                             case USE -> SwarmOriginAdvice.SWARM_ORIGIN_ADVICE_USE;
                         })
                 .setHopeless(m.isRefusedByOrigin());
+        m.pause().map(PauseCodec::encode).ifPresent(to::setPause);
         if (m.sizeBytes() >= 0) {
             to.setSizeBytes(m.sizeBytes());
         }
