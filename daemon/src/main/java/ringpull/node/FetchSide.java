@@ -29,6 +29,7 @@ import ringpull.catalog.tag.PinnedTags;
 import ringpull.catalog.tag.RecordedOrigin;
 import ringpull.catalog.tag.RepositoryAccess;
 import ringpull.catalog.tag.SharedTags;
+import ringpull.catalog.tag.StoredGrantors;
 import ringpull.catalog.tag.Verdicts;
 import ringpull.catalog.url.FirstRead;
 import ringpull.catalog.url.UrlFiles;
@@ -71,6 +72,7 @@ import ringpull.origin.share.Shares;
 import ringpull.origin.url.UrlOrigin;
 import ringpull.store.BlobStore;
 import ringpull.store.NodeKey;
+import ringpull.store.TagRecords;
 import ringpull.store.rocksdb.RocksBlobStore;
 
 /** Wires the download side: origins, blobs, tags and images. */
@@ -121,10 +123,10 @@ final class FetchSide {
         List<Config.Registry> tables = live.of(LiveConfig.Part.REGISTRIES).registries();
         boolean tls = config.peer().certified();
         Pauses pauses = members.homes.pauses();
- HttpEnvironment http = HttpEnvironment.real().with(node.timeouts()).with(pauses);
+        HttpEnvironment http = HttpEnvironment.real().with(node.timeouts()).with(pauses);
         authorities = http.authorities();
-        registries = new OciOrigin(tables, site(config.mirror(), clock), http);
- pauses.identifyRoutesWith(registries::route);
+        registries = new OciOrigin(tables, site(config.mirror(), store.tags(), clock), http);
+        pauses.identifyRoutesWith(registries::route);
 
         records = new SharedRecords(store, store.tags(), members.recordPeers(), privateNames, clock);
         access = access(tls);
@@ -207,8 +209,9 @@ final class FetchSide {
         meters.problems().watch(Kind.ORIGIN, http.waiting()::problems);
         meters.problems().watch(Kind.ORIGIN, pauses::problems);
         meters.problems().watch(Kind.ORIGIN, registries::problems);
-        meters.gauge("ringpull.origin.pauses", pauses, all -> all.count(true), "429");
-        meters.gauge("ringpull.origin.pauses", pauses, all -> all.count(false), "5xx");
+        for (String status : List.of("429", "5xx")) {
+            meters.gauge("ringpull.origin.pauses", pauses, all -> all.count(status.equals("429")), status);
+        }
         meters.problems().watch(Kind.ORIGIN, pins::problems);
         meters.problems().watch(Kind.STORE, wrongHandoffs::problems);
     }
@@ -239,9 +242,12 @@ final class FetchSide {
         return Optional.of(SignatureSide.start(node, sources, hub, pulls));
     }
 
-    private static OciOrigin.Site site(Config.Mirror mirror, InstantSource clock) {
+    private static OciOrigin.Site site(Config.Mirror mirror, TagRecords tags, InstantSource clock) {
         return new OciOrigin.Site(
-                PrivateAddresses.areAllowed(mirror), mirror::excludes, new CertsDirectories(mirror, clock)::hosts);
+                PrivateAddresses.areAllowed(mirror),
+                mirror::excludes,
+                new CertsDirectories(mirror, clock)::hosts,
+                new StoredGrantors(tags, clock));
     }
 
     /** Without TLS anyone can read what members send, so no password goes into the ID of a credential. */

@@ -615,6 +615,24 @@ public enum ProblemType {
     LOGIN_REJECTED(Text.PRIVATE, "a registry rejects this node's login"),
 
     /**
+     * A cache or mirror in front of a registry has failed for more than a minute. Images come from the next endpoint meanwhile. Tags
+     * that came from the failed endpoint stay pullable, even if the registry lacks them.
+     *
+     * <p>Fix: Repair the endpoint. If it is no longer in use, remove it from the runtime's `hosts.toml`, or from `endpoints` in the
+     * registry's `[[registry]]` table.
+     */
+    ENDPOINT_DOWN(Text.PRIVATE, "a cache in front of a registry stays down"),
+
+    /**
+     * A cache in front of a registry refuses this node, so images come from the next endpoint, usually the public registry. The daemon
+     * cannot see a login in containerd's `config.toml`.
+     *
+     * <p>Fix: Give the registry a `[[registry]]` table with the cache in `endpoints`, and its login. To leave the registry to the
+     * runtime, add it to `[mirror] exclude`.
+     */
+    ENDPOINT_REFUSES(Text.PRIVATE, "a cache in front of a registry refuses this node"),
+
+    /**
      * The origin of a pinned tag or branch is unavailable, so the name resolves to the version that is pinned on
      * this node. That version may be outdated.
      *

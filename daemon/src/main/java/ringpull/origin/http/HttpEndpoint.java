@@ -105,6 +105,17 @@ public class HttpEndpoint {
             authentic &= url.isTls();
             Map<String, String> sent = home ? here(headers) : away(headers, url);
             HttpAnswer answer = send(new HttpRequestSpec(method, url, sent, body, maxWait(purpose)), purpose);
+            String token = "";
+            for (int i = 0; i < 2 && !home && answer.status() == 401; i++) { // a cached token may have expired
+                Optional<String> next = anonymousToken(url, answer, token);
+                if (next.isEmpty()) {
+                    break;
+                }
+                token = next.get();
+                Map<String, String> withToken = new HashMap<>(sent);
+                withToken.put("Authorization", "Bearer " + token);
+                answer = send(new HttpRequestSpec(method, url, withToken, body, maxWait(purpose)), purpose);
+            }
             Optional<HttpUrl> next = answer.redirect();
             if (next.isEmpty() || arrival.isReached(answer, home && isHome(next.get()))) {
                 return new EndpointAnswer(answer, this, path, home, authentic);
@@ -143,6 +154,16 @@ public class HttpEndpoint {
     /** The headers that every request to this site has, and no request to a redirect's target. */
     protected Map<String, String> siteHeaders() {
         return Map.of();
+    }
+
+    /**
+     * Answers the 401 of a redirect's target. Consumes the response, unless the result is empty.
+     *
+     * @param rejected the token that the target has just refused; empty if none was sent
+     */
+    protected Optional<String> anonymousToken(HttpUrl target, HttpAnswer challenge, String rejected)
+            throws OriginException, InterruptedException {
+        return Optional.empty();
     }
 
     private Map<String, String> here(Map<String, String> headers) {
@@ -200,8 +221,6 @@ public class HttpEndpoint {
             return false;
         }
     }
-
-    
 
     final void foundSlow() {
         slowUntil = pool.clock().instant().plus(SLOW_LASTS);

@@ -19,6 +19,7 @@ import ringpull.core.config.RegistryHosts;
 import ringpull.core.limits.Caches;
 import ringpull.core.text.Problem;
 import ringpull.origin.ClientAccess;
+import ringpull.origin.Grantors;
 import ringpull.origin.Origin;
 import ringpull.origin.OriginException;
 import ringpull.origin.OriginStream;
@@ -57,9 +58,18 @@ public final class OciOrigin
      * @param privateAddresses whether a registry without a table may have a private address
      * @param excluded the registries that are never contacted
      * @param hosts the container runtime's settings for a registry; may read files
+     * @param grantors used for registries with several endpoints
      */
-    public record Site(boolean privateAddresses, Predicate<String> excluded, Function<String, RegistryHosts> hosts) {
+    public record Site(
+            boolean privateAddresses,
+            Predicate<String> excluded,
+            Function<String, RegistryHosts> hosts,
+            Grantors grantors) {
         private static final Site PLAIN = new Site(false, _ -> false, _ -> RegistryHosts.NONE);
+
+        public Site(boolean privateAddresses, Predicate<String> excluded, Function<String, RegistryHosts> hosts) {
+            this(privateAddresses, excluded, hosts, Grantors.NONE);
+        }
     }
 
     /** Uses only the tables. */
@@ -198,7 +208,8 @@ public final class OciOrigin
     @Override
     public TagAnswer resolve(Source source, String tag) throws OriginException, InterruptedException {
         Repository repository = repository(source);
-        TagAnswer answer = observed(new Subject(repository, ContentKind.MANIFEST, tag), client -> client.resolve(repository, tag));
+        TagAnswer answer =
+                observed(new Subject(repository, ContentKind.MANIFEST, tag), client -> client.resolve(repository, tag));
         httpEnvironment.pauses().markListed(answer.digest());
         return answer;
     }
@@ -302,7 +313,7 @@ public final class OciOrigin
         }
     }
 
-    /** The registries that reject this node's login. */
+    /** The registries that reject this node's login, and their endpoints that fail. */
     public List<Problem> problems() {
         return registries.problems();
     }
@@ -311,7 +322,9 @@ public final class OciOrigin
     public String route(Source source) {
         try {
             return source instanceof Repository repository
-                    ? credentialId(source, false) + "@" + Integer.toHexString(client(repository.registry()).sites().hashCode())
+                    ? credentialId(source, false) + "@"
+                            + Integer.toHexString(
+                                    client(repository.registry()).sites().hashCode())
                     : "";
         } catch (OriginException e) {
             return ""; // it is never contacted
@@ -366,7 +379,7 @@ public final class OciOrigin
     @Override
     public void expect(Digest digest, long sizeBytes) {
         sizes.put(digest, sizeBytes);
- httpEnvironment.pauses().markListed(digest);
+        httpEnvironment.pauses().markListed(digest);
     }
 
     @Override

@@ -57,7 +57,7 @@ final class Registries {
     private final HttpEnvironment httpEnvironment;
     private final Function<Digest, OptionalLong> sizes;
     private final RegistryPools pools;
- private final RejectedLogins rejections;
+    private final RejectedLogins rejections;
     private final Map<String, Known> known = Caches.map(REGISTRIES_MAX);
 
     /** @param withCredentials whether the table's credentials may be sent there */
@@ -77,7 +77,7 @@ final class Registries {
         this.sizes = sizes;
         this.httpEnvironment = httpEnvironment;
         this.pools = new RegistryPools(connections, httpEnvironment);
- this.rejections = new RejectedLogins(httpEnvironment.clock());
+        this.rejections = new RejectedLogins(httpEnvironment.clock());
         for (Config.Registry table : tables) {
             Tls tls = Tls.of(table);
             if (tlsOfTables.put(table.name().toLowerCase(Locale.ROOT), tls) != null) {
@@ -108,7 +108,17 @@ final class Registries {
     }
 
     List<Problem> problems() {
-        return rejections.problems();
+        List<Problem> problems = new ArrayList<>(rejections.problems());
+        Map.copyOf(known).forEach((registry, last) -> {
+            try {
+                if (!last.client.problems(registry).isEmpty()) {
+                    problems.addAll(client(registry).problems(registry)); // the endpoint may have been removed
+                }
+            } catch (OriginException.Malformed e) {
+                // Its requests report that.
+            }
+        });
+        return problems;
     }
 
     /** The pool for URLs. The reach applies to a host without a table of exactly its name. */
@@ -282,13 +292,16 @@ final class Registries {
             RegistryLogin login = new RegistryLogin(
                     route.settings.api(),
                     realms,
-                    route.withCredentials ? credentials : RegistryCredentials.NONE, pool, rejections, httpEnvironment.clock());
+                    route.withCredentials ? credentials : RegistryCredentials.NONE,
+                    pool,
+                    rejections,
+                    httpEnvironment.clock());
             endpoints.add(new RegistryEndpoint(
                     route.settings, pool, login, endpoints.size() == routes.size() - 1, httpEnvironment.clock()));
         }
         Config.Access access = table.map(Config.Registry::access).orElse(Config.Access.AUTO);
         boolean basic = access == Config.Access.AUTO ? ECR.matcher(registry).matches() : access == Config.Access.BASIC;
-        return new RegistryClient(endpoints, sizes, basic, httpEnvironment);
+        return new RegistryClient(endpoints, sizes, basic, site.grantors(), httpEnvironment);
     }
 
     /** Every host by which a table names a registry. */

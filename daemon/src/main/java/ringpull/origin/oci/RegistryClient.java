@@ -15,6 +15,8 @@ import ringpull.core.blob.ContentKind;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.Repository;
 import ringpull.core.limits.Wait;
+import ringpull.core.text.Problem;
+import ringpull.origin.Grantors;
 import ringpull.origin.Origin.TagAnswer;
 import ringpull.origin.OriginException;
 import ringpull.origin.OriginStream;
@@ -58,6 +60,7 @@ final class RegistryClient {
     private final RegistryEndpoint lastPulling;
     private final RegistryForClients forClients;
     private final BlobRecord record;
+    private final EndpointWatch watch;
     private final Function<Digest, OptionalLong> sizes;
     private final HttpEnvironment httpEnvironment;
 
@@ -70,9 +73,11 @@ final class RegistryClient {
             List<RegistryEndpoint> endpoints,
             Function<Digest, OptionalLong> sizes,
             boolean basic,
+            Grantors grantors,
             HttpEnvironment httpEnvironment) {
         this.all = List.copyOf(endpoints);
         this.registry = endpoints.getLast();
+        this.watch = new EndpointWatch(registry, grantors, httpEnvironment.clock());
         this.forClients = new RegistryForClients(registry, basic, sizes, httpEnvironment);
         List<RegistryEndpoint> pulling = able(RegistryEndpoint.Settings::pulls);
         this.lastPulling = pulling.getLast();
@@ -98,12 +103,33 @@ final class RegistryClient {
     TagAnswer resolve(Repository repository, String tag) throws OriginException, InterruptedException {
         Matcher bundle = SignatureTags.BUNDLE.matcher(tag);
         if (bundle.matches()) {
-            return resolvers.ask(RequestKind.lookup(repository, tag), endpoint -> Referrers.resolve(
-                    bundle,
-                    path -> (method, headers, purpose) -> endpoint.ask(method, repository, path, headers, purpose)));
+            return resolvers.ask(
+                    RequestKind.lookup(repository, tag),
+                    endpoint -> Referrers.resolve(
+                            bundle,
+                            path -> (method, headers, purpose) ->
+                                    endpoint.ask(method, repository, path, headers, purpose)));
         }
-        return (Digest.tryParse(tag).isPresent() ? endpoints : resolvers)
-                .ask(RequestKind.lookup(repository, tag), endpoint -> tagAnswer(manifest(endpoint, repository, tag)));
+        Failover<RegistryEndpoint> able = Digest.tryParse(tag).isPresent() ? endpoints : resolvers;
+        return watched(
+                repository,
+                tag,
+                call -> able.ask(RequestKind.lookup(repository, tag), call),
+                endpoint -> tagAnswer(manifest(endpoint, repository, tag)));
+    }
+
+    private <T> T watched(
+            Repository repository,
+            String reference,
+            EndpointWatch.Round<T> round,
+            Failover.EndpointCall<RegistryEndpoint, T> call)
+            throws OriginException, InterruptedException {
+        return hasOneEndpoint() ? round.of(call) : watch.run(repository, reference, round, call);
+    }
+
+    /** The endpoints that stay down, or refuse this node. */
+    List<Problem> problems(String name) {
+        return watch.problems(name);
     }
 
     private static HttpContent.Get manifest(RegistryEndpoint endpoint, Repository repository, String reference) {
@@ -119,8 +145,9 @@ final class RegistryClient {
 
     OriginStream openManifest(Repository repository, Digest digest, long offset)
             throws OriginException, InterruptedException {
-        return endpoints.ask(RequestKind.content(repository, ContentKind.MANIFEST, digest), endpoint -> {
- ManifestAnswer manifest = read(manifest(endpoint, repository, digest.toString()));
+        RequestKind kind = RequestKind.content(repository, ContentKind.MANIFEST, digest);
+        return watched(repository, digest.toString(), call -> endpoints.ask(kind, call), endpoint -> {
+            ManifestAnswer manifest = read(manifest(endpoint, repository, digest.toString()));
             byte[] bytes = verified(digest, manifest.bytes, endpoint);
             if (offset > bytes.length) {
                 throw new OriginException.Malformed(
@@ -133,7 +160,10 @@ final class RegistryClient {
 
     OriginStream openBlob(Repository repository, Digest digest, long offset)
             throws OriginException, InterruptedException {
-        return endpoints.ask(RequestKind.content(repository, ContentKind.BLOB, digest), Wait.ORIGIN_FAULT_BRIEF, suspect(digest),
+        return endpoints.ask(
+                RequestKind.content(repository, ContentKind.BLOB, digest),
+                Wait.ORIGIN_FAULT_BRIEF,
+                suspect(digest),
                 endpoint -> given(
                         endpoint,
                         digest,
@@ -153,7 +183,14 @@ final class RegistryClient {
     /** Asks each endpoint once. Manifests are probed with HEAD, because some registries count each download. */
     void probe(Repository repository, ContentKind kind, Digest digest) throws OriginException, InterruptedException {
         forgetTokens(repository); // a token can outlive the access that it was issued for
-        var _ = endpoints.once(kind == ContentKind.MANIFEST ? RequestKind.lookup(repository, digest.toString()) : RequestKind.content(repository, kind, digest), _ -> false, endpoint -> kind == ContentKind.MANIFEST
+        RequestKind request = kind == ContentKind.MANIFEST
+                ? RequestKind.lookup(repository, digest.toString())
+                : RequestKind.content(repository, kind, digest);
+        Digest _ = watched(
+                repository,
+                digest.toString(),
+                call -> endpoints.once(request, _ -> false, call),
+                endpoint -> kind == ContentKind.MANIFEST
                         ? tagAnswer(manifest(endpoint, repository, digest.toString()))
                                 .digest()
                         : probeBlob(endpoint, repository, digest));
@@ -162,7 +199,7 @@ final class RegistryClient {
     void logInAhead(Repository repository, ContentKind kind, Digest digest)
             throws OriginException, InterruptedException {
         var _ = endpoints.once(RequestKind.lookup(repository, digest.toString()), _ -> false, endpoint -> {
- endpoint.logInAhead(repository, (kind == ContentKind.MANIFEST ? "manifests/" : "blobs/") + digest);
+            endpoint.logInAhead(repository, (kind == ContentKind.MANIFEST ? "manifests/" : "blobs/") + digest);
             return true;
         });
     }
@@ -217,7 +254,8 @@ final class RegistryClient {
 
     /** A page of one of the repository's lists. */
     RegistryLists.Page page(Repository repository, String list) throws OriginException, InterruptedException {
-        return resolvers.ask(RequestKind.lookup(repository, list), endpoint -> RegistryPage.read(endpoint, repository, list));
+        return resolvers.ask(
+                RequestKind.lookup(repository, list), endpoint -> RegistryPage.read(endpoint, repository, list));
     }
 
     private static HttpContent.Get blob(RegistryEndpoint endpoint, Repository repository, Digest digest) {

@@ -71,6 +71,12 @@ final class RegistryEndpoint extends HttpEndpoint {
         return settings.headers();
     }
 
+    @Override
+    protected Optional<String> anonymousToken(HttpUrl target, HttpAnswer challenge, String rejected)
+            throws OriginException, InterruptedException {
+        return login.anonymousTokenAt(target, challenge, rejected);
+    }
+
     private String path(Repository repository, String rest) {
         String path = repository.path() + "/" + rest;
         return !settings.namesRegistry() || rest.contains("?ns=") || rest.contains("&ns=")
@@ -118,15 +124,24 @@ final class RegistryEndpoint extends HttpEndpoint {
      * refused the login too.
      */
     private EndpointAnswer ask(
-            String method, Repository repository, String path, Map<String, String> headers, Purpose purpose, Arrival arrival)
+            String method,
+            Repository repository,
+            String path,
+            Map<String, String> headers,
+            Purpose purpose,
+            Arrival arrival)
             throws OriginException, InterruptedException {
         RepositoryScope scope = scope(repository);
         Optional<RejectedLogins.Rejection> before = login.rejection(scope);
         EndpointAnswer reached;
         try {
-            reached = answerChallenge(scope, authorization -> sendAsNode(scope, authorization, method, path, headers, purpose, arrival));
+            reached = answerChallenge(
+                    scope, authorization -> sendAsNode(scope, authorization, method, path, headers, purpose, arrival));
         } catch (OriginException.Denied e) {
-            throw login.rejection(scope).or(() -> before).map(why -> withoutLogin(why, scope, e)).orElse(e);
+            throw login.rejection(scope)
+                    .or(() -> before)
+                    .map(why -> withoutLogin(why, scope, e))
+                    .orElse(e);
         }
         int status = reached.answer().status();
         if (reached.home() && (status == 401 || status == 403 || status == 404)) {
@@ -138,7 +153,8 @@ final class RegistryEndpoint extends HttpEndpoint {
         return reached;
     }
 
-    private static OriginException withoutLogin(RejectedLogins.Rejection why, RepositoryScope scope, OriginException anonymous) {
+    private static OriginException withoutLogin(
+            RejectedLogins.Rejection why, RepositoryScope scope, OriginException anonymous) {
         if (why.scope().equals(scope)) {
             return new OriginException.Denied(why.message());
         }
@@ -151,7 +167,8 @@ final class RegistryEndpoint extends HttpEndpoint {
         EndpointAnswer send(Optional<String> authorization) throws OriginException, InterruptedException;
     }
 
-    private EndpointAnswer answerChallenge(RepositoryScope scope, Request request) throws OriginException, InterruptedException {
+    private EndpointAnswer answerChallenge(RepositoryScope scope, Request request)
+            throws OriginException, InterruptedException {
         Optional<String> ready = login.ready(scope);
         EndpointAnswer first = request.send(ready);
         if (first.home() && ready.filter(RegistryLogin::isToken).isPresent() && offersNoToken(first.answer())) {
@@ -181,13 +198,18 @@ final class RegistryEndpoint extends HttpEndpoint {
             throws OriginException, InterruptedException {
         EndpointAnswer reached = send(method, path, with(headers, authorization), purpose, arrival);
         boolean isRefused = reached.home() && reached.answer().status() == 401 && offersNoToken(reached.answer());
-        if (authorization.isPresent() && !RegistryLogin.isToken(authorization.get()) && (isRefused || reached.answer().status() < 400)) {
+        if (authorization.isPresent()
+                && !RegistryLogin.isToken(authorization.get())
+                && (isRefused || reached.answer().status() < 400)) {
             try {
-                login.passwordSent(scope, isRefused ? Optional.ofNullable(reached.failure().getMessage()) : Optional.empty(), () -> {
-                    try (EndpointAnswer root = send("GET", "", with(Map.of(), authorization), Purpose.ANSWER)) {
-                        return root.home() && root.answer().status() == 401;
-                    }
-                });
+                login.passwordSent(
+                        scope,
+                        isRefused ? Optional.ofNullable(reached.failure().getMessage()) : Optional.empty(),
+                        () -> {
+                            try (EndpointAnswer root = send("GET", "", with(Map.of(), authorization), Purpose.ANSWER)) {
+                                return root.home() && root.answer().status() == 401;
+                            }
+                        });
             } catch (OriginException | InterruptedException e) {
                 reached.close();
                 throw e;
@@ -206,7 +228,7 @@ final class RegistryEndpoint extends HttpEndpoint {
         try (EndpointAnswer reached = askAs(
                 Optional.empty(), "HEAD", repository, rest, RegistryClient.MANIFEST_HEADERS, Purpose.ANSWER, false)) {
             reached.requireWorking();
-challenges = reached.answer().status() == 401 && !RegistryErrors.isForeign(reached.answer())
+            challenges = reached.answer().status() == 401 && !RegistryErrors.isForeign(reached.answer())
                     ? reached.answer().headers("WWW-Authenticate").toList()
                     : List.of();
         }

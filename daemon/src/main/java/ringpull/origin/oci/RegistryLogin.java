@@ -2,14 +2,18 @@ package ringpull.origin.oci;
 
 import java.time.InstantSource;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import ringpull.core.limits.Caches;
 import ringpull.core.limits.Retry;
 import ringpull.origin.OriginException;
+import ringpull.origin.http.HttpAnswer;
 import ringpull.origin.http.HttpPool;
 import ringpull.origin.http.HttpUrl;
 
@@ -24,6 +28,8 @@ final class RegistryLogin {
             " requires a password, and this node has none. Commands and clients can use"
                     + " their own if its [[registry]] table has access = \"basic\" on every node";
     private static final int REALM_CHARACTERS_MAX = 2048;
+    private static final Pattern REGISTRY_PATH =
+            Pattern.compile("/v2/(.{1,255})/(?:manifests|blobs|referrers|tags)/[^/]+");
 
     private final HttpUrl endpoint;
     private final Set<String> trustedRealms;
@@ -43,8 +49,10 @@ final class RegistryLogin {
             HttpUrl endpoint,
             Set<String> trustedRealms,
             RegistryCredentials credentials,
-            HttpPool pool, RejectedLogins rejections, InstantSource clock) {
- this.rejections = rejections;
+            HttpPool pool,
+            RejectedLogins rejections,
+            InstantSource clock) {
+        this.rejections = rejections;
         this.endpoint = endpoint;
         this.trustedRealms = Set.copyOf(trustedRealms);
         this.credentials = credentials;
@@ -112,18 +120,53 @@ final class RegistryLogin {
                 String service = challenge.parameters().getOrDefault("service", "");
                 String named = challenge.pullScope(scope.toPull());
                 if (secret.isEmpty()) {
-                    return "Bearer " + client.fetch(realm, service, named, secret).value();
+                    return "Bearer "
+                            + client.fetch(realm, service, named, secret).value();
                 }
                 RejectedLogins.Login login = login(secret.get(), scope);
-                return "Bearer " + logIn(login, realm, service, named)
-                        .orElseThrow(() -> new OriginException.Denied(rejections.find(login).map(RejectedLogins.Rejection::message).orElse(endpoint + " rejects the login")))
-                        .value();
+                return "Bearer "
+                        + logIn(login, realm, service, named)
+                                .orElseThrow(() -> new OriginException.Denied(rejections
+                                        .find(login)
+                                        .map(RejectedLogins.Rejection::message)
+                                        .orElse(endpoint + " rejects the login")))
+                                .value();
             }
         }
         if (secret.isPresent() && secret.get() instanceof RegistrySecret.Password password) {
             return password.basic();
         }
         throw new OriginException.Denied(endpoint + " requires a password");
+    }
+
+    /**
+     * Returns a token for another registry, to which this one has redirected a request. That registry and its realm get no credentials,
+     * and their refusals withdraw nothing.
+     */
+    Optional<String> anonymousTokenAt(HttpUrl target, HttpAnswer refusal, String rejected)
+            throws OriginException, InterruptedException {
+        Matcher path = REGISTRY_PATH.matcher(target.path());
+        Optional<Challenge> bearer = challenges(
+                        refusal.headers("WWW-Authenticate").toList())
+                .stream()
+                .filter(challenge -> challenge.scheme().equals("bearer")
+                        && challenge.parameters().containsKey("realm"))
+                .findFirst();
+        if (!path.matches() || bearer.isEmpty()) {
+            return Optional.empty();
+        }
+        refusal.discard();
+        Map<String, String> parameters = bearer.get().parameters();
+        String scope = bearer.get().pullScope("repository:" + path.group(1) + ":pull");
+        try {
+            HttpUrl realm = realm(parameters.getOrDefault("realm", ""));
+            return Optional.of(tokens.get(
+                    target.site() + " " + scope,
+                    rejected,
+                    () -> client.fetch(realm, parameters.getOrDefault("service", ""), scope, Optional.empty())));
+        } catch (OriginException e) {
+            throw e.inconclusive();
+        }
     }
 
     private static List<Challenge> challenges(List<String> headers) {
@@ -148,8 +191,7 @@ final class RegistryLogin {
         String service = challenge.parameters().getOrDefault("service", "");
         String rejectedToken = isToken(rejected) ? rejected.substring("Bearer ".length()) : "";
         String named = challenge.pullScope(scope.toPull());
-        return tokens.get(
-                scope.toPull(), rejectedToken, () -> {
+        return tokens.get(scope.toPull(), rejectedToken, () -> {
             Optional<RegistrySecret> secret = secretFor(realm, scope);
             if (secret.isPresent()) {
                 Optional<TokenCache.Token> token = logIn(login(secret.get(), scope), realm, service, named);
@@ -163,7 +205,8 @@ final class RegistryLogin {
     }
 
     /** Returns empty if the login is rejected. */
-    private Optional<TokenCache.Token> logIn(RejectedLogins.Login login, HttpUrl realm, String service, String scope) throws OriginException, InterruptedException {
+    private Optional<TokenCache.Token> logIn(RejectedLogins.Login login, HttpUrl realm, String service, String scope)
+            throws OriginException, InterruptedException {
         return rejections.send(
                 login,
                 () -> client.fetch(realm, service, scope, Optional.of(login.secret())),
@@ -184,7 +227,9 @@ final class RegistryLogin {
 
     /** Returns the reason if this node's requests for a repository are anonymous, although it has a login. */
     Optional<RejectedLogins.Rejection> rejection(RepositoryScope scope) throws OriginException.Denied {
-        return rejections.isEmpty() ? Optional.empty() : secret(scope).flatMap(secret -> rejections.find(login(secret, scope)));
+        return rejections.isEmpty()
+                ? Optional.empty()
+                : secret(scope).flatMap(secret -> rejections.find(login(secret, scope)));
     }
 
     /**
