@@ -13,8 +13,8 @@ import ringpull.demo.Programs;
 
 /** The daemon of an earlier release, compiled from this clone's history. It runs with the libraries of the current build. */
 final class PreviousRelease {
-    /** The commit of 0.6.0. {@code packaging/previous-release} names it too. */
-    static final String LAST = "46a5998d";
+    /** The commit of 0.7.0. {@code packaging/previous-release} names it too. */
+    static final String LAST = "bb9ca29d";
 
     /** The commit of 0.4.0, which has no hidden names. */
     static final String WITHOUT_HIDDEN_NAMES = "8a3c6506";
