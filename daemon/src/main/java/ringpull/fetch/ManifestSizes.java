@@ -99,7 +99,8 @@ final class ManifestSizes {
      * layers are recorded. Malformed content is ignored.
      */
     void learn(BlobFile manifest, Optional<Repository> repository) throws IOException {
-        if (manifest.sizeBytes() > ManifestJson.BYTES_MAX || !read.add(new Named(repository, manifest.digest()))) {
+        Named name = new Named(repository, manifest.digest());
+        if (manifest.sizeBytes() > ManifestJson.BYTES_MAX || read.contains(name)) {
             return;
         }
         try {
@@ -120,11 +121,9 @@ final class ManifestSizes {
                 }
             }
         } catch (MalformedManifest | EOFException e) {
-            return; // rejecting a malformed manifest is left to the client
-        } catch (IOException e) {
-            read.remove(new Named(repository, manifest.digest())); // the next request tries again
-            throw e;
+            // Rejecting a malformed manifest is left to the client.
         }
+        read.add(name); // last, because a concurrent caller must not pass the manifest on before its parts are known
     }
 
     /** The blobs that a home can return in one message. */
