@@ -36,6 +36,11 @@ public final class NodesOption {
         return on.isEmpty() ? everywhere ? "any node" : "this node" : "any selected node";
     }
 
+    /** For a message about content that some of them have. */
+    String someNodes() {
+        return isWanted() ? "the nodes" : "this node";
+    }
+
     /** Returns the selector, which is empty for all nodes. */
     public String selector(ControlClient daemon) throws CommandFailed {
         if (on.isEmpty()) {

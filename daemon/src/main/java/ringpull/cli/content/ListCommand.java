@@ -19,6 +19,7 @@ import ringpull.cli.common.Json;
 import ringpull.cli.common.MissedNodes;
 import ringpull.cli.common.NameArgument;
 import ringpull.cli.common.NodesOption;
+import ringpull.cli.common.OtherNames;
 import ringpull.cli.common.Table;
 import ringpull.cli.common.Text;
 import ringpull.core.text.MountPoints;
@@ -111,13 +112,19 @@ public final class ListCommand extends ControlCommand {
             print(reply);
         }
         MissedNodes.print(reply.getMissedList(), err());
+        boolean isAbsent = !name.isEmpty() && reply.getTotal() == 0;
+        if (isAbsent && reply.getMissedCount() == 0) {
+            err().println("ringpull: " + OtherNames.withTag(name) + " is not on " + nodes.anyNode());
+        }
+        if (!name.isEmpty() && !unnamed) {
+            new OtherNames(daemon, nodes, _ -> true)
+                    .inRepository(request.getName(), !isAbsent)
+                    .ifPresent(others -> err().println("ringpull: " + others));
+        }
         if (reply.getMissedCount() > 0) {
             return ExitCode.ACTION_NEEDED;
         }
-        if (!name.isEmpty() && reply.getTotal() == 0) {
-            throw new CommandFailed(ExitCode.NOT_FOUND, name + " is not on " + nodes.anyNode());
-        }
-        return ExitCode.DONE;
+        return isAbsent ? ExitCode.NOT_FOUND : ExitCode.DONE;
     }
 
     private void print(ListReply reply) {

@@ -18,7 +18,9 @@ import ringpull.cli.common.Json;
 import ringpull.cli.common.MissedNodes;
 import ringpull.cli.common.NameArgument;
 import ringpull.cli.common.NodesOption;
+import ringpull.cli.common.OtherNames;
 import ringpull.cli.common.Text;
+import ringpull.core.blob.Reference;
 import ringpull.core.text.HostList;
 import ringpull.v1.NodeRemoval;
 import ringpull.v1.RemoveReply;
@@ -33,6 +35,9 @@ import ringpull.v1.RemoveRequest;
                 + " ordinary users have pulled, and copies of the same blobs that have no name. Blobs that other names"
                 + " need are kept. The snapshots of --unpack are released. No image is removed from containerd, and"
                 + " nothing from a registry or from the folder that files were added from.",
+            "",
+            "An image without a tag means :latest, and a path means the files that this node lists under it. The"
+                    + " command names the other tags, and the nodes that keep other files under that path.",
             "",
             "Refuses content that is pinned or mounted. A client that requests the content later gets it again, from"
                     + " another node or from its origin.",
@@ -70,8 +75,13 @@ public final class RemoveCommand extends ControlCommand {
                 .setDryRun(dryRun)
                 .setForce(force)
                 .build();
+        OtherNames others = new OtherNames(daemon, nodes, _ -> true);
+        Map<String, String> keptFiles = new LinkedHashMap<>();
         RemoveReply reply;
         try {
+            for (String name : request.getNamesList()) {
+                others.underPath(name).ifPresent(kept -> keptFiles.put(name, kept));
+            }
             reply = daemon.remove(request);
         } catch (CommandFailed e) {
             throw e.exitCode() == ExitCode.WRONG_USAGE
@@ -106,9 +116,18 @@ public final class RemoveCommand extends ControlCommand {
                     + " ringpull ls --unnamed there");
         }
         String asked = nodes.anyNode() + (reply.getMissedCount() > 0 ? " that answered" : "");
-        reply.getUnknownList()
-                .forEach(name -> err().println("ringpull: " + name + " is not on " + asked + ": see ringpull ls"
-                        + NameArgument.hint(daemon, name) + nodes.pathHint(name)));
+        for (String name : reply.getUnknownList()) {
+            if (!keptFiles.containsKey(name)) {
+                err().println("ringpull: " + OtherNames.withTag(name) + " is not on " + asked + ": see ringpull ls"
+                        + NameArgument.hint(daemon, name) + nodes.pathHint(name));
+            }
+        }
+        keptFiles.values().forEach(kept -> err().println("ringpull: " + kept));
+        for (String name : request.getNamesList()) {
+            boolean wasFound =
+                    !reply.getUnknownList().contains(Reference.parse(name).withoutCredentials());
+            others.inRepository(name, wasFound).ifPresent(kept -> err().println("ringpull: " + kept));
+        }
         if (reply.getMissedCount() > 0 || reply.getNodesList().stream().anyMatch(node -> node.getRefusalsCount() > 0)) {
             return ExitCode.FAILED;
         }

@@ -1,5 +1,6 @@
 package ringpull.cli.pull;
 
+import java.util.Optional;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
@@ -11,6 +12,8 @@ import ringpull.cli.common.Json;
 import ringpull.cli.common.MissedNodes;
 import ringpull.cli.common.NameArgument;
 import ringpull.cli.common.NodesOption;
+import ringpull.cli.common.OtherNames;
+import ringpull.core.blob.Reference;
 import ringpull.core.text.HostList;
 import ringpull.v1.PinRequest;
 import ringpull.v1.ReleaseOnReply;
@@ -45,17 +48,33 @@ public final class UnpinCommand extends ControlCommand {
 
     @Override
     protected int ask(ControlClient daemon) throws CommandFailed {
-        if (nodes.isWanted()) {
-            return askNodes(daemon);
+        OtherNames others = new OtherNames(daemon, nodes, entry -> entry.getPinnedByCount() > 0);
+        Optional<String> keptFiles = others.underPath(NameArgument.of(name));
+        int exitCode = nodes.isWanted() ? askNodes(daemon) : askThisNode(daemon);
+        if (exitCode == ExitCode.NOT_FOUND && keptFiles.isEmpty()) {
+            err().println("ringpull: "
+                    + OtherNames.withTag(Reference.parse(name).withoutCredentials())
+                    + " is not pinned on " + nodes.anyNode() + ": see ringpull ls" + NameArgument.hint(daemon, name)
+                    + nodes.pathHint(name));
         }
+        keptFiles
+                .or(() -> others.inRepository(name, exitCode != ExitCode.NOT_FOUND))
+                .ifPresent(kept -> err().println("ringpull: " + kept));
+        return exitCode;
+    }
+
+    private int askThisNode(ControlClient daemon) throws CommandFailed {
         PinRequest request =
                 PinRequest.newBuilder().setName(NameArgument.of(name)).build();
         try {
             PinCommand.print(this, "unpinned", daemon.release(request));
+            return ExitCode.DONE;
         } catch (CommandFailed e) {
+            if (e.exitCode() == ExitCode.NOT_FOUND) {
+                return ExitCode.NOT_FOUND;
+            }
             throw e.with(NameArgument.hint(daemon, name));
         }
-        return ExitCode.DONE;
     }
 
     private int askNodes(ControlClient daemon) throws CommandFailed {
@@ -74,10 +93,7 @@ public final class UnpinCommand extends ControlCommand {
         MissedNodes.print(reply.getMissedList(), err());
         MissedNodes.printLeft(reply.getLeftList(), err());
         if (reply.getMissedCount() == 0 && reply.getNodesCount() == 0) {
-            throw new CommandFailed(
-                    ExitCode.NOT_FOUND,
-                    name + " is not pinned on " + nodes.anyNode() + NameArgument.hint(daemon, name)
-                            + nodes.pathHint(name));
+            return ExitCode.NOT_FOUND;
         }
         return reply.getMissedCount() == 0 ? ExitCode.DONE : ExitCode.FAILED;
     }
