@@ -58,6 +58,7 @@ class TidyTest {
             Map.entry("RegistryRanges", "obeys Retry-After"),
             Map.entry("ApiServer", "paces requests, and obeys Retry-After"),
             Map.entry("PublishedNames", "polls the inventories of other nodes"),
+            Map.entry("BlobResolver", "polls the inventories of other nodes"),
             Map.entry("NameExchange", "backs off between retries"),
             Map.entry("RemoteLink", "backs off between retries"),
             Map.entry("Reconnection", "polls for the next daemon"),

@@ -1,6 +1,7 @@
 package ringpull.node;
 
 import java.io.IOException;
+import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Optional;
@@ -46,6 +47,7 @@ import ringpull.core.blob.PrivateNames;
 import ringpull.core.config.Config;
 import ringpull.core.config.PrivateAddresses;
 import ringpull.core.limits.RateLimiter;
+import ringpull.core.limits.Wait;
 import ringpull.core.manifest.ManifestType;
 import ringpull.core.metrics.Meters;
 import ringpull.core.metrics.ProblemList.Kind;
@@ -197,7 +199,8 @@ final class FetchSide {
         TenantPull.Services tenants = new TenantPull.Services(
                 registries, attestations, gateways::usesGateway, privateImages, blobs, pulls, pinnedTags);
         catalog = new Catalog(
-                new Catalog.Services(store, members.ring, pulls, hub, urls, shares, () -> tenants, signatures),
+                new Catalog.Services(
+                        store, members.ring, pulls, hub, urls, shares, () -> tenants, signatures, this::newHolderWait),
                 new Abbreviations(
                         store, journal, names, name -> published.names().versions(name)));
         published.start(members, meters.problems());
@@ -220,6 +223,10 @@ final class FetchSide {
     boolean requestExcludes(String registry) {
         origin.requested(registry);
         return node.config().mirror().excludes(registry);
+    }
+
+    private Duration newHolderWait() {
+        return members.swarm.hasPeers() ? node.timeouts().of(Wait.NEW_HOLDER) : Duration.ZERO;
     }
 
     private boolean isInRing(ImageName name, Digest root, PinnedNames pins) throws InterruptedException {

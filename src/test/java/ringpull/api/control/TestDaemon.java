@@ -139,7 +139,8 @@ public final class TestDaemon implements AutoCloseable {
                         urls,
                         new Shares(List.of(), noWeb(), InstantSource.system(), Timeouts.STANDARD),
                         noTenants,
-                        Optional.empty()),
+                        Optional.empty(),
+                        () -> Duration.ZERO),
                 new Abbreviations(store, journal, names, _ -> List.of()));
         boolean bound = false;
         try {

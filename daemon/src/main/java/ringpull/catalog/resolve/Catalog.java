@@ -1,5 +1,6 @@
 package ringpull.catalog.resolve;
 
+import java.time.Duration;
 import java.util.Optional;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
@@ -37,7 +38,12 @@ public final class Catalog {
     private final BlobResolver blobs;
     private final UrlFiles urlFiles;
 
-    /** @param signatures empty if the configuration has no policy */
+    /**
+     * The components that resolvers use.
+     *
+     * @param signatures empty if the configuration has no policy
+     * @param newHolderWait how long another member's announcement may take; zero if there is no other member
+     */
     public record Services(
             BlobStore store,
             Holders ring,
@@ -46,7 +52,8 @@ public final class Catalog {
             UrlFiles urls,
             Shares shares,
             Supplier<TenantPull.Services> tenants,
-            Optional<Signatures> signatures) {}
+            Optional<Signatures> signatures,
+            Supplier<Duration> newHolderWait) {}
 
     public Catalog(Services services, Abbreviations abbreviations) {
         this.abbreviations = abbreviations;

@@ -25,6 +25,7 @@ public record Timeouts(int factor, Map<Wait, Duration> exceptions, RunningTime c
             .with(Wait.SUSPICION_MIN, Duration.ofSeconds(1))
             .with(Wait.PUSH_INTERVAL, Duration.ofMillis(25))
             .with(Wait.SYNC_INTERVAL, Duration.ofMillis(250))
+            .with(Wait.NEW_HOLDER, Duration.ofSeconds(1))
             .with(Wait.STOP, Duration.ofSeconds(10))
             .with(Wait.STOP_BRIEF, Duration.ofSeconds(10))
             .with(Wait.ELIGIBLE_AFTER, Duration.ofMillis(50));

@@ -40,6 +40,8 @@ public enum Wait {
     HOLDER_SEARCH(ofSeconds(1)),
     /** The same, for a blob without an origin. */
     HOLDER_SEARCH_WITHOUT_ORIGIN(ofSeconds(15)),
+    /** The announcement of a blob that a command names by its digest, and that another node may just have added. */
+    NEW_HOLDER(ofSeconds(3)),
     /** One address of a seed, before the next is tried too. */
     SEED_ADDRESS(ofSeconds(1)),
     /** A seed that is a load balancer. */
@@ -346,6 +348,7 @@ public enum Wait {
             SUSPICION_MIN,
             PUSH_INTERVAL,
             SYNC_INTERVAL,
+            NEW_HOLDER,
             NAME_HOLDERS,
             ORIGIN_CONNECT,
             PROBE,
