@@ -95,6 +95,8 @@ class TidyTest {
             + "\\.(?:contains|startsWith|endsWith|equals|matches|indexOf|replace\\w*)\\(\\s*\"[^\"]*[A-Za-z]{3}");
 
     private static final Map<String, String> MAY_READ_MESSAGES = Map.of(
+            "TlsFailure", "the JDK has no types for a server without TLS and for alerts",
+            "Remedy", "a failure passes between members as a Reason and a text, and TLS has no Reason of its own",
             "Database", "RocksDB has one code for all I/O errors",
             "LeasedContent", "containerd has no code of its own for a locked ingest");
 

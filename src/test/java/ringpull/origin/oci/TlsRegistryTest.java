@@ -90,7 +90,7 @@ class TlsRegistryTest extends RealRegistryContract {
         try (OciOrigin mine = new OciOrigin(List.of(untrusted))) {
             assertThatThrownBy(() -> mine.resolve(repository(), "unknown-authority"))
                     .isInstanceOf(OriginException.Unreachable.class)
-                    .hasMessageContaining("ca in [[registry]]");
+                    .hasMessageContaining("untrusted CA");
         }
         assertThat(registry.accesses()).noneMatch(access -> access.path().endsWith("manifests/unknown-authority"));
     }

@@ -31,7 +31,7 @@ public final class PullFailed extends Exception implements ContentFailure {
 
     /** Builds the message from the subject, the cause, and the advice for this reason, if any. */
     static PullFailed of(String what, Reason reason, String detail) {
-        if (reason == Reason.FORBIDDEN && !detail.isEmpty()) {
+        if ((reason == Reason.FORBIDDEN && !detail.isEmpty()) || Remedy.isIn(detail)) {
             return withoutAdvice(what, reason, detail); // each refusal names its own rule or fix
         }
         return new PullFailed(reason, what, detail.isEmpty() ? reason.toString() : detail, advice(reason), false);
@@ -68,6 +68,9 @@ public final class PullFailed extends Exception implements ContentFailure {
     /** The message with advice that applies to the source: that of a registry does not to a hub or a web server. */
     String about(Source source) {
         String cause = prefix(subject) + detail;
+        if (Remedy.isIn(detail)) {
+            return cause;
+        }
         return switch (source) {
             case Grant grant -> about(grant.from());
             case Source.Hub _ ->

@@ -14,6 +14,7 @@ import ringpull.core.blob.Reason;
 import ringpull.core.blob.Reference;
 import ringpull.core.blob.Source;
 import ringpull.core.manifest.ContentPart;
+import ringpull.core.text.Remedy;
 
 /** Resolves a model to the files of one commit. */
 final class ModelResolver {
@@ -75,7 +76,8 @@ final class ModelResolver {
                 failure.reason(),
                 failure.isNotFound() || failure.reason() == Reason.UNSIGNED
                         ? message
-                        : "cannot list the model's files: " + message + ": " + failure.remedy());
+                        : "cannot list the model's files: " + message
+                                + (Remedy.isIn(message) ? "" : ": " + failure.remedy()));
     }
 
     private List<String> notes(ModelFiles model) {

@@ -24,6 +24,7 @@ import ringpull.core.limits.Caches;
 import ringpull.core.limits.Hedge;
 import ringpull.core.limits.Tasks;
 import ringpull.core.limits.Wait;
+import ringpull.core.text.Remedy;
 import ringpull.origin.Origin;
 import ringpull.origin.OriginException;
 import ringpull.origin.OriginStream;
@@ -233,7 +234,8 @@ public final class RoutedOrigin implements Origin {
                 return answer.get();
             }
             OriginException.Unreachable failure = Objects.requireNonNull(ownFailure);
-            String why = failures.isEmpty() ? refusal : failures.getLast();
+            String advice = Remedy.isIn(String.valueOf(failure.getMessage())) ? "" : refusal;
+            String why = failures.isEmpty() ? advice : failures.getLast();
             throw why.isEmpty() ? failure : failure.withMessage(failure.getMessage() + "; " + why);
         }
 

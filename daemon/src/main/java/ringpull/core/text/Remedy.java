@@ -39,6 +39,8 @@ public enum Remedy {
     REMOVE_VARIABLE(
             "remove the variable with systemctl edit ringpull", "remove the variable from the chart's value env");
 
+    private static final String INTRODUCTION = ". To fix this, ";
+
     private final String onHost;
     private final String inPod;
 
@@ -50,6 +52,16 @@ public enum Remedy {
     /** kubelet sets this variable in every container, even with {@code enableServiceLinks: false}. */
     public static boolean isPod(Map<String, String> environment) {
         return !environment.getOrDefault("KUBERNETES_SERVICE_HOST", "").isEmpty();
+    }
+
+    /** Joins the cause of a failure and its specific fix. */
+    public static String after(String cause, String fix) {
+        return cause + INTRODUCTION + fix;
+    }
+
+    /** Whether a message was made by {@link #after}, and so needs no general advice. Nothing else may depend on the result. */
+    public static boolean isIn(String message) {
+        return message.contains(INTRODUCTION);
     }
 
     public String text(Map<String, String> environment) {

@@ -45,7 +45,6 @@ import ringpull.core.limits.Job;
 import ringpull.core.limits.RunningTime;
 import ringpull.core.limits.Timeouts;
 import ringpull.core.limits.Wait;
-import ringpull.core.text.Remedy;
 import ringpull.origin.OriginException;
 
 /**
@@ -357,17 +356,7 @@ public final class HttpPool {
         return switch (e) {
             case Egress.AddressRefused refused -> new OriginException.Forbidden(String.valueOf(refused.getMessage()));
             case UnknownHostException unknown -> new OriginException.Unreachable(site + ": " + unknown.getMessage());
-            case SSLException tls ->
-                new OriginException.Unreachable(
-                        site + " failed the TLS handshake or certificate check (" + tls.getMessage()
-                                + "); for a private CA, "
-                                + switch (table) {
-                                    case "[[registry]]" ->
-                                        "set ca in [[registry]] or in certs.d; for a client certificate, set cert";
-                                    case "AWS" -> "set AWS_CA_BUNDLE, or add the CA to this host's trust store";
-                                    default -> Remedy.TRUST_CA.toString();
-                                },
-                        tls);
+            case SSLException tls -> new OriginException.Unreachable(new TlsFailure(site, table, tls).message(), tls);
             case MessageConstraintException limits ->
                 new OriginException.Malformed(site + " sent headers that exceed the limit of " + Connections.HEADERS_MAX
                         + " lines of " + Connections.HEADER_LINE_BYTES_MAX + " bytes");
