@@ -213,4 +213,21 @@ class RingQuestionsTest extends LocalRingFixture {
         assertThat(node.run("doctor", "--speed", "n1").exitCode()).isEqualTo(2);
         assertThat(node.run("doctor", "--speed", "n9").exitCode()).isEqualTo(5);
     }
+
+    @Test
+    void doctorShowsTheProblemsOfTheDaemonAndKeepsItsExitCode() throws Exception {
+        LocalNode node = ring.grow(1).getFirst();
+        String config = "--config=" + node.config().directory().resolve("ringpull.toml");
+        node.ringpull("pause");
+        JsonNode problems = node.run("status", "--json").json().path("problems");
+
+        assertThat(problems).isNotEmpty();
+        assertThat(node.ringpull("doctor", config, "--json").json().at("/daemon/problems"))
+                .isEqualTo(problems);
+        assertThat(Ran.of("doctor", config).out())
+                .contains("PROBLEMS", problems.get(0).asText());
+
+        node.stop();
+        assertThat(node.ringpull("doctor", config).out()).contains("NOT checked");
+    }
 }

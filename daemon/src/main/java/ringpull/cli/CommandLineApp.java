@@ -210,7 +210,7 @@ public final class CommandLineApp {
         commands.put("untaint", UntaintCommand::new);
         commands.put("await-daemonset", AwaitDaemonSetCommand::new);
         commands.put("train", () -> new TrainCommand(starter));
-        commands.put("doctor", DoctorCommand::new);
+        commands.put("doctor", () -> new DoctorCommand(streams.pod()));
         commands.put(
                 "setup",
                 () -> new CommandLine(new SetupCommand())

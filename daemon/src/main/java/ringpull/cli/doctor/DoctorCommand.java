@@ -19,11 +19,13 @@ import ringpull.cli.common.Json;
 import ringpull.cli.common.MirrorOption;
 import ringpull.cli.common.Table;
 import ringpull.core.config.Config;
+import ringpull.core.limits.Timeouts;
+import ringpull.core.limits.Wait;
 
 /** {@code ringpull doctor}. */
 @Command(
         name = "doctor",
-        header = "Show whether this host can use RDMA and NVMe-oF, or measure its speed.",
+        header = "Check this host and its daemon, or measure their speed.",
         description = {
             "For the mirror, reports whether other users of this host could take its port while the daemon is down,"
                     + " and whether containerd has a setting that damages images. It also checks the kernel's"
@@ -34,9 +36,12 @@ import ringpull.core.config.Config;
                     + " command may lock. For NVMe over Fabrics, checks configfs, the kernel modules, the root helper"
                     + " and the kernel's features, the file system of the store, and the memory.",
             "",
-            "Without --speed, the command does not contact the daemon. It changes nothing. Exits with code 3 if the"
-                    + " configuration enables RDMA or NVMe over Fabrics and something prevents its use, if a share is"
-                    + " unusable, or if a measurement fails."
+            "The report ends with the problems of the running daemon, as ringpull status lists them, such as a"
+                    + " containerd that bypasses the mirror. Those do not affect the exit code, nor does a daemon that"
+                    + " is down.",
+            "",
+            "The command changes nothing. Exits with code 3 if the configuration enables RDMA or NVMe over Fabrics and"
+                    + " something prevents its use, if a share is unusable, or if a measurement fails."
         },
         footer = {
             "  ringpull doctor",
@@ -46,9 +51,9 @@ import ringpull.core.config.Config;
             "Keys of --json: rdma {wanted, usable}, findings [subject, level, text, advice], ports [device, port,"
                 + " state, link, rate, interfaces, mtu, gids [index, value, type]], nvmeof {wanted, usable, findings"
                 + " [subject, level, text, advice]}, mirror {findings [subject, level, text, advice]}, shares"
-                + " {findings [subject, level, text, advice]}. With --speed: node, stages [name, bytes_per_second,"
-                + " note, failed], limit, limit_bytes_per_second, advice, reverse (the same keys for the download by"
-                + " NODE; without stages, its advice says why)"
+                + " {findings [subject, level, text, advice]}, daemon {answered, failure, problems}. With --speed:"
+                + " node, stages [name, bytes_per_second, note, failed], limit, limit_bytes_per_second, advice,"
+                + " reverse (the same keys for the download by NODE; without stages, its advice says why)"
         })
 public final class DoctorCommand implements Callable<Integer> {
     @Spec
@@ -77,23 +82,41 @@ public final class DoctorCommand implements Callable<Integer> {
     @Option(
             names = "--socket",
             paramLabel = "PATH",
-            defaultValue = "${env:RINGPULL_SOCKET:-/run/ringpull/control.sock}",
-            description = "The daemon's control socket, for --speed. Default: the value of RINGPULL_SOCKET, or else"
-                    + " /run/ringpull/control.sock.")
-    private Path socket = ControlCommand.STANDARD_SOCKET;
+            defaultValue = "${env:RINGPULL_SOCKET}",
+            description = "The daemon's control socket. Default: the value of RINGPULL_SOCKET, or else [node]"
+                    + " control_socket of --config, or else /run/ringpull/control.sock.")
+    private Optional<Path> socket = Optional.empty();
+
+    private final boolean pod;
+
+    /** @param pod whether the command runs in a Kubernetes Pod */
+    public DoctorCommand(boolean pod) {
+        this.pod = pod;
+    }
+
+    private Path socket() throws IOException {
+        if (socket.isPresent() || config.isEmpty()) {
+            return socket.orElse(ControlCommand.STANDARD_SOCKET);
+        }
+        return MirrorOption.configuration(config).node().controlSocket();
+    }
 
     @Override
     public Integer call() throws IOException, InterruptedException {
         if (speed.isPresent()) {
-            return SpeedReport.run(socket, speed.get(), json, spec.commandLine().getOut());
+            return SpeedReport.run(
+                    socket(), speed.get(), json, spec.commandLine().getOut());
         }
         Config settings = MirrorOption.configuration(config);
         Doctor.Report report = new Doctor(settings).examine();
         List<Diagnosis> shares = ShareChecks.examine(settings.shares());
+        DaemonReport daemon =
+                DaemonReport.ask(socket(), pod, Timeouts.ofProcess().of(Wait.DAEMON_PROBE));
         PrintWriter out = spec.commandLine().getOut();
         if (json) {
             ObjectNode all = json(report);
             json(shares, all.putObject("shares").putArray("findings"));
+            all.set("daemon", daemon.json());
             Json.print(out, all);
         } else {
             print(report, out);
@@ -102,6 +125,8 @@ public final class DoctorCommand implements Callable<Integer> {
                 table(shares, out);
                 advice(shares, out);
             }
+            out.println();
+            daemon.print(out);
         }
         boolean well = report.rdmaWanted() == report.rdmaUsable()
                 && report.nvmeofWanted() == report.nvmeofUsable()

@@ -3,6 +3,7 @@ package ringpull.cli.inspect;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.io.PrintWriter;
 import java.net.URI;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -97,7 +98,7 @@ public final class StatusCommand extends ControlCommand {
         if (everywhere) {
             return RingReport.ask(daemon, json(), out(), err());
         }
-        StatusReply status = pod ? daemon.status() : withBypass(daemon.status());
+        StatusReply status = status(daemon, socket(), pod);
         Optional<SavingsReply> savings = daemon.savings();
         Map<String, String> labels = labels(daemon);
         if (json()) {
@@ -122,10 +123,11 @@ public final class StatusCommand extends ControlCommand {
         }
     }
 
-    /** Repeats the daemon's check of the container runtime, because root can read files that the daemon cannot. */
-    private StatusReply withBypass(StatusReply status) {
+    /** Asks the daemon, and repeats its check of the container runtime, because root can read files that the daemon cannot. */
+    public static StatusReply status(ControlClient daemon, Path socket, boolean pod) throws CommandFailed {
+        StatusReply status = daemon.status();
         // A daemon with a non-standard socket is a second instance or a test.
-        Optional<Config.Mirror> mirror = socket().equals(STANDARD_SOCKET) ? configuredMirror() : Optional.empty();
+        Optional<Config.Mirror> mirror = !pod && socket.equals(STANDARD_SOCKET) ? configuredMirror() : Optional.empty();
         if (mirror.isEmpty() || !mirror.get().checkRuntime()) {
             return status;
         }
