@@ -32,6 +32,11 @@ class LiveConfigTest {
         return Files.writeString(directory.resolve("ringpull.toml"), text);
     }
 
+    /** A reload that needs a restart checks these, so they must not be the host's. */
+    private String directories() {
+        return "node = {state = '%1$s/state', control_socket = '%1$s/r.sock'}\n".formatted(directory);
+    }
+
     private LiveConfig start(String text) throws IOException {
         Path file = write(text);
         return new LiveConfig(file, false, ConfigFile.settings(file, false));
@@ -51,18 +56,19 @@ class LiveConfigTest {
 
     @Test
     void aChangedSettingIsAProblemUntilItIsInForce() throws Exception {
-        LiveConfig live = start(TEXT);
-        write("# a comment\n" + TEXT + "[log]\nlevel = 'info'");
+        String text = directories() + TEXT;
+        LiveConfig live = start(text);
+        write("# a comment\n" + text + "[log]\nlevel = 'info'");
         assertThat(live.problems()).isEmpty();
 
-        Path file = write(TEXT.replace("one", "two").replace("/8", "/9"));
+        Path file = write(text.replace("one", "two").replace("/8", "/9"));
         assertThat(live.problems())
                 .map(Problem::text)
                 .containsExactly(
                         file + " was edited and not reloaded ([[registry]]): run ringpull reload",
                         file
-                                + " was edited in keys that need a restart ([hub] networks): run systemctl restart"
-                                + " ringpull");
+                                + " was edited in keys that need a restart ([hub] networks): check it with ringpull"
+                                + " daemon --check, and run systemctl restart ringpull");
 
         assertThat(live.reload().getAppliedList()).containsExactly("[[registry]]");
         assertThat(live.problems()).singleElement().asString().contains("[hub] networks");
@@ -70,11 +76,11 @@ class LiveConfigTest {
         assertThat(again.getAppliedList()).isEmpty();
         assertThat(again.getNeedRestartList()).containsExactly("[hub] networks");
 
-        write(TEXT.replace("username", "usrname"));
+        write(text.replace("username", "usrname"));
         assertThat(live.problems()).singleElement().asString().contains("will not start");
         Files.delete(file);
         assertThat(live.problems()).singleElement().asString().contains("will not start");
-        write(TEXT.replace("one", "two"));
+        write(text.replace("one", "two"));
         assertThat(live.problems()).isEmpty();
     }
 
@@ -111,8 +117,8 @@ class LiveConfigTest {
 
     @Test
     void theFirstSeedNeedsARestartBecauseItDecidesTheAddress() throws IOException {
-        LiveConfig live = start("");
-        write("ring.seeds = ['node-1']");
+        LiveConfig live = start(directories());
+        write(directories() + "ring.seeds = ['127.0.0.1']");
 
         assertThat(live.reload().getNeedRestartList()).containsExactly("[ring] seeds");
         assertThat(live.of(Part.SEEDS).ring().seeds()).isEmpty();

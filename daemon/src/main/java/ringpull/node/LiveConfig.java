@@ -8,9 +8,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.Consumer;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import ringpull.api.admin.StartCheck;
 import ringpull.catalog.signature.Signatures;
 import ringpull.core.config.Config;
 import ringpull.core.config.ConfigException;
@@ -169,6 +171,9 @@ final class LiveConfig {
         if (!next.config().policies().isEmpty()) {
             Signatures.check(next.config().policies());
         }
+        if (!needRestart(next).isEmpty()) {
+            checkRestart(next.config());
+        }
         List<Part> parts = changeable(next.config());
         List<Runnable> changes = new ArrayList<>();
         for (Following following : followers) {
@@ -192,6 +197,23 @@ final class LiveConfig {
                 .addAllWarnings(warnings)
                 .addAllChangedSinceStart(started.differences(next))
                 .build();
+    }
+
+    /** A reload must not advise a restart that would fail. */
+    private void checkRestart(Config next) throws IOException {
+        Config running = started();
+        Set<Integer> ownPorts = Stream.of(
+                        running.mirror().port(),
+                        running.metrics().port(),
+                        running.peer().controlPort(),
+                        running.peer().dataPort(),
+                        running.hub().networks().isEmpty() ? 0 : running.hub().port())
+                .collect(Collectors.toSet());
+        try {
+            var _ = StartCheck.run(next, ownPorts);
+        } catch (ConfigException e) {
+            throw new IOException("a restart would fail: " + String.join("; ", e.problems()), e);
+        }
     }
 
     /** Warns of settings that the file has lost, because a truncated file is valid too. */
@@ -269,7 +291,7 @@ final class LiveConfig {
                 problems.add(new Problem(
                         ProblemType.CONFIG_NEEDS_RESTART,
                         file + " was edited in keys that need a restart (" + String.join(", ", fixed) + "): " + first
-                                + "run systemctl restart ringpull"));
+                                + "check it with ringpull daemon --check, and run systemctl restart ringpull"));
             }
             return problems;
         } catch (ConfigException e) {

@@ -18,7 +18,8 @@ import ringpull.v1.ReloadReply;
                 + " and systemctl reload do the same.",
             "",
             "If other keys have changed, the command names them and exits with code 3: they take effect at the next"
-                    + " restart. If the file has an error, nothing changes and the exit code is 1."
+                + " restart. If the file has an error, or that restart would fail, nothing changes and the exit code"
+                + " is 1."
         },
         footer = {"  ringpull reload", "", "Keys of --json: file, applied, need_restart, warnings, changed_since_start"
         })

@@ -1,17 +1,28 @@
 package ringpull.cli.service;
 
 import java.io.IOException;
+import java.net.URI;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.Callable;
+import java.util.stream.Collectors;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
+import picocli.CommandLine.Spec;
+import ringpull.api.admin.StartCheck;
 import ringpull.api.client.CommandFailed;
+import ringpull.api.client.ControlClient;
 import ringpull.api.client.ExitCode;
+import ringpull.cli.common.MirrorOption;
 import ringpull.core.blob.ImageName;
 import ringpull.core.blob.Repository;
+import ringpull.core.config.Config;
+import ringpull.core.config.ConfigFile;
 import ringpull.host.setup.HostsRegistration;
 import ringpull.host.setup.ImageVerifier.WhenDown;
 import ringpull.host.setup.PodVerifier;
@@ -27,6 +38,11 @@ import ringpull.host.setup.Registrations;
                 + " shutdown it keeps answering until running downloads have finished, for at most [node] stop_grace,"
                 + " and leaves the ring.",
             "",
+            "With --check, the command only checks whether the daemon could start: the configuration, the secrets,"
+                    + " certificates and keys that it names, the directories, the addresses and the ports. It changes"
+                    + " nothing, and works beside a running daemon. Run it as the daemon's user, because root can read"
+                    + " every file. Exits with code 1 if it finds an error.",
+            "",
             "SIGHUP reloads the configuration file, like ringpull reload.",
             "",
             "Until the daemon is ready, its ports refuse connections, so that containerd falls back to the registry"
@@ -35,11 +51,15 @@ import ringpull.host.setup.Registrations;
         footer = {
             "  ringpull daemon",
             "  ringpull daemon --config ./ringpull.toml",
+            "  sudo -u ringpull ringpull daemon --check",
             "",
             "To run it as a service: systemctl enable --now ringpull"
         })
 public final class DaemonCommand implements Callable<Integer> {
     private final DaemonStarter starter;
+
+    @Spec
+    private CommandSpec spec = CommandSpec.create();
 
     @Option(
             names = "--config",
@@ -49,6 +69,9 @@ public final class DaemonCommand implements Callable<Integer> {
                 "Default: /etc/ringpull/ringpull.toml if it exists."
             })
     private Optional<Path> config = Optional.empty();
+
+    @Option(names = "--check", description = "Check the configuration, and exit.")
+    private boolean check;
 
     @Option(
             names = "--hosts-dir",
@@ -100,10 +123,42 @@ public final class DaemonCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException, InterruptedException, CommandFailed {
-        return starter.run(
-                config,
-                new Registrations(
-                        hostsDirectory.map(directory -> new HostsRegistration(directory, force)), verifier()));
+        Registrations containerd =
+                new Registrations(hostsDirectory.map(directory -> new HostsRegistration(directory, force)), verifier());
+        return check ? check() : starter.run(config, containerd);
+    }
+
+    private int check() throws IOException {
+        Path file = config.orElse(ConfigFile.STANDARD);
+        Config settings = MirrorOption.configuration(config);
+        List<String> warnings = new ArrayList<>(ConfigFile.warnings(file, settings));
+        warnings.addAll(StartCheck.run(settings, portsOfDaemon(settings.node().controlSocket())));
+        if (Files.exists(settings.node().state())) {
+            String owner = Files.getOwner(settings.node().state()).getName();
+            if (!owner.equals("root") && "root".equals(System.getProperty("user.name"))) {
+                warnings.add("root can read files that the daemon's user cannot: repeat this with sudo -u " + owner);
+            }
+        }
+        warnings.forEach(warning -> spec.commandLine().getErr().println("ringpull: " + warning));
+        spec.commandLine()
+                .getOut()
+                .println(
+                        Files.exists(file) ? file + " is valid" : file + " does not exist, and the defaults are valid");
+        return ExitCode.DONE;
+    }
+
+    /** Empty if no daemon runs. */
+    private static Set<Integer> portsOfDaemon(Path socket) throws CommandFailed {
+        try (ControlClient daemon = ControlClient.open(socket)) {
+            return daemon.status().getPortsList().stream()
+                    .map(port -> URI.create("http://" + port.getAddress()).getPort())
+                    .collect(Collectors.toSet());
+        } catch (CommandFailed e) {
+            if (e.exitCode() == ExitCode.NO_DAEMON) {
+                return Set.of();
+            }
+            throw e;
+        }
     }
 
     private Optional<PodVerifier.Options> verifier() throws CommandFailed {

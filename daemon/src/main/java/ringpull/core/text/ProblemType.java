@@ -316,7 +316,7 @@ public enum ProblemType {
     /**
      * The configuration file was edited in keys that the daemon reads only when it starts. The message lists them.
      *
-     * <p>Fix: Run `systemctl restart ringpull`.
+     * <p>Fix: Check the file with `ringpull daemon --check`, and run `systemctl restart ringpull`.
      */
     CONFIG_NEEDS_RESTART(Text.PRIVATE, "the configuration was edited and needs a restart"),
 

@@ -74,6 +74,11 @@ public final class PeerTls {
         return new PeerTls(source, revoked, new Refusals(Refusals.LOGGED_MAX), clock);
     }
 
+    /** @throws IOException if {@link #of} would refuse this file of revoked certificates */
+    public static void checkRevoked(Optional<Path> revoked) throws IOException {
+        var _ = Revocations.read(revoked, null);
+    }
+
     /** Creates an instance for a one-off client. It does not log rejected certificates; the caller reports them. */
     public static PeerTls visiting(CertificateSet set, InstantSource clock) throws IOException {
         return new PeerTls(new Fixed(set), Optional.empty(), new Refusals(0), clock);
