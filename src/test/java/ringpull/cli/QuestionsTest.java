@@ -125,7 +125,7 @@ class QuestionsTest extends DaemonFixture {
                 .matches("NAME +ID +STATE +HEALTH +RACK/ZONE +ADDRESSES +TRANSPORTS +BLOBS +STARTED +LAST HEARD"
                         + " +VERSION +PROBLEM");
         assertThat(lines.get(1))
-                .matches("node-a\\* +aaaaaaaa +alive +0 +r1/z1 +192\\.0\\.2\\.1 :7746 :7747 +tcp +1 +\\d+ d ago +- +-"
+                .matches("node-a\\* +aaaaaaaa +alive +0 +r1/z1 +192\\.0\\.2\\.1 :7746 :7747 +tcp +0 +\\d+ d ago +- +-"
                         + " +-");
         assertThat(lines.get(2))
                 .matches("node-b +bbbbbbbb +suspect +0 +r2/- +192.* +tcp +7 +\\d+ d ago +3 s ago +-"

@@ -227,4 +227,34 @@ class StatusPageTest extends HubRingFixture {
             assertThat(awaitText(node, "/files/")).doesNotContain("signature", "hush");
         }
     }
+
+    @Test
+    void membersAndThePageCountNoRestrictionAsABlob() throws Exception {
+        List<LocalNode> nodes = grow(2);
+        LocalNode paused = nodes.getLast();
+        KnownBlob blob = KnownBlob.random(1, 100);
+        paused.add(blob);
+        paused.ringpull("pause");
+        int stored = paused.run("status", "--json")
+                .json()
+                .at("/store/blobs_complete")
+                .asInt();
+
+        for (LocalNode node : nodes) {
+            Await.until(
+                    "the pause and the count",
+                    () -> node.ringpull("members", "--json")
+                            .json()
+                            .path("members")
+                            .valueStream()
+                            .anyMatch(member -> member.path("restraint")
+                                            .asText()
+                                            .equals("paused")
+                                    && member.path("problems").toString().contains("paused")
+                                    && member.path("blobs").asInt() == stored));
+            Await.until(
+                    "the count on the page",
+                    () -> page(node, "", LOCAL).matches(".* n2 (\\(this node\\) )?alive \\S+ " + stored + " .*"));
+        }
+    }
 }

@@ -36,7 +36,7 @@ class LargeRingInBrowserTest {
             present.put(ring.member(number).id(), number <= 700 ? 100L : number % 5 * 20L);
         }
         NameProgress model = new NameProgress("hf://org/model", 100, present, false);
-        NodesSection nodes = new NodesSection(ring, ring, ring.reputation);
+        NodesSection nodes = new NodesSection(ring, ring, ring.reputation, () -> 0);
 
         try (MetricsPage page = MetricsPage.bind(new InetSocketAddress(InetAddress.ofLiteral("127.0.0.1"), 0));
                 Browser browser = new Browser(temp)) {

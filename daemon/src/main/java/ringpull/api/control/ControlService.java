@@ -131,7 +131,11 @@ final class ControlService extends ControlGrpc.ControlImplBase {
         unary(
                 observer,
                 localCalls,
-                () -> MembersAnswer.of(sources.membership(), sources.holders(), sources.reputation()));
+                () -> MembersAnswer.of(
+                        sources.membership(),
+                        sources.holders(),
+                        sources.reputation(),
+                        sources.store().total().blobs()));
     }
 
     @Override

@@ -4,6 +4,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
 import java.util.Set;
+import ringpull.api.admin.BlobCounts;
 import ringpull.cluster.blame.Reputation;
 import ringpull.cluster.health.Finding;
 import ringpull.cluster.health.FindingGroups;
@@ -31,12 +32,13 @@ final class MembersAnswer {
         return reply.build();
     }
 
-    static MembersReply of(Membership membership, Holders holders, Reputation reputation) {
+    static MembersReply of(Membership membership, Holders holders, Reputation reputation, long ownBlobs) {
         Set<MemberId> paused = holders.with(Restriction.PAUSED);
         Set<MemberId> pressed = holders.with(Restriction.PRESSURE);
         Set<MemberId> cordoned = holders.with(Restriction.CORDONED);
         MemberId self = membership.self().id();
         RingHealth health = new RingHealth(membership, holders, reputation);
+        BlobCounts blobs = new BlobCounts(health, holders, self, ownBlobs);
         List<MemberState> members = health.members();
         Comparator<MemberState> order = Comparator.comparing(
                         (MemberState state) -> !state.member().id().equals(self))
@@ -68,7 +70,7 @@ final class MembersAnswer {
                             member.addresses().stream().limit(ADDRESSES_MAX).toList())
                     .setControlPort(member.controlPort())
                     .setDataPort(member.dataPort())
-                    .setBlobs(health.blobs(state))
+                    .setBlobs(blobs.of(state))
                     .addAllProblems(ids(health.of(state), true))
                     .addAllNotes(ids(health.of(state), false))
                     .setLastHeardAgeMs(state.lastHeard().toMillis())

@@ -4,8 +4,10 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
+import java.util.function.LongSupplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import ringpull.api.admin.BlobCounts;
 import ringpull.api.page.NodeGrid.Cell;
 import ringpull.api.page.NodeGrid.Shade;
 import ringpull.cluster.blame.Reputation;
@@ -43,8 +45,10 @@ final class NodesSection {
     private final Membership membership;
     private final Holders holders;
     private final Reputation reputation;
+    private final LongSupplier ownBlobs;
 
-    NodesSection(Membership membership, Holders holders, Reputation reputation) {
+    NodesSection(Membership membership, Holders holders, Reputation reputation, LongSupplier ownBlobs) {
+        this.ownBlobs = ownBlobs;
         this.membership = membership;
         this.holders = holders;
         this.reputation = reputation;
@@ -142,15 +146,16 @@ final class NodesSection {
     }
 
     private Html table(RingHealth ring) {
+        BlobCounts blobs = new BlobCounts(ring, holders, membership.self().id(), ownBlobs.getAsLong());
         return Html.table(
                 List.of("Node", "State", "Version", "Blobs"),
                 ring.members().stream()
                         .sorted(Comparator.comparing(state -> state.member().name()))
-                        .map(state -> row(state, ring))
+                        .map(state -> row(state, blobs))
                         .toList());
     }
 
-    private List<Object> row(MemberState state, RingHealth ring) {
+    private List<Object> row(MemberState state, BlobCounts blobs) {
         Member member = state.member();
         String version = MemberVersion.of(member);
         String standing = reputation
@@ -161,6 +166,6 @@ final class NodesSection {
                 member.name() + (member.id().equals(membership.self().id()) ? " (this node)" : ""),
                 (state.status() + standing).toLowerCase(Locale.ROOT),
                 version.isEmpty() ? "unknown" : version,
-                ring.blobs(state));
+                blobs.of(state));
     }
 }

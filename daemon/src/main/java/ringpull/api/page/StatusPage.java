@@ -59,7 +59,11 @@ public final class StatusPage implements MetricsPage.StatusView {
         this.names = names;
         Privacy privacy = new Privacy(sources.access);
         saved = new SavedSection(sources.meters.traffic(), sources.savings);
-        nodes = new NodesSection(sources.membership, sources.holders, sources.reputation);
+        nodes = new NodesSection(
+                sources.membership,
+                sources.holders,
+                sources.reputation,
+                () -> sources.store.total().blobs());
         transfers = new TransfersSection(sources.downloads, privacy);
         Cached<List<ListedName>> entries =
                 new Cached<>(Duration.ZERO, () -> ListedName.all(sources.names.holdings(), sources.node, privacy));
