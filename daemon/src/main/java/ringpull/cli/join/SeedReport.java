@@ -12,6 +12,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Stream;
 import ringpull.cluster.ring.Address;
 import ringpull.cluster.ring.wire.HostPort;
 import ringpull.cluster.ring.wire.SeedCheck;
@@ -59,6 +60,11 @@ public record SeedReport(Way way, List<String> lines) {
         seeds.forEach(seed -> addresses.put(seed, resolve(seed, port)));
         boolean namesThisNode =
                 addresses.values().stream().flatMap(List::stream).anyMatch(SeedReport::isHere);
+        Optional<InetAddress> listening = listening(config.peer());
+        List<InetAddress> routes =
+                hosts(addresses.values().stream().flatMap(List::stream).filter(address -> !isHere(address))).stream()
+                        .flatMap(other -> HostAddress.source(other).stream())
+                        .toList();
         boolean isSeed = false;
         List<String> lines = new ArrayList<>();
         Set<Finding> found = EnumSet.noneOf(Finding.class);
@@ -66,13 +72,9 @@ public record SeedReport(Way way, List<String> lines) {
             List<Address> all = addresses.getOrDefault(seed, List.of());
             List<Address> own = all.stream().filter(SeedReport::isHere).toList();
             if (!own.isEmpty()) {
-                Optional<InetAddress> elsewhere = listensElsewhere(config.peer(), own);
-                isSeed |= elsewhere.isEmpty();
-                lines.add("seed " + seed + " is this node"
-                        + elsewhere
-                                .map(address -> ", but the daemon would listen only at " + address.getHostAddress()
-                                        + " ([peer] address): name the seeds by their addresses in that network")
-                                .orElse(""));
+                OwnSeed check = OwnSeed.of(listening, hosts(own.stream()), routes);
+                isSeed |= check.isUsable();
+                lines.add("seed " + seed + " is this node" + check.remark());
                 if (own.size() == all.size()) {
                     continue;
                 }
@@ -126,18 +128,44 @@ public record SeedReport(Way way, List<String> lines) {
         return host.isLoopbackAddress() || HostAddress.isHere(host);
     }
 
-    /**
-     * Returns the only address at which the daemon will listen, if that is none of the seed's. A name for loopback is accepted, because
-     * Debian maps a host's own name to loopback, and other hosts resolve it differently.
-     */
-    private static Optional<InetAddress> listensElsewhere(Config.Peer peer, List<Address> own) throws IOException {
-        List<InetAddress> seed = own.stream()
-                .map(address -> InetAddress.ofLiteral(address.host()))
-                .toList();
-        if (peer.address().isEmpty() || seed.stream().anyMatch(InetAddress::isLoopbackAddress)) {
-            return Optional.empty();
+    private static List<InetAddress> hosts(Stream<Address> addresses) {
+        return addresses.map(address -> InetAddress.ofLiteral(address.host())).toList();
+    }
+
+    /** The only address at which the daemon will listen, if one is configured. */
+    private static Optional<InetAddress> listening(Config.Peer peer) throws IOException {
+        return peer.address().isEmpty()
+                ? Optional.empty()
+                : Optional.of(HostAddress.named("[peer] address", peer.address().get()));
+    }
+
+    /** Whether other nodes can reach this node by the seed that names it. */
+    record OwnSeed(boolean isUsable, String remark) {
+        /**
+         * Debian maps a host's own name to loopback, which says nothing about what other hosts resolve it to. The names of the other
+         * seeds then show which network is meant.
+         *
+         * @param seed the seed's addresses on this host
+         * @param routes the addresses from which this host reaches the other seeds
+         */
+        static OwnSeed of(Optional<InetAddress> listening, List<InetAddress> seed, List<InetAddress> routes) {
+            if (listening.isEmpty() || seed.contains(listening.get())) {
+                return new OwnSeed(true, "");
+            }
+            InetAddress address = listening.get();
+            boolean isLoopback = seed.stream().anyMatch(InetAddress::isLoopbackAddress);
+            if (isLoopback && routes.isEmpty()) {
+                return new OwnSeed(
+                        true,
+                        ". It resolves to loopback here, so check that the other nodes resolve it to "
+                                + address.getHostAddress() + " ([peer] address)");
+            }
+            return isLoopback && routes.contains(address)
+                    ? new OwnSeed(true, "")
+                    : new OwnSeed(
+                            false,
+                            ", but the daemon would listen only at " + address.getHostAddress()
+                                    + " ([peer] address): name the seeds by their addresses in that network");
         }
-        return Optional.of(HostAddress.named("[peer] address", peer.address().get()))
-                .filter(address -> !seed.contains(address));
     }
 }

@@ -284,7 +284,7 @@ public record HostAddress(InetAddress address, List<InetAddress> others, Optiona
     }
 
     /** Returns the route's source address. Connecting a datagram socket binds it to that address and sends nothing. */
-    private static Optional<InetAddress> source(InetAddress target) {
+    public static Optional<InetAddress> source(InetAddress target) {
         try (DatagramSocket socket = new DatagramSocket()) {
             socket.connect(new InetSocketAddress(target, ANY_PORT));
             InetAddress source = HostInterface.withoutScope(socket.getLocalAddress());
