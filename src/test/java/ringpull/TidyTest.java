@@ -64,6 +64,7 @@ class TidyTest {
             Map.entry("Reconnection", "polls for the next daemon"),
             Map.entry("OtherMembers", "polls whether this node has joined its ring"),
             Map.entry("HomeCalls", "backs off between retries"),
+            Map.entry("S3Session", "polls a file that another program rewrites"),
             Map.entry("ShareFile", "waits until a file server's clock has advanced"),
             Map.entry("GracefulStop", "polls whether responses advance"),
             Map.entry("RegistryProtocol", "polls for a download slot, and for space in the store"),

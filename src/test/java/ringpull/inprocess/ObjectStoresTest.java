@@ -20,6 +20,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -39,6 +42,7 @@ import ringpull.core.files.WholeFile;
 import ringpull.origin.OriginContract;
 import ringpull.origin.bucket.BucketFiles;
 import ringpull.origin.bucket.BucketObject;
+import ringpull.origin.bucket.BucketStore;
 import ringpull.origin.s3.S3Session;
 import ringpull.transport.Await;
 
@@ -724,6 +728,24 @@ class ObjectStoresTest extends LocalRingFixture {
                 file, (Character.toString(0xfeff) + Files.readString(file).replace("\n", "\r\n")).getBytes(charset));
 
         assertThat(list(FOLDER, Map.of()).getFirst().link().url()).contains("Credential=first");
+    }
+
+    @Test
+    void aRenewalWaitsForACredentialsFileThatIsBeingRewritten() throws Exception {
+        try (S3Session session = new S3Session(Map.of(), false)) {
+            BucketStore bucket = session.open(new Reference.Bucket(FOLDER));
+            BucketStore.Renewal renewal = bucket.link("a").renewal();
+            Files.writeString(temp.resolve("credentials"), "");
+            Future<String> renewed = ring.inBackground(() -> {
+                renewal.run();
+                return bucket.link("a").file().url();
+            });
+            assertThatThrownBy(() -> renewed.get(300, TimeUnit.MILLISECONDS)).isInstanceOf(TimeoutException.class);
+
+            useKey("second");
+
+            assertThat(LocalRing.outcomeOf(renewed)).contains("Credential=second");
+        }
     }
 
     @Test

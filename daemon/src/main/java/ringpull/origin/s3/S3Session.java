@@ -1,6 +1,7 @@
 package ringpull.origin.s3;
 
 import java.io.IOException;
+import java.io.InterruptedIOException;
 import java.net.URI;
 import java.util.ArrayList;
 import java.util.List;
@@ -20,6 +21,9 @@ import software.amazon.awssdk.profiles.ProfileFile;
 
 /** The settings, credentials and connections that the {@code s3://} names of one command share. Thread-safe. */
 public final class S3Session implements BucketSession {
+    private static final int REREADS_MAX = 50;
+    private static final long REREAD_MILLIS = 100;
+
     private final AwsProfiles files = new AwsProfiles();
     private final ProfileFile profiles;
     private final Optional<String> payer;
@@ -121,11 +125,32 @@ public final class S3Session implements BucketSession {
      * again, because another program may keep its keys fresh.
      */
     private synchronized void renew(AwsLogin refused) throws IOException {
-        if (login.equals(refused)
-                && (!refused.isAnonymous() || !refused.problem().isEmpty())) {
-            login = AwsLogin.find(files, files.read());
+        boolean hadCredentials = !refused.isAnonymous() || !replaced.isEmpty();
+        if (login.equals(refused) && (hadCredentials || !refused.problem().isEmpty())) {
+            login = AwsLogin.find(files, readAgain());
             replaced.add(refused);
         }
+    }
+
+    /** Waits briefly if the profile has lost its key, because a program that rewrites the file in place first empties it. */
+    private ProfileFile readAgain() throws IOException {
+        ProfileFile next = files.read();
+        for (int i = 0; i < REREADS_MAX && hasKey(profiles) && !hasKey(next); i++) {
+            try {
+                Thread.sleep(REREAD_MILLIS);
+            } catch (InterruptedException e) {
+                Thread.currentThread().interrupt();
+                throw new InterruptedIOException("interrupted while waiting for a key in " + files);
+            }
+            next = files.read();
+        }
+        return next;
+    }
+
+    private static boolean hasKey(ProfileFile file) {
+        return file.profile(AwsProfiles.name())
+                .flatMap(profile -> profile.property("aws_secret_access_key"))
+                .isPresent();
     }
 
     @Override
