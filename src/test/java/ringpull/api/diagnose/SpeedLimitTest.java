@@ -14,7 +14,7 @@ class SpeedLimitTest {
         "tcp=90 link=100 hashing=500 disk=300, false, link, [peer] address",
         "tcp=40 link=100 tls=900 hashing=500 disk=300, false, tcp, plain",
         "tcp=1 link=100 tls=900 hashing=500 disk=300, false, tcp, the network between the nodes",
-        "tcp=40 link=0 hashing=500 disk=0, true, tcp, [limits] upload",
+        "tcp=40 link=0 hashing=500 disk=0, true, upload_limit, [limits] upload",
         "tcp=40 rdma=800 link=100 hashing=500 disk=300, false, disk, [node] state",
         "tcp=250 rdma=100 hashing=500 disk=300, false, rdma, remove [peer] rdma",
         "tcp=90 hashing=500 download_limit=10, false, download_limit, [limits] download on n1",

@@ -41,19 +41,21 @@ final class SpeedLimit {
         long rate = slowest.getBytesPerSecond();
         boolean fillsLink = slowest.getName().equals("tcp")
                 && measured(stages, Set.of("link")).anyMatch(link -> rate >= FULL_LINK * link.getBytesPerSecond());
-        String limit = fillsLink ? "link" : slowest.getName();
+        String limit = slowest.getName();
+        if (fillsLink) {
+            limit = "link";
+        } else if (isUploadLimited && TRANSPORTS.contains(limit)) {
+            limit = "upload_limit";
+        }
         boolean usesTls = stages.stream().anyMatch(stage -> stage.getName().equals("tls"));
         boolean hasSpareCpu = limit.equals("tcp")
                 && measured(stages, Set.of("tls")).anyMatch(tls -> tls.getBytesPerSecond() > SPARE_CPU * rate);
         return reply.setLimit(limit)
                 .setLimitBytesPerSecond(rate)
                 .setAdvice(
-                        isUploadLimited && TRANSPORTS.contains(limit)
-                                ? node + " limits its uploads: raise [limits] upload there"
-                                : hasSpareCpu
-                                        ? "the network between the nodes, or the load on " + node
-                                                + ", limits TCP: check both"
-                                        : advice(limit, receiver, node, usesTls))
+                        hasSpareCpu
+                                ? "the network between the nodes, or the load on " + node + ", limits TCP: check both"
+                                : advice(limit, receiver, node, usesTls))
                 .build();
     }
 
@@ -64,6 +66,7 @@ final class SpeedLimit {
     private static String advice(String limit, String receiver, String node, boolean usesTls) {
         return switch (limit) {
             case "download_limit" -> "raise [limits] download on " + receiver;
+            case "upload_limit" -> node + " limits its uploads: raise [limits] upload there";
             case "disk" -> "set [node] state on " + receiver + " to a directory on a faster disk";
             case "hashing" ->
                 Sha256.problem().isPresent()
