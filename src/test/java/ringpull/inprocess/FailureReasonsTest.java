@@ -44,4 +44,17 @@ class FailureReasonsTest extends HubRingFixture {
             assertThat(ran.err()).contains("HF_TOKEN");
         }
     }
+
+    @Test
+    void aBucketOfTheHubIsNotCalledAMissingModel() throws Exception {
+        LocalNode node = grow(1).getFirst();
+        String bucket = "hf://buckets/team/data/file";
+
+        assertThat(List.of(
+                        pull(node, bucket),
+                        pull(node, bucket, "--everywhere"),
+                        pull(node, bucket, "--to=" + temp + "/to"),
+                        Ran.pin(node.socket(), Map.of("HOME", temp.toString()), bucket)))
+                .allSatisfy(ran -> NamesTest.assertEnds(ran, 2, "hf buckets sync"));
+    }
 }

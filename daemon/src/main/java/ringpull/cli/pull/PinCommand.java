@@ -236,6 +236,7 @@ public final class PinCommand extends ControlCommand {
     /** Refuses a name that cannot be pinned, or for which the patterns would be ignored. */
     private Reference checked(String name) throws CommandFailed {
         NameArgument.refuseShared(name);
+        Listing.refuseHubBucket(name);
         Reference reference = Reference.parse(name);
         boolean hasPaths = reference instanceof Reference.Model || reference instanceof Reference.Bucket;
         if (hasPaths

@@ -195,6 +195,11 @@ public sealed interface Reference {
             return !text.startsWith(SCHEME);
         }
 
+        /** Whether this names one of the hub's storage buckets, and no repository. */
+        public boolean isStorageBucket() {
+            return text.startsWith(SCHEME + "buckets/");
+        }
+
         /** Has the group {@code repository}, and optionally {@code kind}, {@code revision} and {@code file}. */
         public MatchResult parts() {
             Matcher name = isPage() ? page(text) : FORM.matcher(text);

@@ -4,6 +4,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import ringpull.api.client.CommandFailed;
+import ringpull.api.client.ExitCode;
 import ringpull.core.blob.Reference;
 import ringpull.core.files.PathFilter;
 import ringpull.origin.bucket.BucketFiles;
@@ -33,6 +34,7 @@ public record Listing(
     public static Listing of(
             String name, boolean wantsFile, PathFilter filter, BucketLister buckets, ShareLister shares)
             throws CommandFailed {
+        refuseHubBucket(name);
         return switch (Reference.parse(name)) {
             case Reference.Bucket objects
             when objects.isUrl() && buckets.isPlainUrl(objects) ->
@@ -41,6 +43,16 @@ public record Listing(
             case Reference.Shared shared -> shares.list(shared, filter);
             default -> new Listing(name, List.of(PullTarget.of(name, wantsFile)), () -> {});
         };
+    }
+
+    /** The hub would be asked for a model of the organization "buckets", and answer that it does not exist. */
+    public static void refuseHubBucket(String name) throws CommandFailed {
+        if (Reference.parse(name) instanceof Reference.Model model && model.isStorageBucket()) {
+            throw new CommandFailed(
+                    ExitCode.WRONG_USAGE,
+                    "the hub's storage buckets are not supported, because their files have no SHA-256: download them"
+                            + " with hf buckets sync");
+        }
     }
 
     /**
