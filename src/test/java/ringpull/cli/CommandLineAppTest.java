@@ -191,6 +191,14 @@ class CommandLineAppTest {
     }
 
     @Test
+    void theManualOfPullFitsTwoScreensAndNamesTheRest() {
+        String manual = Ran.of("pull", "--help").out();
+
+        assertThat(manual).contains("docs/reference/pulls.md");
+        assertThat(manual.lines()).hasSizeLessThanOrEqualTo(110);
+    }
+
+    @Test
     void wrongUsageSaysWhereToRead() {
         Ran unknownCommand = Ran.of("stauts");
         Ran unknownOption = Ran.of("status", "--jsno");

@@ -31,16 +31,10 @@ final class IntoOption {
     @Option(
             names = "--into",
             paramLabel = "containerd[:NAMESPACE]",
-            description = {
-                "Put the image into containerd as well, in this namespace. Needs root.",
-                "Default namespace: k8s.io, which kubelet uses."
-            })
+            description = "Also import the image into containerd. Needs root. Default namespace: k8s.io.")
     private Optional<String> into = Optional.empty();
 
-    @Option(
-            names = "--address",
-            paramLabel = "SOCKET",
-            description = "containerd's socket, for --into. Default: from containerd's configuration.")
+    @Option(names = "--address", paramLabel = "SOCKET", description = "containerd's socket, for --into.")
     private Optional<Path> address = Optional.empty();
 
     boolean isWanted() {

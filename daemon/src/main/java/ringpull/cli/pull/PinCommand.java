@@ -49,6 +49,8 @@ import ringpull.volume.pull.PullTarget;
             "Pins count toward [store] quota if it is set. They are evicted only if other programs leave less than"
                     + " [store] min_free on the disk, and are then downloaded again when there is space.",
             "",
+            "With --unpack, an image is kept unpacked, also a private one, until unpin or rm releases its snapshots.",
+            "",
             RolloutOptions.HELP
         },
         footer = {

@@ -36,81 +36,20 @@ import ringpull.volume.pull.ShareLister;
         name = "pull",
         header = "Fetch images and models to this node, or to others.",
         description = {
-            "Downloads the manifests, the config and all layers of an image into this node's store. Blobs"
-                    + " come from other nodes where possible, otherwise from the registry. All are verified."
-                    + " containerd can then pull the image from this node without waiting.",
-            "",
-            "With --into containerd, the image is also imported into containerd, which then starts containers without"
-                + " any request, even if neither this daemon nor the registry runs. containerd unpacks it at the first"
-                + " start, unless Ringpull's unpacker runs. Blobs that containerd already has are not written again.",
-            "",
-            "With --to DIR, the files of an image or an artifact, such as a model, are also written to that folder."
-                + " Supported are ORAS, ModelPack, KitOps and Docker's model runner. An existing file is compared, and"
-                + " never overwritten. On XFS and Btrfs, the files share their blocks with the daemon's store, if both"
-                + " are on the same file system; changing such a file does not change the store.",
-            "",
-            "With --squashfs FILE, the image is also written as one squashfs file for enroot, pyxis or Apptainer. It"
-                    + " has the tree that enroot import makes, and is not compressed. FILE appears or is replaced only"
-                    + " when it is complete and verified.",
-            "",
-            "Several commands may write to one folder at once, also on several nodes. With --atomic, DIR is a link"
-                    + " that switches from one complete version to the next, so a reader never sees a mix.",
-            "",
-            "A digest alone downloads that content from other nodes, for example files from ringpull add. It needs no"
-                    + " registry. ring://NAME is the newest version from ringpull add --name, and --to replaces the"
-                    + " unchanged files of an earlier one.",
-            "",
-            "A URL is downloaded once for all nodes that request it, and verified against the SHA-256 from --sha256"
-                    + " or from the server. Without either, the nodes compute it during the download. A"
-                    + " host with a private address or without TLS needs a table [[registry]] with its name in the"
-                    + " configuration.",
-            "",
-            "s3://bucket/key is a file, too, and s3://bucket/folder/ all files below that folder. Credentials, region"
-                    + " and endpoint are those that the AWS command line would use. gs://bucket/folder/ uses Google's"
-                    + " default credentials, and https://ACCOUNT.blob.core.windows.net/CONTAINER/folder/ uses"
-                    + " AZURE_STORAGE_SAS_TOKEN, a workload identity or az login.",
-            "",
-            "file:///PATH is a file or a folder on a shared file system that the configuration lists in [[share]]. It"
-                    + " is read about once for all nodes. If the daemon is not running, --to copies it directly.",
-            "",
-            "A model is hf://org/model[@revision][/file], or the address of its page. Loaders that use this node as"
-                    + " their hub then find it in the store, and --to writes its files. A gated or private model needs"
-                    + " your token, from HF_TOKEN or hf auth login.",
-            "",
-            RolloutOptions.HELP + " To keep content on nodes, use pin, or [prefetch] in the configuration.",
-            "",
-            "Downloaded blobs are protected from eviction until the command ends. Content that cannot fit into the"
-                + " store is refused before the download. With --into only the current image is protected. With --to"
-                + " only the files that are being written are protected, and a file that is larger than the store"
-                + " bypasses it. Exit code 0 means that every file is in the folder, and on disk.",
-            "",
-            "A private image needs your docker login or podman login, and stays private. Ordinary users never get the"
-                    + " node's credentials.",
-            "",
-            NamesOption.HELP + " With --atomic, DIR then stays unchanged.",
-            "",
-            "If eight images are being pulled already, this one waits for its turn.",
-            "",
-            "On a terminal, bars show the progress, how fast each blob arrives and how long it will take. Elsewhere, a"
-                    + " line is printed for each blob. If you interrupt the command, the daemon finishes the downloads"
-                    + " that it has started. Foreign layers, which have URLs of their own, are skipped."
+            "Downloads content into the store, from other nodes where possible, and verifies it. The full manual is"
+                    + " docs/reference/pulls.md. NAME is one of:",
+            "  [registry/]path[:tag][@digest]    an image or an artifact",
+            "  hf://org/model[@revision][/file]  a model",
+            "  s3://bucket/key, gs://bucket/key  a file, or with a final slash a folder",
+            "  https://host/file                 a file, with --to or --sha256",
+            "  file:///PATH                      files on a shared file system",
+            "  ring://NAME, sha256:HEX, /PATH    files from ringpull add"
         },
         footer = {
             "  ringpull pull registry.example/team/image:tag",
-            "  ringpull pull --platform all debian:12",
-            "  ringpull pull -f images.txt hf://Qwen/Qwen3-8B",
             "  ringpull pull --to /models/qwen --exclude '*.bin' hf://Qwen/Qwen3-8B",
-            "  ringpull pull --everywhere hf://Qwen/Qwen3-8B",
             "  ringpull pull --on gpu=h100 --unpack registry.example/team/server:2.1",
-            "  ringpull pull --on 'node-[001-128]' ring://policy",
             "  sudo ringpull pull --into containerd debian:12",
-            "  ringpull pull --squashfs debian.sqsh debian:12",
-            "  ringpull pull --to /models/llama sha256:4bc453b53cb3...",
-            "  ringpull pull --wait --atomic --to /models/policy ring://policy",
-            "  ringpull pull --to /data --sha256 4bc453b53cb3... https://files.example/data.tar",
-            "  ringpull pull --to /models/llama s3://models/llama/",
-            "  srun ringpull pull --to /raid/llama file:///lustre/models/llama",
-            "  sudo ringpull pull --to /models/llama registry.example/models/llama:8b",
             "",
             "Keys of --json, printed at the end for each name: image, root, failed, note, seconds, bytes_from_peers,"
                 + " bytes_from_origin, bytes_here, blobs [digest, role, platform, size_bytes, state (here, done,"
@@ -128,12 +67,7 @@ public final class PullCommand extends ControlCommand {
     private final boolean terminal;
     private final Map<String, String> environment;
 
-    @Parameters(
-            paramLabel = "IMAGE|MODEL|DIGEST|URL",
-            arity = "0..*",
-            description = "[registry/]path[:tag][@digest]. Without a registry: docker.io. Or a model: hf://org/model; a"
-                    + " digest that a node has; ring://NAME; the path of added files; s3://bucket/key; or, with"
-                    + " --sha256 or --to, the URL of a file.")
+    @Parameters(paramLabel = "NAME", arity = "0..*", description = "An image, a model, a digest or a URL.")
     private List<String> names = List.of();
 
     @Mixin
@@ -449,9 +383,7 @@ public final class PullCommand extends ControlCommand {
                 names = "--sha256",
                 paramLabel = "HEX",
                 defaultValue = "",
-                description =
-                        "The SHA-256 of the file at the URL. Default: the digest that the server reports, otherwise"
-                                + " the one computed by the first node that downloads it.")
+                description = "The SHA-256 of the file at the URL.")
         private String sha256 = "";
 
         boolean isWanted() {

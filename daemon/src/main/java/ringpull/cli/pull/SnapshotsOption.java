@@ -20,10 +20,8 @@ final class SnapshotsOption {
 
     @Option(
             names = "--unpack",
-            description = "Also unpack images into containerd's snapshots, so that containers start at once. This"
-                    + " includes private images. Needs ringpull setup containerd --unpack. Unused snapshots stay for"
-                    + " 3 days after pull, unless newer images need their space. A pinned image is kept unpacked."
-                    + " unpin and rm release the snapshots.")
+            description =
+                    "Also unpack images, so that containers start at once. Needs ringpull setup containerd --unpack.")
     private boolean unpack;
 
     private final long startMillis = System.currentTimeMillis();

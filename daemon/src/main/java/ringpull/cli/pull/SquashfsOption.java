@@ -21,10 +21,7 @@ import ringpull.volume.squashfs.SquashfsImage;
 
 /** The option {@code --squashfs} of {@code ringpull pull}. */
 final class SquashfsOption {
-    @Option(
-            names = "--squashfs",
-            paramLabel = "FILE",
-            description = "Write the image as a squashfs file, for enroot or Apptainer.")
+    @Option(names = "--squashfs", paramLabel = "FILE", description = "Also write the image as a squashfs file.")
     private Optional<Path> file = Optional.empty();
 
     boolean isWanted() {

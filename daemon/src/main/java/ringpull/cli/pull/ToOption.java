@@ -18,23 +18,16 @@ import ringpull.volume.pull.Listing;
 final class ToOption {
     private static final int KEEP = 2;
 
-    @Option(
-            names = "--to",
-            paramLabel = "DIR",
-            description = "Put the files of the model, artifact or URL into this folder, under their own names.")
+    @Option(names = "--to", paramLabel = "DIR", description = "Also write the files into this folder.")
     private Optional<Path> folder = Optional.empty();
 
-    @Option(
-            names = "--atomic",
-            description = "With --to: write a new folder beside DIR, and make DIR a link to it when it is complete."
-                    + " Unchanged files are not written again.")
+    @Option(names = "--atomic", description = "With --to: link DIR to a complete new folder.")
     private boolean isAtomic;
 
     @Option(
             names = "--keep",
             paramLabel = "N",
-            description = "With --atomic: how many versions stay, including the new one. Older ones are removed unless"
-                    + " a process on this node uses them. Default: " + KEEP + ".")
+            description = "With --atomic: the versions to keep. Default: " + KEEP + ".")
     private Optional<Integer> keep = Optional.empty();
 
     boolean isWanted() {

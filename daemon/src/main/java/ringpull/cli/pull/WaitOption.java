@@ -16,11 +16,7 @@ import ringpull.volume.pull.PullTarget;
 
 /** The option {@code --wait} of {@code ringpull pull}. */
 final class WaitOption {
-    @Option(
-            names = "--wait",
-            description =
-                    "For ring://NAME: first wait until there is a newer version than the one in the folder of --to."
-                            + " For a new folder, or without --to: a version that this node does not have yet.")
+    @Option(names = "--wait", description = "First wait for a newer version of ring://NAME.")
     private boolean isWanted;
 
     /** The caller's version when the command began. The node may get a newer one before a restarted daemon is asked. */
