@@ -15,6 +15,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 import ringpull.core.blob.ContentKind;
 import ringpull.core.blob.Digest;
+import ringpull.core.blob.OriginPause;
 import ringpull.core.blob.Repository;
 import ringpull.core.blob.Source;
 import ringpull.core.limits.TestClock;
@@ -233,5 +234,21 @@ class PausesTest {
 
         assertThat(failure).hasMessage("the origin answered 503");
         assertThat(failure.sharedPause().orElseThrow().message()).isEqualTo("the server answered 503");
+        assertThat(fail(one, RequestKind.ofWeb(new Source.Url("abc")), 503, Duration.ZERO))
+                .as("another user's request")
+                .hasMessage("the server answered 503");
+    }
+
+    @Test
+    void aPauseThatMembersPassBackAndForthIsStillProbed() throws Exception {
+        OriginPause pause = fail(one, BLOB, 429, ofMinutes(60)).sharedPause().orElseThrow();
+        for (int seconds = 1; seconds <= 61; seconds++) {
+            nanos.addAndGet(ofSeconds(1).toNanos());
+            one.adopt(pause.lasting(
+                    pause.remaining().minus(ofMillis(999L * seconds)).toNanos()));
+        }
+
+        assertThat(one.current(BLOB)).isEmpty();
+        assertThat(isSent(one, BLOB)).isTrue();
     }
 }

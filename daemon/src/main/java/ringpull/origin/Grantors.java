@@ -1,5 +1,7 @@
 package ringpull.origin;
 
+import ringpull.core.blob.Repository;
+
 /**
  * Remembers whether a registry itself, or a cache in front of it, has last served a tag or a repository. The registry can withdraw its own
  * grants while that cache is down. The methods do not block.
@@ -12,6 +14,11 @@ public interface Grantors {
 
     /** Returns false for an unknown name. */
     default boolean isRegistry(String name) {
+        return false;
+    }
+
+    /** Whether the registry's last answer to this node was a refusal of the repository. */
+    default boolean hasRefused(Repository repository) {
         return false;
     }
 }

@@ -65,7 +65,7 @@ public abstract sealed class OriginException extends Exception {
             case Denied _ -> Reason.DENIED;
             case Busy _ -> Reason.BUSY;
             case Forbidden _ -> Reason.FORBIDDEN;
-            case Malformed _ -> Reason.MALFORMED;
+            case Malformed malformed -> malformed.isTooLarge ? Reason.TOO_LARGE : Reason.MALFORMED;
         };
     }
 
@@ -194,8 +194,16 @@ public abstract sealed class OriginException extends Exception {
 
     /** The response violates the protocol: an invalid digest, no length, or too large a body. */
     public static final class Malformed extends OriginException {
+        private boolean isTooLarge;
+
         public Malformed(String message) {
             super(message);
+        }
+
+        /** Marks a response that may be valid, but exceeds a limit of this node. */
+        public Malformed tooLarge() {
+            isTooLarge = true;
+            return this;
         }
     }
 

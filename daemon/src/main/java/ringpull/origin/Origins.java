@@ -59,9 +59,12 @@ public final class Origins implements Origin {
                 return checked(request.send(grant), grant);
             } catch (OriginException.Denied e) {
                 refused.accept(grant);
-                failure = e;
-            } catch (OriginException.Busy e) {
-                failure = e; // the limit may be that of this client alone
+                failure = failure instanceof OriginException.Denied ? e : failure;
+            } catch (OriginException e) {
+                if (e.status() == 0 && !(e instanceof OriginException.Busy)) {
+                    throw e;
+                }
+                failure = e; // the pause may be that of this client alone
             }
         }
         throw failure;

@@ -11,6 +11,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.Executor;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.OriginPause;
@@ -28,7 +29,7 @@ import ringpull.core.text.SafeText;
  * gets only probes, however often its callers repeat their requests.
  *
  * <p>A node knows a pause from its own failure, or from the member that read the origin for it. Only then does it ask the pause's home, whose
- * {@link PauseBook} grants one probe at a time to the whole ring. Requests to a healthy origin cost no message. See docs/design/connections.md.
+ * {@link PauseBook} grants one probe at a time to the whole ring. Requests to a healthy origin cost no message. See docs/design/downloads.md.
  * Thread-safe.
  */
 public final class Pauses {
@@ -54,8 +55,11 @@ public final class Pauses {
         Optional<PauseBook.Decision> decide(PauseBook.Event event, OriginPause pause) throws InterruptedException;
     }
 
-    /** @param askNanos when the home is asked again */
-    private record Known(OriginPause pause, long sinceNanos, long untilNanos, long askNanos) {}
+    /**
+     * @param ownMessage for this node's status; it may name a URL that the pause hides
+     * @param askNanos when the home is asked again
+     */
+    private record Known(OriginPause pause, String ownMessage, long sinceNanos, long untilNanos, long askNanos) {}
 
     /** Permission to send one request. It has the keys of the pauses that it probes. */
     public record Turn(RequestKind kind, List<String> probes) {}
@@ -160,7 +164,7 @@ public final class Pauses {
                 failure.retryAfter());
         PauseBook.Event event = turn.probes.contains(key) ? PauseBook.Event.PROBE_FAILED : PauseBook.Event.FAILED;
         Duration remaining = report(kind, event, cause).pause().orElse(cause).remaining();
-        keep(new OriginPause(key, failure.status(), message, remaining));
+        keep(cause.lasting(remaining.toNanos()), message);
         // This caller comes a little late for the next probe. The fault may be its own, and another request then ends
         // the pause.
         return OriginException.of(
@@ -202,6 +206,15 @@ public final class Pauses {
     }
 
     private void keep(OriginPause pause) {
+        keep(
+                pause,
+                find(pause.key())
+                        .filter(old -> old.pause.message().equals(pause.message()))
+                        .map(Known::ownMessage)
+                        .orElse(pause.message()));
+    }
+
+    private void keep(OriginPause pause, String ownMessage) {
         long nowNanos = now();
         long leftNanos = PauseBook.bounded(pause).remaining().toNanos();
         Known before = find(pause.key()).orElse(null);
@@ -209,6 +222,7 @@ public final class Pauses {
                 pause.key(),
                 new Known(
                         pause,
+                        ownMessage,
                         before == null ? nowNanos : before.sinceNanos,
                         nowNanos + leftNanos,
                         nowNanos
@@ -218,11 +232,20 @@ public final class Pauses {
 
     /** Records a pause that another member has passed on. It holds requests back for seconds at most, and then its home is asked. */
     public void adopt(OriginPause pause) {
+        // A pause that returns through other members is a little longer. If that renewed it, nobody would ask the home
+        // again.
+        Duration margin = timeouts.of(Wait.ORIGIN_PAUSE);
         if (find(pause.key())
-                .filter(old -> remaining(old).remaining().compareTo(pause.remaining()) >= 0)
+                .map(old -> remaining(old).remaining())
+                .filter(left -> left.isPositive() && left.plus(margin).compareTo(pause.remaining()) >= 0)
                 .isEmpty()) {
             keep(pause);
         }
+    }
+
+    /** Records the pause with which a home has answered this node's own request. That home asks for the next probe. */
+    public void adoptAnswer(OriginPause pause) {
+        keep(pause);
     }
 
     /** Records a rate limit that was met by another kind of request, or by a member of an earlier release. */
@@ -230,23 +253,24 @@ public final class Pauses {
         adopt(new OriginPause(key(kind.group(), kind), 429, message, retryAfter));
     }
 
-    /** Returns the failure of such a request, if it is paused now. Asks nobody. */
+    /** Returns the failure of such a request, if it is paused now and no probe may be due. Asks nobody. */
     public Optional<OriginException> current(RequestKind kind) {
-        return latest(kind)
+        return latest(kind, pause -> now() - pause.askNanos < 0 || RequestKind.isHubLimit(pause.pause.key()))
                 .filter(pause -> pause.remaining().isPositive())
                 .map(pause -> OriginException.of(pause, kind.isShared()));
     }
 
     /** Returns the pause for a member whose request to this node has failed, also if a probe is due. */
     public Optional<OriginPause> forMember(RequestKind kind) {
-        return latest(kind)
+        return latest(kind, _ -> true)
                 .map(pause -> pause.lasting(Math.max(
                         pause.remaining().toNanos(), Retry.pause(timeouts, 0).toNanos())));
     }
 
-    private Optional<OriginPause> latest(RequestKind kind) {
+    private Optional<OriginPause> latest(RequestKind kind, Predicate<Known> counts) {
         return knownKeys(kind).stream()
                 .flatMap(key -> find(key).stream())
+                .filter(counts)
                 .map(this::remaining)
                 .max(Comparator.comparing(OriginPause::remaining));
     }
@@ -288,14 +312,19 @@ public final class Pauses {
         return timeouts.clock().getAsLong();
     }
 
-    /** The pauses that have outlasted a runtime's request or will do so, and whose next probe is not long overdue. */
+    /** The pauses that last for more than a few seconds, and that a request has met recently. */
     private Stream<OriginPause> lasting() {
         return List.copyOf(known.keySet()).stream()
                 .flatMap(key -> find(key).stream())
-                .filter(pause -> pause.untilNanos - pause.sinceNanos > timeouts.nanos(Wait.ORIGIN_FAULT_RUNTIME)
+                .filter(pause -> pause.untilNanos - pause.sinceNanos
+                                > timeouts.of(Wait.ORIGIN_FAULT_RUNTIME)
+                                        .dividedBy(2)
+                                        .toNanos()
                         && now() - pause.untilNanos
-                                < Retry.longestPause(timeouts).toNanos())
-                .map(this::remaining);
+                                < Retry.longestPause(timeouts).toNanos()
+                        && now() - pause.askNanos < timeouts.nanos(Wait.ORIGIN_PROBE_INTERVAL) * 5)
+                .map(known ->
+                        new OriginPause(known.pause.key(), known.pause.status(), known.ownMessage, Duration.ZERO));
     }
 
     /** Returns the number of lasting pauses after a 429, or else after a server error. */

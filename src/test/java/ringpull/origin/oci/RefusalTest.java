@@ -26,6 +26,7 @@ import ringpull.catalog.tag.RepositoryAccess;
 import ringpull.catalog.tag.Tags;
 import ringpull.core.blob.ContentKind;
 import ringpull.core.blob.ImageName;
+import ringpull.core.blob.Reason;
 import ringpull.core.config.Config;
 import ringpull.core.limits.Timeouts;
 import ringpull.origin.OriginException;
@@ -186,5 +187,15 @@ class RefusalTest extends HostileFixture {
 
         assertThat(resolves(tags, "v1")).isFalse();
         assertThat(access.status(repository(NAME)).isRefusal()).isFalse();
+    }
+
+    @Test
+    void aManifestAboveTheLimitIsDeclinedAndIsNoFailureOfTheRegistry() throws Exception {
+        handler = (_, out) -> send(out, 200, new byte[(4 << 20) + 1]);
+        OciOrigin origin = origin(registry(NAME, server()));
+
+        assertThatThrownBy(() -> origin.resolve(repository(NAME), "v1"))
+                .isInstanceOfSatisfying(
+                        OriginException.class, e -> assertThat(e.reason()).isEqualTo(Reason.TOO_LARGE));
     }
 }

@@ -2,6 +2,7 @@ package ringpull.origin.oci;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
 import java.io.IOException;
@@ -32,9 +33,11 @@ class RejectedLoginTest extends HostileFixture {
 
     private final List<String> failedLogins = new CopyOnWriteArrayList<>();
     private Path dockerConfig = Path.of("");
+    private volatile String accepted = BASIC;
 
     private OciOrigin origin(Path folder, boolean hasTokens) throws IOException {
         failedLogins.clear();
+        accepted = BASIC;
         dockerConfig = folder.resolve("config.json");
         setPassword("old");
         HostileServer server = plain((request, out) -> answer(request, out, hasTokens));
@@ -64,11 +67,13 @@ class RejectedLoginTest extends HostileFixture {
                 ? "WWW-Authenticate: Bearer realm=\"http://"
                         + request.header("host").orElseThrow() + "/token\""
                 : "WWW-Authenticate: Basic realm=\"test\"";
-        if (sent.startsWith("Basic ") && !sent.equals(BASIC)) {
+        if (sent.startsWith("Basic ") && !sent.equals(accepted)) {
             failedLogins.add(target);
             HostileServer.send(out, 401, challenge);
         } else if (target.contains("closed")) {
             HostileServer.send(out, 401, challenge);
+        } else if (target.endsWith("/missing")) {
+            HostileServer.send(out, 404);
         } else if (target.startsWith("/token")) {
             HostileServer.send(
                     out, 200, ("{\"token\": \"" + (sent.isEmpty() ? "anybody" : "user") + "\"}").getBytes(UTF_8));
@@ -106,8 +111,8 @@ class RejectedLoginTest extends HostileFixture {
         assertThat(origin.problems()).extracting(Problem::type).containsExactly(ProblemType.LOGIN_REJECTED);
 
         now = now.plus(RejectedLogins.PAUSE);
-        assertThat(refusal(origin, "team/second")).isEqualTo(OriginException.Extent.REPOSITORY);
-        assertThat(failedLogins).hasSize(3);
+        assertThat(refusal(origin, "team/first")).isEqualTo(OriginException.Extent.REPOSITORY);
+        assertThat(failedLogins).hasSize(hasTokens ? 3 : 4);
 
         setPassword("s3cret");
         assertThat(origin.problems()).isEmpty();
@@ -136,5 +141,29 @@ class RejectedLoginTest extends HostileFixture {
         }
 
         assertThat(failedLogins).hasSize(2);
+    }
+
+    @Test
+    void aMissingTagWithdrawsNoPublicRepository(@TempDir Path folder) throws Exception {
+        OciOrigin origin = origin(folder, true);
+        assertThat(resolve(origin, "public/app")).isEqualTo(MANIFEST_DIGEST);
+
+        assertThatThrownBy(() -> origin.resolve(new Repository(NAME, "public/app"), "missing"))
+                .isInstanceOf(OriginException.NotFound.class);
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void aClosedRepositoryDoesNotRenewARejectionThatHasEnded(boolean hasTokens, @TempDir Path folder) throws Exception {
+        OciOrigin origin = origin(folder, hasTokens);
+        setPassword("s3cret");
+        accepted = "none, because the directory is down";
+        var _ = refusal(origin, "team/app");
+        accepted = BASIC;
+        now = now.plus(RejectedLogins.PAUSE);
+
+        var _ = refusal(origin, "team/closed");
+
+        assertThat(resolve(origin, "team/app")).isEqualTo(MANIFEST_DIGEST);
     }
 }

@@ -4,6 +4,7 @@ import java.time.InstantSource;
 import ringpull.cluster.records.SharedRecords;
 import ringpull.core.blob.ImageName;
 import ringpull.core.blob.OriginVerdict;
+import ringpull.core.blob.Repository;
 import ringpull.origin.Grantors;
 import ringpull.store.TagRecords;
 
@@ -30,6 +31,13 @@ public final class StoredGrantors implements Grantors {
     public boolean isRegistry(String name) {
         return records.find(key(name))
                 .filter(record -> !record.verdict().isRefusal())
+                .isPresent();
+    }
+
+    @Override
+    public boolean hasRefused(Repository repository) {
+        return records.find(new ImageName(repository, TagRecords.REPOSITORY))
+                .filter(record -> record.verdict().isRefusal())
                 .isPresent();
     }
 

@@ -79,7 +79,7 @@ public final class HomeClient implements HomeAnswers, AutoCloseable {
         this.firstReaders = new FirstReaders(ring.timeouts().nanos(Wait.FIRST_READER));
         this.members = swarm.members();
         this.cluster = cluster;
-        this.homeCalls = new HomeCalls(ring, nanoClock, pause -> pauses().adopt(pause));
+        this.homeCalls = new HomeCalls(ring, nanoClock, pause -> pauses().adoptAnswer(pause));
         this.pauses = new Pauses(
                 ring.timeouts(),
                 new PauseCalls(

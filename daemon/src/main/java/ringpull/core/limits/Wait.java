@@ -199,7 +199,7 @@ public enum Wait {
     /** The end of an origin's fault, for any request. Its caller may have another source, or an earlier answer. */
     ORIGIN_FAULT_BRIEF(ofSeconds(2)),
     /** The same for a tag or an access check that a container runtime waits for. */
-    ORIGIN_FAULT_RUNTIME(ofSeconds(5)),
+    ORIGIN_FAULT_RUNTIME(ofSeconds(9)),
     /** The same for a model's metadata. A loader then uses its own cache, so this also counts from the start of the outage. */
     ORIGIN_FAULT_HUB(ofMinutes(1)),
     /** The same for a command, and for a download that anyone waits for. */

@@ -72,7 +72,7 @@ public final class HttpContent {
                 return stream(reached, answer.stream(), range.sizeBytes(), range.from(), range.to(), offset, end);
             }
             if (!isWhole(answer)) {
-                throw reached.failure();
+                throw reached.home() ? reached.failure() : reached.failure().inconclusive();
             }
             try (var _ = answer.watchBody()) {
                 return whole(get, reached, offset, end, known);

@@ -61,6 +61,11 @@ public class HttpEndpoint {
     public interface Arrival {
         /** @param here whether the target is on this endpoint's own site */
         boolean isReached(HttpAnswer redirect, boolean here);
+
+        /** Whether a challenge of a redirect's target is answered. */
+        default boolean logsIn() {
+            return true;
+        }
     }
 
     /** As above, but returns the redirects that {@code arrival} selects. */
@@ -106,8 +111,10 @@ public class HttpEndpoint {
             Map<String, String> sent = home ? here(headers) : away(headers, url);
             HttpAnswer answer = send(new HttpRequestSpec(method, url, sent, body, maxWait(purpose)), purpose);
             String token = "";
-            for (int i = 0; i < 2 && !home && answer.status() == 401; i++) { // a cached token may have expired
-                Optional<String> next = anonymousToken(url, answer, token);
+            for (int i = 0;
+                    i < 2 && !home && answer.status() == 401 && arrival.logsIn();
+                    i++) { // a cached token may have expired
+                Optional<String> next = anonymousToken(path, url, answer, token);
                 if (next.isEmpty()) {
                     break;
                 }
@@ -159,9 +166,10 @@ public class HttpEndpoint {
     /**
      * Answers the 401 of a redirect's target. Consumes the response, unless the result is empty.
      *
+     * @param path that of the original request
      * @param rejected the token that the target has just refused; empty if none was sent
      */
-    protected Optional<String> anonymousToken(HttpUrl target, HttpAnswer challenge, String rejected)
+    protected Optional<String> anonymousToken(String path, HttpUrl target, HttpAnswer challenge, String rejected)
             throws OriginException, InterruptedException {
         return Optional.empty();
     }

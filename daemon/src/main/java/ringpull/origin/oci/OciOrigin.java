@@ -169,6 +169,9 @@ public final class OciOrigin
         }
         try {
             T answer = request.to(client);
+            if (client.hasDelegated()) {
+                return answer;
+            }
             if (answer instanceof TagAnswer tag && !isPage(tag.mediaType())) {
                 observer.served(subject, tag.digest());
             } else if (answer instanceof OriginStream stream && !isPage(stream.mediaType())) {

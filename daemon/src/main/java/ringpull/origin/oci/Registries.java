@@ -297,7 +297,12 @@ final class Registries {
                     rejections,
                     httpEnvironment.clock());
             endpoints.add(new RegistryEndpoint(
-                    route.settings, pool, login, endpoints.size() == routes.size() - 1, httpEnvironment.clock()));
+                    route.settings,
+                    pool,
+                    login,
+                    endpoints.size() == routes.size() - 1,
+                    path -> site.grantors().hasRefused(new Repository(registry, path)),
+                    httpEnvironment.clock()));
         }
         Config.Access access = table.map(Config.Registry::access).orElse(Config.Access.AUTO);
         boolean basic = access == Config.Access.AUTO ? ECR.matcher(registry).matches() : access == Config.Access.BASIC;

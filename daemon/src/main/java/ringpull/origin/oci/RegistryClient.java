@@ -14,6 +14,7 @@ import ringpull.core.blob.ByteRange;
 import ringpull.core.blob.ContentKind;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.Repository;
+import ringpull.core.limits.MemoryBudget;
 import ringpull.core.limits.Wait;
 import ringpull.core.text.Problem;
 import ringpull.origin.Grantors;
@@ -209,6 +210,11 @@ final class RegistryClient {
         return all.stream().map(RegistryEndpoint::site).toList();
     }
 
+    /** Whether the registry redirects to another one, whose responses do not show that this one's content is public. */
+    boolean hasDelegated() {
+        return registry.hasDelegated();
+    }
+
     boolean hasOneEndpoint() {
         return all.size() == 1;
     }
@@ -350,7 +356,7 @@ final class RegistryClient {
                     && mediaType.isPresent()
                     && !ContentEncoding.isClaimed(answer);
             if (complete && length.get() > MANIFEST_BYTES_MAX) {
-                throw answer.malformed("a manifest of more than " + MANIFEST_BYTES_MAX + " bytes");
+                throw tooLarge(answer);
             }
             return complete
                     ? Optional.of(new TagAnswer(digest.get(), mediaType.get(), length.get()))
@@ -364,8 +370,15 @@ final class RegistryClient {
             if (answer.status() != 200) {
                 throw RegistryErrors.failure(reached);
             }
-            return new ManifestAnswer(reached, answer.body(MANIFEST_BYTES_MAX), answer.mediaType());
+            byte[] bytes =
+                    answer.body(MANIFEST_BYTES_MAX, MemoryBudget.current()).orElseThrow(() -> tooLarge(answer));
+            return new ManifestAnswer(reached, bytes, answer.mediaType());
         }
+    }
+
+    private static OriginException tooLarge(HttpAnswer manifest) {
+        return manifest.malformed("a manifest larger than the limit of " + MANIFEST_BYTES_MAX + " bytes")
+                .tooLarge();
     }
 
     /** Computes a manifest's digest. A SHA-256 digest in the header must match; other algorithms are ignored. */

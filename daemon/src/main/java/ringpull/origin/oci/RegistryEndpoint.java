@@ -8,6 +8,8 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Predicate;
+import java.util.regex.Matcher;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.Repository;
 import ringpull.origin.OriginException;
@@ -30,6 +32,8 @@ final class RegistryEndpoint extends HttpEndpoint {
     private final String pathPrefix;
     private final RegistryLogin login;
     private final StorageLinks links;
+    private final Predicate<String> wasRefused;
+    private volatile boolean hasDelegated;
 
     /**
      * @param api the URL to which a repository's name is appended
@@ -52,9 +56,19 @@ final class RegistryEndpoint extends HttpEndpoint {
         }
     }
 
-    /** @param last whether no other endpoint is left to ask after this one */
-    RegistryEndpoint(Settings settings, HttpPool pool, RegistryLogin login, boolean last, InstantSource clock) {
+    /**
+     * @param last whether no other endpoint is left to ask after this one
+     * @param wasRefused whether the registry's last answer for a repository's path was a refusal
+     */
+    RegistryEndpoint(
+            Settings settings,
+            HttpPool pool,
+            RegistryLogin login,
+            boolean last,
+            Predicate<String> wasRefused,
+            InstantSource clock) {
         super(settings.api(), pool, last);
+        this.wasRefused = wasRefused;
         String path = settings.api().path();
         this.settings = settings;
         this.pathPrefix = path.startsWith(API + "/") ? path.substring(API.length() + 1) + "/" : "";
@@ -71,10 +85,24 @@ final class RegistryEndpoint extends HttpEndpoint {
         return settings.headers();
     }
 
+    /** Another registry cannot reopen a repository that this one has refused. */
     @Override
-    protected Optional<String> anonymousToken(HttpUrl target, HttpAnswer challenge, String rejected)
+    protected Optional<String> anonymousToken(String path, HttpUrl target, HttpAnswer challenge, String rejected)
             throws OriginException, InterruptedException {
-        return login.anonymousTokenAt(target, challenge, rejected);
+        Matcher request = RegistryLogin.REPOSITORY_PATH.matcher(path);
+        if (!request.matches() || wasRefused.test(request.group(1))) {
+            return Optional.empty();
+        }
+        Optional<String> token = login.anonymousTokenAt(target, challenge, rejected);
+        if (token.isPresent()) {
+            hasDelegated = true;
+        }
+        return token;
+    }
+
+    /** Whether some responses have come from another registry, with a token of that one. */
+    boolean hasDelegated() {
+        return hasDelegated;
     }
 
     private String path(Repository repository, String rest) {
@@ -155,12 +183,12 @@ final class RegistryEndpoint extends HttpEndpoint {
 
     private static OriginException withoutLogin(
             RejectedLogins.Rejection why, RepositoryScope scope, OriginException anonymous) {
-        if (why.scope().equals(scope)) {
-            return new OriginException.Denied(why.message());
+        if (!(anonymous instanceof OriginException.Denied)) {
+            return anonymous.inconclusive();
         }
-        return anonymous instanceof OriginException.Denied
-                ? new OriginException.Denied(why.message(), OriginException.Extent.NONE)
-                : anonymous.inconclusive();
+        return new OriginException.Denied(
+                why.message(),
+                why.scope().equals(scope) ? OriginException.Extent.REPOSITORY : OriginException.Extent.NONE);
     }
 
     private interface Request {
@@ -294,7 +322,18 @@ final class RegistryEndpoint extends HttpEndpoint {
             boolean follow)
             throws OriginException, InterruptedException {
         String path = path(repository, rest);
-        return send(method, path, with(headers, authorization), purpose, (_, here) -> !(here || follow));
+        return send(method, path, with(headers, authorization), purpose, new Arrival() {
+            @Override
+            public boolean isReached(HttpAnswer redirect, boolean here) {
+                return !(here || follow);
+            }
+
+            /** Another registry's answer would say nothing about a client's rights at this one. */
+            @Override
+            public boolean logsIn() {
+                return false;
+            }
+        });
     }
 
     private static Map<String, String> with(Map<String, String> headers, Optional<String> authorization) {

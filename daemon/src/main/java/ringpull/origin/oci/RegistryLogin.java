@@ -28,8 +28,9 @@ final class RegistryLogin {
             " requires a password, and this node has none. Commands and clients can use"
                     + " their own if its [[registry]] table has access = \"basic\" on every node";
     private static final int REALM_CHARACTERS_MAX = 2048;
-    private static final Pattern REGISTRY_PATH =
-            Pattern.compile("/v2/(.{1,255})/(?:manifests|blobs|referrers|tags)/[^/]+");
+
+    /** A request's path below {@code /v2/}. The group is the repository. */
+    static final Pattern REPOSITORY_PATH = Pattern.compile("([^?]{1,255})/(?:manifests|blobs|referrers|tags)/[^/]+");
 
     private final HttpUrl endpoint;
     private final Set<String> trustedRealms;
@@ -145,7 +146,7 @@ final class RegistryLogin {
      */
     Optional<String> anonymousTokenAt(HttpUrl target, HttpAnswer refusal, String rejected)
             throws OriginException, InterruptedException {
-        Matcher path = REGISTRY_PATH.matcher(target.path());
+        Matcher path = REPOSITORY_PATH.matcher(target.path().replaceFirst("^/v2/", ""));
         Optional<Challenge> bearer = challenges(
                         refusal.headers("WWW-Authenticate").toList())
                 .stream()

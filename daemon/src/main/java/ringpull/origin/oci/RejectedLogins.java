@@ -91,6 +91,12 @@ final class RejectedLogins {
             if (find(login).isPresent()) {
                 return Optional.empty();
             }
+            Rejection last = rejected.get(key);
+            if (last != null && isRejected.run()) { // without a repository, whose refusal would prove nothing
+                rejected.put(key, new Rejection(last.site, last.scope, last.answer, clock.instant(), login.isOwn));
+                return Optional.empty();
+            }
+            rejected.remove(key);
             if (accepted.contains(key)) {
                 lock.unlock();
             }
@@ -125,7 +131,8 @@ final class RejectedLogins {
             if (find(login).isPresent()) {
                 return true;
             }
-            if (!rejected.containsKey(key) && !confirm(key, isRejected)) {
+            if (!confirm(key, isRejected)) {
+                rejected.remove(key);
                 return false;
             }
             accepted.remove(key);
