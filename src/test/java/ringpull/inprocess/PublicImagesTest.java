@@ -27,6 +27,7 @@ import ringpull.api.client.RegistryLogins;
 import ringpull.cli.Ran;
 import ringpull.core.blob.Digest;
 import ringpull.core.config.Config;
+import ringpull.core.limits.Timeouts;
 import ringpull.core.limits.Wait;
 import ringpull.core.tar.TestTar;
 import ringpull.demo.NodeConfig;
@@ -256,6 +257,9 @@ class PublicImagesTest extends GatewayFixture {
     @ParameterizedTest
     @CsvSource({"/manifests/, true", "/blobs/, true", "/blobs/, false"})
     void theLoginIsUsedWhenAnonymousDownloadsAreLimited(String path, boolean isSquashfs) throws Exception {
+if (path.contains("manifests")) {
+    ring.useTimeouts(Timeouts.STRETCHED.with(Wait.ORIGIN_FAULT, Duration.ofHours(1))); // a limit on manifests is not waited for
+}
         LocalNode node = ring.join(node("a"));
         registry.limited.add(path);
         logIn();

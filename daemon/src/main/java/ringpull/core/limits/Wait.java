@@ -198,7 +198,7 @@ public enum Wait {
     ORIGIN_PROBE_INTERVAL(ofMinutes(1)),
     /** The end of an origin's fault, for any request. Its caller may have another source, or an earlier answer. */
     ORIGIN_FAULT_BRIEF(ofSeconds(2)),
-    /** The same for a tag or an access check that a container runtime waits for. */
+    /** The same for a tag or an access check that a container runtime waits for, and for a rate limit on tags and manifests. */
     ORIGIN_FAULT_RUNTIME(ofSeconds(9)),
     /** The same for a model's metadata. A loader then uses its own cache, so this also counts from the start of the outage. */
     ORIGIN_FAULT_HUB(ofMinutes(1)),
