@@ -24,7 +24,7 @@ containerd:
   manage: true
   # The directory in containerd's config_path. If empty, the distribution's default is used.
   hostsDir: ""
-  # Also add the mirror to hosts.toml files that Ringpull did not write. They are restored when the Pod terminates.
+  # Also add the mirror to hosts.toml files that Ringpull did not write, if their rules still hold. They are restored when the Pod terminates.
   force: false
   # The folder with the configuration of soci or stargz, if a node uses one. The Pods then see whether it uses the mirror.
   snapshotterDir: ""

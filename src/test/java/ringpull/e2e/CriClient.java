@@ -53,13 +53,14 @@ public final class CriClient implements AutoCloseable {
     }
 
     private String pull(ImageName image, AuthConfig secret, Duration ceiling) {
-        PullImageRequest request = PullImageRequest.newBuilder()
-                .setImage(ImageSpec.newBuilder().setImage(image.toString()))
-                .setAuth(secret)
-                .build();
+        PullImageRequest.Builder request =
+                PullImageRequest.newBuilder().setImage(ImageSpec.newBuilder().setImage(image.toString()));
+        if (!secret.equals(AuthConfig.getDefaultInstance())) {
+            request.setAuth(secret); // even an empty one would replace the logins in containerd's configuration
+        }
         return ImageServiceGrpc.newBlockingStub(channel)
                 .withDeadlineAfter(ceiling.toMillis(), TimeUnit.MILLISECONDS)
-                .pullImage(request)
+                .pullImage(request.build())
                 .getImageRef();
     }
 

@@ -13,7 +13,7 @@ import ringpull.core.tls.TestCertificates;
 import ringpull.demo.Programs;
 
 /**
- * A host with Docker Engine, in network and mount namespaces of its own that have no route out. A registry with TLS has the private
+ * A host that can run Docker Engine, in network and mount namespaces of its own that have no route out. A registry with TLS has the private
  * address {@link #ADDRESS} there, and also poses as Docker Hub. The same content is at {@link #PLAIN} without TLS.
  */
 final class DockerHost {
@@ -37,16 +37,15 @@ final class DockerHost {
 
     private final Cluster cluster;
     private final Path directory;
-    private final String more;
     private final long keeper;
+    private final TestCertificates certificates;
     private final Path ca;
 
     /** @param more further lines of the registries' configuration */
     DockerHost(Cluster cluster, Path directory, String more) throws IOException, InterruptedException {
         this.cluster = cluster;
         this.directory = directory;
-        this.more = more;
-        TestCertificates certificates = new TestCertificates(Files.createDirectories(directory), "pki");
+        certificates = new TestCertificates(Files.createDirectories(directory), "pki");
         TestCertificates.Issued issued = certificates.issue("registry", "DNS:registry-1.docker.io", "IP:" + ADDRESS);
         ca = certificates.ca();
         for (String name : List.of(ADDRESS, "docker.io")) {
@@ -63,11 +62,46 @@ final class DockerHost {
         serve(
                 "registry",
                 "addr: '" + ADDRESS + ":443', tls: {certificate: '" + issued.certificate() + "', key: '" + issued.key()
-                        + "'}");
-        serve("plain", "addr: '" + PLAIN + "'");
+                        + "'}",
+                more);
+        serve("plain", "addr: '" + PLAIN + "'", more);
     }
 
-    private void serve(String name, String http) throws IOException, InterruptedException {
+    /** Starts a further registry with TLS and the same content, and gives its address these host names. */
+    void serve(String name, String address, int port, List<String> hosts, String more)
+            throws IOException, InterruptedException {
+        TestCertificates.Issued issued = certificates.issue(
+                name, hosts.stream().map(host -> "DNS:" + host).toArray(String[]::new));
+        run(
+                List.of(
+                        "sh",
+                        "-c",
+                        "ip address replace $0/32 dev lo; for host; do echo $0 $host; done >> /etc/hosts",
+                        address),
+                hosts);
+        serve(
+                name,
+                "addr: '" + address + ":" + port + "', tls: {certificate: '" + issued.certificate() + "', key: '"
+                        + issued.key() + "'}",
+                more);
+    }
+
+    private void run(List<String> command, List<String> arguments) throws IOException, InterruptedException {
+        Programs.Outcome outcome =
+                run(Stream.concat(command.stream(), arguments.stream()).toList());
+        assertThat(outcome.exit()).as(outcome.output()).isZero();
+    }
+
+    Path ca() {
+        return ca;
+    }
+
+    /** Returns the path under which this process reaches a file of the host. */
+    Path file(String path) {
+        return Path.of("/proc/" + keeper + "/root" + path);
+    }
+
+    private void serve(String name, String http, String more) throws IOException, InterruptedException {
         Path config = Files.writeString(
                 directory.resolve(name + ".yml"),
                 "version: 0.1\nstorage: {filesystem: {rootdirectory: '"

@@ -26,6 +26,7 @@ import ringpull.host.setup.Bypass;
 import ringpull.host.setup.ImageVerifier;
 import ringpull.host.setup.KeptRegistration;
 import ringpull.host.setup.PodVerifier;
+import ringpull.host.setup.Precedence;
 import ringpull.host.setup.PyxisSetup;
 import ringpull.host.setup.Registrations;
 import ringpull.jobs.load.CpuStarvation;
@@ -97,7 +98,7 @@ final class RunningDaemon {
             KeptRegistration kept = started.failingJobs.collect(() -> KeptRegistration.start(
                     containerd.hosts().get(),
                     started.mirrorUrl(),
-                    config.mirror()::excludes,
+                    Precedence.of(config),
                     started.containerd()::lastMirrorRequest));
             registration = kept;
             problems = kept::problems;

@@ -31,11 +31,10 @@ class DockerSetupTest {
     }
 
     private List<SetupFinding> writeAll(List<String> insecureHosts, List<String> insecureNetworks) throws Exception {
-        return new DockerHosts(paths().certs(), MIRROR, new HostsChanges(false))
+        return new DockerHosts(paths().certs(), MIRROR, new HostsChanges(false), Precedence.NONE)
                 .writeAll(
                         new DockerEngine.Info("29.0.0", true, List.of(), insecureHosts, insecureNetworks),
-                        List.of("https://cache.example"),
-                        Precedence.of(TestConfig.of()));
+                        List.of("https://cache.example"));
     }
 
     private List<String> hosts(String registry) {
@@ -70,6 +69,23 @@ class DockerSetupTest {
         assertThat(hosts("other.example")).containsExactly("standard");
         new DockerSetup(paths(), MIRROR, false).undo();
         assertThat(paths().certs()).isEmptyDirectory();
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"cache.example/us.cert", "docker.io/us.cert", "docker.io/hosts.toml"})
+    void aCacheThatTheDaemonWouldNotUseIsAnObstacleUntilItHasEndpoints(String name) throws Exception {
+        Path file = paths().certs().resolve(name);
+        Files.createDirectories(file.resolveSibling(""));
+        Files.writeString(file, "# with a PRIVATE KEY-----\n");
+        List<String> caches = List.of("https://cache.example");
+        DockerHosts hosts = new DockerHosts(paths().certs(), MIRROR, new HostsChanges(true), Precedence.NONE);
+        Precedence endpoints = Precedence.of(
+                TestConfig.of("[[registry]]", "name = 'docker.io'", "endpoints = ['https://cache.example']"));
+
+        assertThat(hosts.obstacle(caches, false)).isPresent();
+        assertThat(hosts.obstacle(List.of(), false)).isEmpty();
+        assertThat(new DockerHosts(paths().certs(), MIRROR, new HostsChanges(true), endpoints).obstacle(caches, false))
+                .isEmpty();
     }
 
     @Test

@@ -6,6 +6,7 @@ import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -30,8 +31,8 @@ class HostsRegistrationTest {
     void leavesADirectoryAsItWas() throws IOException {
         HostsRegistration pointing = new HostsRegistration(hosts.resolve("certs.d"), false);
 
-        assertThat(pointing.begin(MIRROR, _ -> false)).isEmpty();
-        pointing.begin(MIRROR, _ -> false);
+        assertThat(pointing.begin(MIRROR, Precedence.NONE, Set.of())).isEmpty();
+        pointing.begin(MIRROR, Precedence.NONE, Set.of());
         assertThat(hosts.resolve("certs.d/_default/hosts.toml"))
                 .content()
                 .startsWith("# Written by \"ringpull daemon --hosts-dir\"")
@@ -44,8 +45,8 @@ class HostsRegistrationTest {
     @Test
     void undoReportsAForeignFileThatSendsOnlyBlobRequestsToTheMirror() throws IOException {
         write("docker.io/hosts.toml", NAMES_IT + "\n  capabilities = [\"pull\"]\n");
-        HostsDirectory directory =
-                new HostsDirectory(hosts, List.of(), new HostsToml(MIRROR, false), new HostsChanges(false));
+        HostsDirectory directory = new HostsDirectory(
+                hosts, List.of(), new HostsToml(MIRROR, false), new HostsChanges(false), SiteRules.NONE);
 
         assertThat(directory.undo(Optional.empty()))
                 .singleElement()
@@ -58,7 +59,7 @@ class HostsRegistrationTest {
         Map<Path, String> before = files();
         HostsRegistration pointing = new HostsRegistration(hosts, false);
 
-        assertThat(pointing.begin(MIRROR, _ -> false))
+        assertThat(pointing.begin(MIRROR, Precedence.NONE, Set.of()))
                 .singleElement()
                 .satisfies(finding -> assertThat(finding.problem()).contains("docker.io"));
         assertThat(hosts.resolve("docker.io/hosts.toml")).hasContent(THEIRS);
@@ -77,7 +78,7 @@ class HostsRegistrationTest {
         HostsRegistration pointing = new HostsRegistration(hosts, true);
 
         for (int i = 0; i < 2; i++) {
-            assertThat(pointing.begin(MIRROR, _ -> false)).isEmpty();
+            assertThat(pointing.begin(MIRROR, Precedence.NONE, Set.of())).isEmpty();
             assertThat(files().entrySet())
                     .filteredOn(file -> file.getKey().endsWith("hosts.toml"))
                     .hasSize(3)
@@ -87,11 +88,45 @@ class HostsRegistrationTest {
         }
     }
 
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', quoteCharacter = '`', textBlock = """
+        [host.'https://cache.example'.rewrite]\\n'^(.*)' = 'proxy/$1' | rewrite rules
+        [host.'https://cache.example'.header]\\nx-key = 'secret'       | inherit_credentials
+        [host.'https://locked.example']                               | logs in to the cache locked.example
+        capabilities = ['pull']                                       | capabilities
+        """)
+    void forceRetractsFromAFileThatGetsARuleWhichWouldNotHold(String rule, String reason) throws IOException {
+        write("docker.io/hosts.toml", "");
+        HostsRegistration pointing = new HostsRegistration(hosts, true);
+        assertThat(pointing.begin(MIRROR, Precedence.NONE, Set.of("locked.example")))
+                .isEmpty();
+        Path file = hosts.resolve("docker.io/hosts.toml");
+        String site = rule.replace("\\n", "\n") + "\n";
+        Files.writeString(file, site.startsWith("[") ? Files.readString(file) + site : site + Files.readString(file));
+
+        assertThat(pointing.begin(MIRROR, Precedence.NONE, Set.of("locked.example")))
+                .singleElement()
+                .satisfies(finding -> assertThat(finding.remedy()).contains(reason));
+        assertThat(file).hasContent(site);
+    }
+
+    /** K3s writes its files for root alone, and lists the registry itself as a host. */
+    @Test
+    void aPrivateFileAndALoginForTheRegistryItselfAreNoObstacle() throws IOException {
+        write("docker.io/hosts.toml", "[host.'https://registry-1.docker.io/v2']\n");
+        Files.setPosixFilePermissions(
+                hosts.resolve("docker.io/hosts.toml"), PosixFilePermissions.fromString("rw-------"));
+
+        assertThat(new HostsRegistration(hosts, true).begin(MIRROR, Precedence.NONE, Set.of("registry-1.docker.io")))
+                .isEmpty();
+        assertThat(hosts.resolve("docker.io/hosts.toml")).content().contains(NAMES_IT);
+    }
+
     @Test
     void aDeletedFileIsWrittenAgainUntilTheEnd() throws Exception {
         Path file = hosts.resolve("_default/hosts.toml");
         KeptRegistration kept =
-                KeptRegistration.start(new HostsRegistration(hosts, false), MIRROR, _ -> false, Optional::empty);
+                KeptRegistration.start(new HostsRegistration(hosts, false), MIRROR, Precedence.NONE, Optional::empty);
         try {
             Await.until("the file", () -> Files.exists(file));
             Files.delete(file);

@@ -13,6 +13,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 class PodmanSetupTest {
@@ -29,13 +30,15 @@ class PodmanSetupTest {
         """;
 
     @TempDir
-    private Path containers;
+    private Path etc;
 
+    private Path containers;
     private Path directory;
     private Path file;
 
     @BeforeEach
-    void paths() {
+    void paths() throws IOException {
+        containers = Files.createDirectory(etc.resolve("containers"));
         directory = containers.resolve("registries.conf.d");
         file = directory.resolve("ringpull.conf");
     }
@@ -56,7 +59,7 @@ class PodmanSetupTest {
         assertThat(file).content().contains("\"127.0.0.1:9/docker.io\"", "\"127.0.0.1:9/quay.io\"");
 
         assertThat(setup("quay.io").undo().written()).containsExactly(file);
-        assertThat(file).content().endsWith(HUB);
+        assertThat(file).content().endsWith(HUB.replace(":330", ":9"));
         assertThat(setup("docker.io").undo().removed()).containsExactly(file);
         assertThat(directory).isEmptyDirectory();
         assertThat(setup().undo().removed()).isEmpty();
@@ -77,7 +80,7 @@ class PodmanSetupTest {
     @Test
     void doesNotReplaceATableOfSomebodyElse() throws IOException, SetupFailed {
         Path main = Files.writeString(
-                containers.resolve("registries.conf"), "[[registry]]\nlocation = \"docker.io\"\nblocked = true\n");
+                containers.resolve("registries.conf"), "[[registry]]\nlocation = \"docker.io\"\ninsecure = true\n");
 
         ClientOutcome outcome = setup("docker.io", "quay.io").apply();
 
@@ -86,12 +89,81 @@ class PodmanSetupTest {
             assertThat(finding.remedy()).endsWith(HUB.substring(HUB.indexOf("[[registry.mirror]]")));
         });
         assertThat(file).content().contains("quay.io").doesNotContain("docker.io");
-        assertThat(main).content().contains("blocked = true");
+        assertThat(main).content().contains("insecure = true");
 
         String remedy = outcome.findings().getFirst().remedy();
         Files.writeString(main, Files.readString(main) + remedy.substring(remedy.indexOf("[[")));
         assertThat(setup("docker.io").apply())
                 .isEqualTo(new ClientOutcome(List.of(main, file), Set.of(), List.of(), List.of()));
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', quoteCharacter = '`', textBlock = """
+        containers/registries.conf          | [[registry]];prefix = '';location = 'a.example/';blocked = true | blocks it
+        containers/registries.conf          | [registries.insecure];registries = ['a.example']                | table of its own
+        containers/registries.conf.d/z.conf | [[registry]];prefix = '*.example';[[registry.mirror]];location = 'c' | endpoints
+        containers/certs.d/a.example:5000/ca.crt | a CA                                                       | would then fail
+        containers/registries.d/a.yaml      | docker:;  a.example/team:;    sigstore: https://s.example # old | lookaside
+        containers/registries.d/a.yaml      | docker:;  "*.example":;    lookaside: "file:///s"               | lookaside
+        containers/policy.json              | {"transports": {"docker": {"a.example": [{"type": "signedBy"}]}}} | GPG
+        crio/policies/team.json             | {"transports": {"docker": {"*.example": [{"type": "signedBy"}]}}} | GPG
+        """)
+    void aRuleThatAppearsLaterTakesItsRegistryOutOfTheFile(String name, String rule, String reason)
+            throws IOException, SetupFailed {
+        assertThat(setup("a.example", "docker.io").apply().findings()).isEmpty();
+        write(name, rule.replace(';', '\n'));
+
+        assertThat(setup().apply().findings())
+                .singleElement()
+                .satisfies(finding -> assertThat(finding.asProblem().text()).contains("a.example", reason));
+        assertThat(file).content().endsWith(HUB).doesNotContain("a.example");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"docker: {a.example: {lookaside: 'file:///s'}}", "docker:\n  a.example: *other", "- a"})
+    void yamlThatIsNotUnderstoodMayHaveARule(String text) throws IOException, SetupFailed {
+        write("containers/registries.d/a.yaml", text);
+
+        assertThat(setup("a.example").apply().findings()).hasSize(1);
+        assertThat(file).doesNotExist();
+    }
+
+    @Test
+    void settingsForAttachmentsAreRepeatedForTheMirror() throws IOException, SetupFailed {
+        write("containers/registries.d/default.yaml", "# a comment\ndefault-docker:\n  sigstore-staging: file:///s\n");
+        write("containers/registries.d/site.yaml", """
+            docker:
+                '*.example':
+                    use-sigstore-attachments: true
+                a.example/unsigned:
+                    use-sigstore-attachments: false
+                127.0.0.1:330/c.example:
+                    use-sigstore-attachments: true
+            """);
+        Path own = containers.resolve("registries.d/ringpull.yaml");
+
+        assertThat(setup("a.example", "b.example", "c.example", "docker.io")
+                        .apply()
+                        .findings())
+                .isEmpty();
+        assertThat(own).content().containsIgnoringWhitespaces("""
+            docker:
+              "127.0.0.1:330/a.example": use-sigstore-attachments: true
+              "127.0.0.1:330/a.example/unsigned": use-sigstore-attachments: false
+              "127.0.0.1:330/b.example": use-sigstore-attachments: true
+            """).doesNotContain("c.example", "docker.io");
+
+        new PodmanSetup(directory, List.of("a.example"), URI.create("http://127.0.0.1:0"), false).undo();
+        assertThat(own).content().contains("docker:", "330/b.example").doesNotContain("a.example");
+        assertThat(file).content().contains(HUB).doesNotContain("a.example");
+        setup("b.example").undo();
+        assertThat(own).doesNotExist();
+    }
+
+    private void write(String name, String text) throws IOException {
+        Path path = etc.resolve(name);
+        Files.createDirectories(path.resolveSibling(""));
+        Files.writeString(path, text);
     }
 
     @Test

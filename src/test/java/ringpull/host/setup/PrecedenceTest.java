@@ -14,6 +14,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import ringpull.core.config.TestConfig;
+import ringpull.core.text.ProblemType;
 
 /** What {@code join} does with the site's own files in certs.d. */
 class PrecedenceTest {
@@ -24,12 +25,26 @@ class PrecedenceTest {
     @TempDir
     Path temp;
 
-    private Setup setup() throws IOException {
+    private Setup setup(String... daemon) throws IOException {
+        return setup(Optional.empty(), daemon);
+    }
+
+    private Setup setup(Optional<String> registry, String... daemon) throws IOException {
         Path config = Files.writeString(
                 temp.resolve("config.toml"),
                 "version = 2\n[plugins.'io.containerd.grpc.v1.cri'.registry]\nconfig_path = '" + temp.resolve("certs.d")
-                        + "'\n");
-        return new Setup(temp.resolve("certs.d"), config, Optional.empty(), Optional.empty(), MIRROR, false, false);
+                        + "'\n"
+                        + "[plugins.'io.containerd.grpc.v1.cri'.registry.configs.'locked.example'.auth]\n"
+                        + "username = 'u'\n");
+        return new Setup(
+                temp.resolve("certs.d"),
+                config,
+                Optional.empty(),
+                registry,
+                MIRROR,
+                registry.isPresent(),
+                false,
+                Precedence.of(TestConfig.of(daemon)));
     }
 
     private void write(String file, String text) throws IOException {
@@ -57,7 +72,7 @@ class PrecedenceTest {
         write("_default/hosts.toml", "[host.'https://cache.example']\n");
         Map<String, String> before = files();
 
-        SetupOutcome outcome = setup().applyInFront(Precedence.of(TestConfig.of()));
+        SetupOutcome outcome = setup().applyInFront();
         Map<String, String> joined = files();
 
         assertThat(outcome.findings()).isEmpty();
@@ -67,7 +82,7 @@ class PrecedenceTest {
         assertThat(joined.get("_default/hosts.toml")).containsSubsequence(MIRROR.toString(), "cache.example");
         assertThat(joined.get("b.example:5000/hosts.toml")).containsSubsequence("ca = [\"ca.crt\"]", MIRROR.toString());
         assertThat(joined.get("c.example/hosts.toml")).containsSubsequence("ca = [\"ca.crt\"]", MIRROR.toString());
-        setup().applyInFront(Precedence.of(TestConfig.of()));
+        setup().applyInFront();
         assertThat(files()).isEqualTo(joined);
         setup().undo();
         assertThat(files()).isEqualTo(before);
@@ -81,16 +96,45 @@ class PrecedenceTest {
         write("never.example/hosts.toml", SITE);
         Map<String, String> before = files();
 
-        SetupOutcome outcome = setup().applyInFront(Precedence.of(TestConfig.of("mirror.exclude = ['never.example']")));
+        SetupOutcome outcome = setup("mirror.exclude = ['never.example']").applyInFront();
 
         assertThat(files()).containsAllEntriesOf(before).hasSize(before.size() + 1);
         assertThat(outcome.advice())
                 .hasSize(2)
                 .allMatch(finding -> finding.remedy().contains("inherit_credentials"));
 
-        setup().applyInFront(Precedence.of(
-                TestConfig.of("[[registry]]", "name = 'a.example'", "inherit_credentials = true")));
+        setup("[[registry]]", "name = 'a.example'", "inherit_credentials = true")
+                .applyInFront();
         assertThat(files().get("a.example/hosts.toml")).contains(MIRROR.toString());
+    }
+
+    @Test
+    void forceKeepsACacheWithALoginUntilTheDaemonHasEndpointsOfItsOwn() throws Exception {
+        write("a.example/hosts.toml", "[host.'https://locked.example']\n");
+        Map<String, String> before = files();
+        Optional<String> registry = Optional.of("a.example");
+
+        assertThat(setup(registry).apply().findings())
+                .extracting(SetupFinding::type)
+                .containsExactly(ProblemType.SITE_RULE);
+        assertThat(files()).isEqualTo(before);
+
+        assertThat(setup(registry, "[[registry]]", "name = 'a.example'", "endpoints = ['https://locked.example']")
+                        .apply()
+                        .findings())
+                .isEmpty();
+        assertThat(files().get("a.example/hosts.toml")).contains(MIRROR.toString());
+    }
+
+    @Test
+    void aNewDirectoryDoesNotHideTheSitesDefault() throws Exception {
+        write("_default/hosts.toml", "server = 'https://blocked.invalid'\n");
+        Map<String, String> before = files();
+
+        assertThat(setup(Optional.of("a.example")).apply().findings())
+                .extracting(SetupFinding::type)
+                .containsExactly(ProblemType.SITE_RULE);
+        assertThat(files()).isEqualTo(before);
     }
 
     @Test
@@ -99,7 +143,7 @@ class PrecedenceTest {
         Files.createSymbolicLink(temp.resolve("certs.d/b.example"), Path.of("a.example"));
         Map<String, String> before = files();
 
-        setup().applyInFront(Precedence.of(TestConfig.of()));
+        setup().applyInFront();
 
         assertThat(files().get("a.example/hosts.toml"))
                 .contains("ca.crt", MIRROR.toString())
@@ -119,7 +163,7 @@ class PrecedenceTest {
         Files.createSymbolicLink(link, Files.writeString(temp.resolve("managed.toml"), SITE));
         Map<String, String> before = files();
 
-        SetupOutcome outcome = setup().applyInFront(Precedence.of(TestConfig.of()));
+        SetupOutcome outcome = setup().applyInFront();
 
         assertThat(files()).containsAllEntriesOf(before);
         assertThat(link).isSymbolicLink();

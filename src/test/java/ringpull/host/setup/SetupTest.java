@@ -31,6 +31,8 @@ class SetupTest {
             + "# End of what ringpull added.\n\n";
 
     /** What has a password in it. */
+    private static final Set<PosixFilePermission> READABLE = PosixFilePermissions.fromString("rw----r--");
+
     private static final Set<PosixFilePermission> FOR_ROOT = PosixFilePermissions.fromString("rw-------");
 
     @TempDir
@@ -157,7 +159,7 @@ class SetupTest {
         Files.writeString(file, head + tables);
         Files.setPosixFilePermissions(file, FOR_ROOT);
 
-        assertThat(setup(Optional.of("registry.example"), true).apply().findings())
+        assertThat(withEndpoints(Optional.of("registry.example")).apply().findings())
                 .isEmpty();
         assertThat(file).hasContent(head + ADDED + tables);
         assertThat(Files.getPosixFilePermissions(file)).isEqualTo(FOR_ROOT);
@@ -226,9 +228,18 @@ class SetupTest {
             config_path = "%s:%s"
             """.formatted(hosts, docker));
 
-        SetupOutcome outcome = setup(Optional.empty(), false).apply();
+        assertThat(setup(Optional.empty(), false).apply().findings())
+                .extracting(SetupFinding::subject)
+                .containsExactly("own.example");
+        assertThat(hosts.resolve("own.example/hosts.toml"))
+                .content()
+                .contains("ca = \"a.pem\"")
+                .doesNotContain(STANZA.strip());
 
-        assertThat(outcome.written()).hasSize(3);
+        Files.setPosixFilePermissions(own.resolve("hosts.toml"), READABLE);
+        SetupOutcome outcome = setup(Optional.of("own.example"), false).apply();
+
+        assertThat(outcome.findings()).isEmpty();
         assertThat(hosts.resolve("plain.example:5000/hosts.toml"))
                 .content()
                 .startsWith(OURS)
@@ -237,7 +248,7 @@ class SetupTest {
         assertThat(hosts.resolve("own.example/hosts.toml")).content().contains("ca = \"a.pem\"", STANZA.strip());
         assertThat(hosts.resolve("own.example/a.pem")).hasContent("x");
         assertThat(Files.getPosixFilePermissions(hosts.resolve("own.example/hosts.toml")))
-                .isEqualTo(FOR_ROOT);
+                .isEqualTo(READABLE);
 
         Files.writeString(config, Files.readString(config).replace(":" + docker, ""));
         assertThat(setup(Optional.empty(), false).apply().findings()).isEmpty();
@@ -345,6 +356,19 @@ class SetupTest {
                         .apply())
                 .isInstanceOf(SetupFailed.class)
                 .hasMessageContaining("is not a valid mirror URL");
+    }
+
+    /** For a daemon that does not depend on the site's files. */
+    private Setup withEndpoints(Optional<String> registry) {
+        return new Setup(
+                hosts,
+                config,
+                Optional.empty(),
+                registry,
+                MIRROR,
+                true,
+                false,
+                new Precedence(_ -> false, _ -> false, _ -> true));
     }
 
     private Setup setup(Optional<String> registry, boolean force) {

@@ -8,11 +8,11 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import ringpull.core.config.TestConfig;
 import ringpull.host.setup.HostsToml.Writer;
 
 /** containerd and Docker read the same {@code certs.d}. */
@@ -34,13 +34,10 @@ class SharedHostsDirectoryTest {
     private void setUp(Writer writer) throws IOException, SetupFailed {
         switch (writer) {
             case SETUP -> containerd(Optional.empty()).apply();
-            case DAEMON -> new HostsRegistration(certs(), true).begin(MIRROR, _ -> false);
+            case DAEMON -> new HostsRegistration(certs(), true).begin(MIRROR, Precedence.NONE, Set.of());
             case DOCKER ->
-                new DockerHosts(certs(), MIRROR, new HostsChanges(false))
-                        .writeAll(
-                                new DockerEngine.Info("29.0.0", true, List.of(), List.of(), List.of()),
-                                List.of(),
-                                Precedence.of(TestConfig.of()));
+                new DockerHosts(certs(), MIRROR, new HostsChanges(false), Precedence.NONE)
+                        .writeAll(new DockerEngine.Info("29.0.0", true, List.of(), List.of(), List.of()), List.of());
         }
     }
 
@@ -93,7 +90,7 @@ class SharedHostsDirectoryTest {
     void setupDockerKeepsTheDockerHubFileOfContainerd() throws Exception {
         containerd(Optional.of("docker.io")).apply();
 
-        new DockerHosts(certs(), MIRROR, new HostsChanges(false)).writeHub(List.of(), List.of());
+        new DockerHosts(certs(), MIRROR, new HostsChanges(false), Precedence.NONE).writeHub(List.of(), List.of());
 
         assertThat(certs().resolve("docker.io/hosts.toml")).content().contains(MIRROR.toString());
     }

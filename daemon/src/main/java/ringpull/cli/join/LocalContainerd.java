@@ -41,7 +41,7 @@ public record LocalContainerd(Installation installation, URI mirror, Precedence 
      * @return false if the operator must take action
      */
     boolean use(Path daemon) throws IOException, InterruptedException, SetupFailed {
-        SetupOutcome outcome = setup().applyInFront(precedence);
+        SetupOutcome outcome = setup().applyInFront();
         print(outcome);
         SetupContainerdCommand.findings(ACTION, outcome.advice(), out);
         SetupContainerdCommand.findings(ACTION, outcome.findings(), out);
@@ -98,7 +98,8 @@ public record LocalContainerd(Installation installation, URI mirror, Precedence 
                 Optional.empty(),
                 mirror,
                 false,
-                false);
+                false,
+                precedence);
     }
 
     private void print(SetupOutcome outcome) {

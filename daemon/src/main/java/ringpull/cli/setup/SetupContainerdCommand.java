@@ -19,6 +19,7 @@ import ringpull.api.client.ExitCode;
 import ringpull.cli.common.Json;
 import ringpull.cli.common.MirrorOption;
 import ringpull.host.setup.ImageVerifier;
+import ringpull.host.setup.Precedence;
 import ringpull.host.setup.Setup;
 import ringpull.host.setup.SetupFailed;
 import ringpull.host.setup.SetupFinding;
@@ -40,8 +41,9 @@ import ringpull.host.setup.SetupOutcome;
                     + " nothing, and prints what to set in the distribution's configuration.",
             "",
             "The command is safe to repeat. It does not change a hosts.toml that Ringpull did not write, unless"
-                    + " --force is given. In that case it adds the mirror as the first host, and keeps the rest of"
-                    + " the file.",
+                + " --force is given. In that case it adds the mirror as the first host, and keeps the rest of the"
+                + " file. Even then it leaves a file alone whose rules the daemon cannot follow, such as a cache with"
+                + " a login, and exits with code 3.",
             "",
             "Finally, the command tests whether containerd uses the mirror: it requests a nonexistent image, in the"
                     + " same way as the kubelet. The test needs root, and a running containerd and daemon.",
@@ -150,7 +152,8 @@ public final class SetupContainerdCommand implements Callable<Integer> {
                 one,
                 mirror.url(undo || clears),
                 force,
-                dryRun);
+                dryRun,
+                undo || clears ? Precedence.NONE : Precedence.of(mirror.configuration()));
         Optional<ImageVerifier.WhenDown> whenDown = verifier.whenDown();
         PrintWriter out = spec.commandLine().getOut();
         if (clears) {

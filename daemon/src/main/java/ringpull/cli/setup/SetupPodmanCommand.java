@@ -22,9 +22,10 @@ import ringpull.host.setup.PodmanSetup;
                     + " from these"
                     + " registries fail.",
             "",
-            "Running the command again adds registries, and updates the mirror's address. Files that Ringpull did"
-                    + " not write are not changed. If one of them has a table for a registry, the command prints what"
-                    + " to add there, and exits with code 3."
+            "Running the command again adds registries, and updates the mirror's address. Files that Ringpull did not"
+                    + " write are not changed. If one of them has a rule for a registry that would not hold with the"
+                    + " mirror, the command leaves that registry alone, prints why, and exits with code 3. Settings for"
+                    + " sigstore attachments are repeated for the mirror, in registries.d/ringpull.yaml."
         },
         footer = {
             "  ringpull setup podman docker.io nvcr.io",

@@ -91,6 +91,15 @@ public enum ProblemType {
     FOREIGN_HOSTS_FILE(Text.PUBLIC, "pulls from a registry bypass Ringpull: its hosts.toml does not name the mirror"),
 
     /**
+     * The runtime has a rule for a registry that would not hold with the mirror in front of it, such as a block, a cache
+     * with a login, or a lookaside server for signatures. Ringpull has left that registry alone.
+     *
+     * <p>Fix: Follow the message, which names the rule. If the registry should bypass Ringpull, list it in
+     * `[mirror] exclude`.
+     */
+    SITE_RULE(Text.PRIVATE, "pulls from a registry bypass Ringpull, to keep a rule of the site"),
+
+    /**
      * The `*.crt` files in a registry's directory have changed since Ringpull wrote its `hosts.toml`. Pulls from
      * that registry may fail with a certificate error.
      *

@@ -130,8 +130,8 @@ public final class Bypass {
             List<Path> files = inputs(paths.hosts());
             files.forEach(input);
             if (files.stream().allMatch(Bypass::isKnown)) {
-                HostsDirectory hosts =
-                        new HostsDirectory(paths.hosts(), List.of(), paths.hostsToml(mirror), new HostsChanges(true));
+                HostsDirectory hosts = paths.hostsDirectory(
+                        paths.hosts(), mirror, new HostsChanges(true), Precedence.NONE.excluding(excluded));
                 if (!hosts.asks()) {
                     var _ = ofConfig(paths);
                     problems.add(new Problem(
@@ -156,7 +156,7 @@ public final class Bypass {
         Path file = paths.hosts().resolve("_default/hosts.toml");
         if (Files.exists(file) && paths.hostsToml(mirror).asks(TextFile.read(file, 1 << 20))) {
             wasForAll = true;
-            return hosts.shadowsOfDefault(excluded, "run ").stream()
+            return hosts.shadowsOfDefault("run ").stream()
                     .map(finding -> finding.asProblem(finding.problem() + "; "
                             + (paths.distribution().generated()
                                     ? "add the mirror to this registry in the settings of "

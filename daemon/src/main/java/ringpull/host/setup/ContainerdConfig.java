@@ -8,6 +8,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.regex.PatternSyntaxException;
 import java.util.stream.Collectors;
 import org.tomlj.Toml;
@@ -86,6 +87,19 @@ record ContainerdConfig(Path file, List<Document> documents) {
                 .filter(document -> document.toml().isArray("disabled_plugins"))
                 .flatMap(document -> document.toml().getArrayOrEmpty("disabled_plugins").toList().stream())
                 .anyMatch(plugin::equals);
+    }
+
+    /** Returns the hosts for which a file has a login. */
+    Set<String> logins() {
+        return documents.stream()
+                .flatMap(document -> CRI.stream().map(plugin -> registry(document.toml(), plugin)))
+                .flatMap(registry -> registry.keyPathSet().stream())
+                .filter(path -> path.size() > 2
+                        && (path.getFirst().equals("auths")
+                                || (path.getFirst().equals("configs")
+                                        && path.get(2).equals("auth"))))
+                .map(path -> path.get(1).replaceFirst("^https?://", "").replaceFirst("/.*", ""))
+                .collect(Collectors.toSet());
     }
 
     /** Returns the configuration version: 1, 2 or 3. */

@@ -39,6 +39,15 @@ record ContainerdPaths(Distribution distribution, EffectiveConfig config, Path h
         return new HostsToml(mirror, isOld());
     }
 
+    /** Returns a hosts directory without regard to the others in {@code config_path}. */
+    HostsDirectory hostsDirectory(Path directory, URI mirror, HostsChanges changes, Precedence precedence) {
+        return new HostsDirectory(directory, List.of(), hostsToml(mirror), changes, rules(precedence));
+    }
+
+    SiteRules rules(Precedence precedence) {
+        return new SiteRules(precedence, config.files().logins(), false);
+    }
+
     /** Returns the distribution's instructions, if {@code config} must not be edited directly. */
     Optional<String> setting(URI mirror, Optional<String> registry) {
         return distribution

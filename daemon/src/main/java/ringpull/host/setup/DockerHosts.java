@@ -14,7 +14,7 @@ import org.tomlj.Toml;
  * Docker's {@code certs.d}. Once a {@code hosts.toml} names a mirror for a registry, Docker ignores {@code registry-mirrors} and
  * {@code insecure-registries} for it. Those settings are therefore repeated in the files, where the daemon finds them too.
  */
-record DockerHosts(Path root, URI mirror, HostsChanges changes) {
+record DockerHosts(Path root, URI mirror, HostsChanges changes, Precedence precedence) {
     private static final String HUB = "docker.io";
     private static final String READ_ONLY = "  capabilities = [\"pull\", \"resolve\"]\n";
 
@@ -23,12 +23,43 @@ record DockerHosts(Path root, URI mirror, HostsChanges changes) {
     }
 
     HostsDirectory directory() {
-        return new HostsDirectory(root, List.of(), toml(), changes);
+        return directory(precedence);
+    }
+
+    private HostsDirectory directory(Precedence own) {
+        return new HostsDirectory(root, List.of(), toml(), changes, new SiteRules(own, Set.of(), false));
+    }
+
+    /** Returns why the daemon would not pull from Docker Hub's other mirrors, as Docker does. */
+    Optional<SetupFinding> obstacle(List<String> otherMirrors, boolean readsHosts) throws IOException {
+        if (otherMirrors.isEmpty() || precedence.hasEndpoints().test(HUB)) {
+            return Optional.empty();
+        }
+        Path hub = root.resolve(HUB);
+        boolean isForeign = HostsDirectory.read(hub.resolve(HostsDirectory.FILE))
+                .filter(text -> !HostsToml.isOurs(text))
+                .isPresent();
+        if (isForeign && readsHosts) {
+            return Optional.empty(); // Docker ignores its list too
+        }
+        List<Path> directories = new ArrayList<>(List.of(hub));
+        otherMirrors.forEach(url -> directories.add(root.resolve(authority(url))));
+        Optional<String> why =
+                Optional.of(hub + " has a hosts.toml of the site").filter(_ -> isForeign);
+        for (Path directory : directories) {
+            if (!HostsDirectory.in(directory).clients().isEmpty()) {
+                why = Optional.of(directory + " has a client certificate");
+            }
+        }
+        return why.map(text -> SetupFinding.rule(
+                HUB,
+                text + ", so the daemon would not use Docker's registry-mirrors",
+                "in a [[registry]] table for docker.io, set endpoints to those mirrors, with cert and key if they need"
+                        + " them, then run: ringpull setup docker"));
     }
 
     /** Points Docker at the mirror for all registries. Returns those that still bypass it. */
-    List<SetupFinding> writeAll(DockerEngine.Info docker, List<String> otherMirrors, Precedence precedence)
-            throws IOException, SetupFailed {
+    List<SetupFinding> writeAll(DockerEngine.Info docker, List<String> otherMirrors) throws IOException, SetupFailed {
         if (!docker.insecureNetworks().isEmpty()) {
             directory().undo(Optional.empty());
             writeHub(otherMirrors, docker.insecureHosts());
@@ -52,11 +83,11 @@ record DockerHosts(Path root, URI mirror, HostsChanges changes) {
             special.add(HUB);
             writeHub(otherMirrors, docker.insecureHosts());
         }
+        directory(precedence.excluding(special::contains)).precede();
         HostsDirectory directory = directory();
-        directory.precede(new Precedence(precedence.excluded().or(special::contains), precedence.hasCertificate()));
         List<SetupFinding> findings = new ArrayList<>();
         directory.write(Optional.empty(), false, findings);
-        findings.addAll(directory.shadowsOfDefault(precedence.excluded()));
+        findings.addAll(directory.shadowsOfDefault());
         return findings;
     }
 

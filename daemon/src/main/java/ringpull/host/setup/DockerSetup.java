@@ -44,12 +44,20 @@ public record DockerSetup(DockerPaths paths, URI mirror, boolean dryRun) {
                 return Optional.empty();
             }
             DockerEngine.Info docker = engine.orElseThrow().info();
+            DockerHosts hosts = new DockerHosts(paths.certs(), mirror, changes, precedence);
+            List<String> others = DockerConfig.read(file()).replacing(recorded(paths), url()).mirrors().stream()
+                    .skip(1)
+                    .toList();
+            Optional<SetupFinding> rule = hosts.obstacle(others, docker.readsHosts());
+            if (rule.isPresent()) {
+                findings.add(rule.get());
+                remove(changes, findings);
+                return Optional.empty();
+            }
             DockerConfig config = addMirror(changes);
             if (!dryRun && !engine.orElseThrow().reload(config.mirrors()::equals)) {
                 findings.add(notReloaded());
             }
-            List<String> others = config.mirrors().stream().skip(1).toList();
-            DockerHosts hosts = new DockerHosts(paths.certs(), mirror, changes);
             if (!docker.readsHosts()) {
                 hosts.writeHub(others, docker.insecureHosts());
                 return Optional.of(
@@ -57,7 +65,7 @@ public record DockerSetup(DockerPaths paths, URI mirror, boolean dryRun) {
                                 + " need Docker 28 or newer with the containerd image store");
             }
             findings.addAll(
-                    hosts.writeAll(dryRun ? docker : engine.orElseThrow().info(), others, precedence));
+                    hosts.writeAll(dryRun ? docker : engine.orElseThrow().info(), others));
             return Optional.of("Docker " + docker.version() + " uses this node's mirror for all registries")
                     .filter(_ -> findings.isEmpty());
         });
@@ -106,12 +114,16 @@ public record DockerSetup(DockerPaths paths, URI mirror, boolean dryRun) {
     /** Reverts {@link #apply} and {@link #skip}. Does nothing, and does not contact Docker, if neither has run. */
     public Outcome undo() throws SetupFailed, InterruptedException {
         return run((changes, findings) -> {
-            revert(changes, findings);
-            if (Files.exists(paths.record())) {
-                changes.remove(paths.record());
-            }
+            remove(changes, findings);
             return Optional.empty();
         });
+    }
+
+    private void remove(HostsChanges changes, List<SetupFinding> findings) throws IOException, InterruptedException {
+        revert(changes, findings);
+        if (Files.exists(paths.record())) {
+            changes.remove(paths.record());
+        }
     }
 
     /** Reverts {@link #apply}, and records that Docker is meant to bypass the mirror. */
@@ -125,8 +137,9 @@ public record DockerSetup(DockerPaths paths, URI mirror, boolean dryRun) {
 
     private void revert(HostsChanges changes, List<SetupFinding> findings) throws IOException, InterruptedException {
         if (Files.isReadable(paths.certs())) {
-            findings.addAll(
-                    new DockerHosts(paths.certs(), mirror, changes).directory().undo(Optional.empty()));
+            findings.addAll(new DockerHosts(paths.certs(), mirror, changes, Precedence.NONE)
+                    .directory()
+                    .undo(Optional.empty()));
         }
         String recorded = recorded(paths);
         if (recorded.isEmpty() || recorded.equals(SKIPPED)) {
@@ -207,8 +220,12 @@ public record DockerSetup(DockerPaths paths, URI mirror, boolean dryRun) {
                                                     + " in insecure-registries, because the mirror's hosts.toml"
                                                     + " overrides it: "
                                                     + RUN)),
-                            new DockerHosts(paths.certs(), mirror, new HostsChanges(true))
-                                    .directory().shadowsOfDefault(excluded).stream()
+                            new DockerHosts(
+                                            paths.certs(),
+                                            mirror,
+                                            new HostsChanges(true),
+                                            Precedence.NONE.excluding(excluded))
+                                    .directory().shadowsOfDefault().stream()
                                             .map(finding ->
                                                     finding.asProblem(finding.problem() + ": " + finding.remedy())))
                     .toList();

@@ -9,9 +9,9 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
-import java.util.function.Predicate;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import ringpull.core.config.RegistryHosts.Host;
 import ringpull.core.files.TextFile;
 import ringpull.core.text.ProblemType;
 import ringpull.host.setup.HostsToml.Certificates;
@@ -32,22 +32,32 @@ final class HostsDirectory {
     private final List<Path> others;
     private final HostsToml hosts;
     private final HostsChanges changes;
+    private final SiteRules rules;
 
     /** @param others the other directories in {@code config_path} */
-    HostsDirectory(Path root, List<Path> others, HostsToml hosts, HostsChanges changes) {
+    HostsDirectory(Path root, List<Path> others, HostsToml hosts, HostsChanges changes, SiteRules rules) {
         this.root = root;
         this.others = List.copyOf(others);
         this.hosts = hosts;
         this.changes = changes;
+        this.rules = rules;
     }
 
     /** @param registry empty for all registries that have no subdirectory */
     void write(Optional<String> registry, boolean force, List<SetupFinding> findings) throws IOException {
-        Path directory = directoryOf(root, registry.orElse(DEFAULT)).orElse(root.resolve(registry.orElse(DEFAULT)));
+        String name = registry.orElse(DEFAULT);
+        Path directory = directoryOf(root, name).orElse(root.resolve(name));
         Path file = directory.resolve(FILE);
         Optional<String> present = read(file);
         if (present.isEmpty() || HostsToml.isOurs(present.get())) {
             Optional<Path> source = source(directory, registry, present);
+            if (source.isEmpty() && Files.notExists(directory) && defaultHasSiteSettings()) {
+                findings.add(SetupFinding.rule(
+                        name,
+                        "a directory of its own would hide the site's settings in " + root.resolve(DEFAULT),
+                        "copy that directory to " + directory + ", then run: " + command(name, true)));
+                return;
+            }
             // A server in a shared directory would receive the pulls of the other registries.
             Optional<String> server = SiteFiles.isShared(directory) ? Optional.empty() : registry;
             String text = source.isPresent() ? adopted(source.get(), registry) : hosts.of(server, in(directory));
@@ -55,6 +65,16 @@ final class HostsDirectory {
                 changes.link(directory, files(source.get()));
             }
             put(file, present, text, source.map(from -> from.resolve(FILE)).orElse(file));
+            if (!hosts.asks(text)) {
+                broken(directory, name).ifPresent(findings::add);
+            }
+            return;
+        }
+        boolean isSitesChoice = hosts.asks(HostsToml.without(present.get()));
+        Optional<SetupFinding> broken = isSitesChoice ? Optional.empty() : broken(directory, name);
+        if (broken.isPresent()) {
+            findings.add(broken.get());
+            retract(directory, present.get());
         } else if (hosts.asks(present.get())) {
             put(file, present, present.get(), file);
         } else {
@@ -62,33 +82,48 @@ final class HostsDirectory {
         }
     }
 
-    /**
-     * Adds the mirror to {@code _default} and to every registry's subdirectory, even to files that Ringpull did not
-     * write.
-     */
-    void force(List<SetupFinding> findings) throws IOException {
-        write(Optional.empty(), true, findings);
-        for (String name : names(root)) {
-            if (isRegistry(root, name)) {
-                write(Optional.of(registryName(name)), true, findings);
-            }
+    private boolean defaultHasSiteSettings() throws IOException {
+        Path directory = root.resolve(DEFAULT);
+        String text = read(directory.resolve(FILE)).orElse("");
+        boolean isOwn = HostsToml.isOurs(text) && !SOURCE_LINE.matcher(text).find();
+        List<Host> settings = CertsDirectories.read(directory, new ArrayList<>());
+        return !settings.getLast().equals(Host.STANDARD)
+                || (!isOwn && settings.size() > (hosts.hasMirror(HostsToml.without(text)) ? 2 : 1));
+    }
+
+    /** Returns the rule that would not hold with the mirror. */
+    private Optional<SetupFinding> broken(Path directory, String registry) throws IOException {
+        String again = hosts.writer() == HostsToml.Writer.DAEMON ? "" : ", then run: " + command(registry, true);
+        return rules.obstacle(directory, registry)
+                .map(fix -> new SetupFinding(
+                        ProblemType.SITE_RULE,
+                        registry,
+                        directory + " has settings that would not hold with the mirror, so these pulls bypass it",
+                        fix + again));
+    }
+
+    /** Takes the mirror out of a file of the site. */
+    private void retract(Path directory, String text) throws IOException {
+        String restored = HostsToml.without(text);
+        if (!restored.equals(text)) {
+            changes.write(directory.resolve(FILE), restored);
+            removeBackup(directory, restored);
         }
     }
 
-    /**
-     * Adds the mirror to the site's own files wherever the daemon can reach the registry as containerd does. {@link #undo} reverts it.
-     */
-    void precede(Precedence precedence) throws IOException {
+    /** Adds the mirror to the site's own files wherever their rules still hold with it. {@link #undo} reverts it. */
+    void precede() throws IOException {
         for (String name : names(root)) {
             Path directory = root.resolve(name);
             String registry = registryName(name);
             boolean isOwn = isRegistry(root, name);
-            if ((isOwn && !precedence.excluded().test(registry)) || name.equals(DEFAULT)) {
+            if ((isOwn && !rules.precedence().excluded().test(registry)) || name.equals(DEFAULT)) {
                 List<String> invalid = new ArrayList<>();
                 var _ = CertsDirectories.read(directory, invalid);
-                boolean mayUseCredentials = precedence.hasCertificate().test(registry);
+                // A directory with a client certificate gets no first file, because the daemon would fail there.
                 if (invalid.isEmpty()
-                        && SiteFiles.obstacle(directory, mayUseCredentials).isEmpty()) {
+                        && (Files.exists(directory.resolve(FILE))
+                                || rules.obstacle(directory, registry).isEmpty())) {
                     write(Optional.of(registry).filter(_ -> isOwn), true, new ArrayList<>());
                 }
             }
@@ -147,32 +182,30 @@ final class HostsDirectory {
     }
 
     /** Finds registries whose own subdirectory hides {@code _default} and bypasses the mirror, or is out of date. */
-    List<SetupFinding> shadowsOfDefault(Predicate<String> excluded) throws IOException {
-        return shadowsOfDefault(excluded, "");
+    List<SetupFinding> shadowsOfDefault() throws IOException {
+        return shadowsOfDefault("");
     }
 
-    /**
-     * @param excluded the registries that are meant to bypass the mirror
-     * @param beforeCommand begins a remedy that consists of a command
-     */
-    List<SetupFinding> shadowsOfDefault(Predicate<String> excluded, String beforeCommand) throws IOException {
+    /** @param beforeCommand begins a remedy that consists of a command */
+    List<SetupFinding> shadowsOfDefault(String beforeCommand) throws IOException {
         List<SetupFinding> findings = new ArrayList<>();
         for (String name : names(root)) {
-            if (!isRegistry(root, name) || excluded.test(registryName(name))) {
+            if (!isRegistry(root, name) || rules.precedence().excluded().test(registryName(name))) {
                 continue;
             }
             Path directory = root.resolve(name);
             Optional<String> text = read(directory.resolve(FILE));
             if (text.isEmpty() || !hosts.asks(text.get())) {
-                findings.add(new SetupFinding(
-                        ProblemType.DEFAULT_HIDDEN,
-                        directory.toString(),
-                        directory + (text.isEmpty() ? " has no hosts.toml" : "/hosts.toml does not name the mirror")
-                                + ": it hides _default, so pulls from this registry bypass the mirror",
-                        SiteFiles.obstacle(directory, false)
-                                        .map(fix -> fix + ", then run: ")
-                                        .orElse(beforeCommand)
-                                + command(registryName(name), text.isPresent())));
+                findings.add(broken(directory, registryName(name))
+                        .orElse(new SetupFinding(
+                                ProblemType.DEFAULT_HIDDEN,
+                                directory.toString(),
+                                directory
+                                        + (text.isEmpty()
+                                                ? " has no hosts.toml"
+                                                : "/hosts.toml does not name the mirror")
+                                        + ": it hides _default, so pulls from this registry bypass the mirror",
+                                beforeCommand + command(registryName(name), text.isPresent()))));
             } else if (isStale(directory, text.get())) {
                 findings.add(new SetupFinding(
                         ProblemType.STALE_HOSTS_FILE,
@@ -233,8 +266,7 @@ final class HostsDirectory {
                 } else if (HostsToml.isOurs(text)) {
                     remove(directory, text);
                 } else if (!HostsToml.without(text).equals(text)) {
-                    changes.write(file, HostsToml.without(text));
-                    removeBackup(directory, HostsToml.without(text));
+                    retract(directory, text);
                 } else if (hosts.hasMirror(text)) {
                     findings.add(new SetupFinding(
                             file + " still sends containerd to this node; ringpull did not write it",
@@ -309,8 +341,10 @@ final class HostsDirectory {
 
     private String adopted(Path source, Optional<String> registry) throws IOException {
         Certificates certificates = in(source);
+        boolean keepsRules =
+                rules.obstacleInCopy(source, registry.orElse(DEFAULT)).isEmpty();
         Optional<String> theirs = read(source.resolve(FILE))
-                .flatMap(own -> hosts.asks(own) ? Optional.of(own) : hosts.extend(own, certificates));
+                .flatMap(own -> hosts.asks(own) || !keepsRules ? Optional.of(own) : hosts.extend(own, certificates));
         String text = hosts.of(registry, certificates);
         int mark = text.indexOf('\n') + 1;
         return text.substring(0, mark) + SOURCE + source + "\n" + theirs.orElse(text.substring(mark));

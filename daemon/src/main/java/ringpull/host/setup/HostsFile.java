@@ -61,6 +61,12 @@ final class HostsFile {
         }
     }
 
+    /** Whether the file has {@code rewrite} tables, with which the containerd of K3s and RKE2 asks a host for another repository. */
+    static boolean rewritesNames(String text) {
+        return Toml.parse(text).keyPathSet().stream()
+                .anyMatch(path -> path.indexOf("rewrite") == (path.getFirst().equals("host") ? 2 : 0));
+    }
+
     private Host host(String url, TomlTable keys) {
         List<String> capabilities = texts(keys.get("capabilities")).stream()
                 .map(word -> word.toLowerCase(Locale.ROOT))

@@ -10,7 +10,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
-import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import ringpull.core.files.FileCheck;
@@ -25,29 +24,33 @@ public final class KeptRegistration {
     static final Set<String> DISPROVED_BY_REQUEST =
             Set.of("config-path", "config-path-list", "legacy-registry-settings", "cri-disabled");
 
+    /** The findings that {@code --force} resolves. */
+    private static final Set<ProblemType> FOR_FORCE =
+            Set.of(ProblemType.FOREIGN_HOSTS_FILE, ProblemType.DEFAULT_HIDDEN, ProblemType.STALE_HOSTS_FILE);
+
     private final HostsRegistration registration;
     private final URI mirror;
-    private final Predicate<String> excluded;
+    private final Precedence precedence;
     private final DisprovedProblems evidence;
     private final FileCheck files = new FileCheck(this::register);
     private final Periodic timer = Periodic.platform("hosts-directory");
 
     private KeptRegistration(
-            HostsRegistration registration, URI mirror, Predicate<String> excluded, DisprovedProblems evidence) {
+            HostsRegistration registration, URI mirror, Precedence precedence, DisprovedProblems evidence) {
         this.evidence = evidence;
         this.registration = registration;
         this.mirror = mirror;
-        this.excluded = excluded;
+        this.precedence = precedence;
     }
 
     /** @param lastRequest returns when containerd last asked the mirror */
     public static KeptRegistration start(
             HostsRegistration registration,
             URI mirror,
-            Predicate<String> excluded,
+            Precedence precedence,
             Supplier<Optional<Instant>> lastRequest) {
         KeptRegistration kept = new KeptRegistration(
-                registration, mirror, excluded, new DisprovedProblems(lastRequest, DISPROVED_BY_REQUEST));
+                registration, mirror, precedence, new DisprovedProblems(lastRequest, DISPROVED_BY_REQUEST));
         var _ = kept.problems();
         kept.timer.start(PERIOD, kept::problems);
         return kept;
@@ -70,9 +73,12 @@ public final class KeptRegistration {
                     ? "correct that file"
                     : "to add the mirror there, set containerd.force=true in the chart's values (the daemon's option"
                             + " --force)";
-            registration
-                    .begin(mirror, excluded)
-                    .forEach(finding -> problems.add(finding.asProblem(finding.problem() + "; " + remedy)));
+            for (SetupFinding finding : registration.begin(mirror, precedence, logins(hosts, input))) {
+                problems.add(
+                        FOR_FORCE.contains(finding.type())
+                                ? finding.asProblem(finding.problem() + "; " + remedy)
+                                : finding.asProblem());
+            }
             if (hosts.equals(Setup.HOSTS_DIRECTORY)) {
                 problems.addAll(ofConfig(Setup.CONTAINERD_CONFIG, hosts, input, evidence));
             }
@@ -83,6 +89,19 @@ public final class KeptRegistration {
                     ProblemType.HOSTS_DIRECTORY_UNWRITABLE,
                     "the mirror cannot be added to containerd's configuration (" + FileProblem.describe(e) + "): make "
                             + hosts + " writable for the daemon"));
+        }
+    }
+
+    /** Every distribution has its {@code config.toml} beside the hosts directory, but a Pod may not see that. */
+    private static Set<String> logins(Path hosts, Consumer<Path> input) {
+        Path file = hosts.resolveSibling("config.toml");
+        input.accept(file);
+        try {
+            ContainerdConfig config = ContainerdConfig.read(file);
+            Bypass.inputs(config).forEach(input);
+            return config.logins();
+        } catch (IOException e) {
+            return Set.of(); // the cache's refusals are then reported
         }
     }
 

@@ -2,7 +2,6 @@ package ringpull.host.setup;
 
 import java.io.IOException;
 import java.net.URI;
-import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -12,13 +11,15 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
-import org.tomlj.Toml;
-import org.tomlj.TomlTable;
+import java.util.stream.Stream;
+import ringpull.core.text.ProblemType;
+import ringpull.host.setup.RegistryTables.Table;
 
 /**
  * Points podman at the mirror, and with it the tools that read the same files: CRI-O, skopeo, buildah and Apptainer.
- * Writes one drop-in file.
+ * Writes one drop-in file, and a second one in {@code registries.d} if the registries have signatures.
  *
  * @param directory {@code registries.conf.d}
  * @param registries the registries to add to the file, as they appear in image references. For {@link #undo}, the ones
@@ -29,7 +30,7 @@ import org.tomlj.TomlTable;
 public record PodmanSetup(Path directory, List<String> registries, URI mirror, boolean dryRun) implements ClientSetup {
     public static final Path DIRECTORY = Path.of("/etc/containers/registries.conf.d");
 
-    private static final String FILE = "ringpull.conf";
+    private static final String SCOPES = "docker:\n";
     private static final String MAIN = "registries.conf";
 
     private static final String MARK =
@@ -68,72 +69,146 @@ public record PodmanSetup(Path directory, List<String> registries, URI mirror, b
     }
 
     private ClientOutcome add() throws IOException, SetupFailed {
-        HostsChanges changes = new HostsChanges(dryRun);
-        Path file = directory.resolve(FILE);
-        Optional<String> present = HostsDirectory.read(file);
-        if (present.isPresent() && !present.get().startsWith(MARK)) {
-            return changes.outcome(List.of(new SetupFinding(
-                    file + " was not written by Ringpull; it was not changed",
-                    "if it is not needed, delete it, and run this again")));
-        }
-        TreeSet<String> wanted = new TreeSet<>(tables(present.orElse("")).keySet());
+        Set<String> wanted = new TreeSet<>(listed());
         wanted.addAll(registries);
         if (wanted.isEmpty()) {
             throw new SetupFailed(
                     "name the registries that podman should pull through the mirror, such as docker.io: podman has no"
                             + " wildcard for all registries");
         }
+        return set(wanted);
+    }
 
-        List<SetupFinding> findings = new ArrayList<>();
-        for (Path other : others()) {
-            tables(HostsDirectory.read(other).orElse("")).forEach((registry, table) -> {
-                if (!wanted.remove(registry)) {
-                    return;
-                }
-                if (asks(table, registry)) {
-                    changes.inPlace(other);
-                } else {
-                    findings.add(new SetupFinding(
-                            other + " has a table for " + registry + ", which a second one would replace",
-                            "add this after that table:\n\n" + mirrorTable(registry)));
-                }
-            });
+    /** Mirrors exactly these registries, except those whose rules would not hold. */
+    ClientOutcome set(Set<String> wanted) throws IOException {
+        HostsChanges changes = new HostsChanges(dryRun);
+        for (Path file : List.of(file(), signaturesFile())) {
+            if (Files.exists(file) && own(file).isEmpty()) {
+                return changes.outcome(List.of(new SetupFinding(
+                        ProblemType.SITE_RULE,
+                        file + " was not written by Ringpull; it was not changed",
+                        "if it is not needed, delete it")));
+            }
         }
-        return put(file, present, wanted, changes, findings);
+        List<Table> tables = new ArrayList<>();
+        for (Path other : siteTables()) {
+            tables.addAll(RegistryTables.parse(other, HostsDirectory.read(other).orElse("")));
+        }
+        SignatureSettings signatures = SignatureSettings.read(siteSignatures(), policies());
+        List<SetupFinding> findings = new ArrayList<>();
+        Set<String> own = new TreeSet<>();
+        Map<String, Boolean> attachments = new TreeMap<>();
+        for (String registry : wanted) {
+            Optional<Table> table = tables.stream()
+                    .filter(one -> one.covers(registry))
+                    .reduce((first, later) ->
+                            later.prefix().length() >= first.prefix().length() ? later : first);
+            Optional<SetupFinding> obstacle = signatures.obstacle(registry);
+            if (obstacle.isEmpty()) {
+                obstacle = table.isEmpty() ? otherPort(registry, tables) : replaced(table.get(), registry);
+            }
+            if (obstacle.isPresent()) {
+                findings.add(obstacle.get());
+                continue;
+            }
+            table.ifPresentOrElse(asking -> changes.inPlace(asking.file()), () -> own.add(registry));
+            attachments.putAll(signatures.attachments(registry, mirror.getRawAuthority()));
+        }
+        // No pull may reach the mirror before its signatures can be found there.
+        put(signaturesFile(), signaturesText(attachments), changes);
+        put(file(), own.stream().map(this::table).collect(Collectors.joining()), changes);
+        return changes.outcome(findings);
+    }
+
+    /** Returns what a second table would remove. Empty if the site's table names the mirror itself. */
+    private Optional<SetupFinding> replaced(Table table, String registry) {
+        if (table.mirrors().contains(location(registry))) {
+            return Optional.empty();
+        }
+        if (table.blocked()) {
+            return Optional.of(SetupFinding.rule(registry, table.file() + " blocks it", "do not list this registry"));
+        }
+        boolean goesElsewhere =
+                !table.mirrors().isEmpty() || !List.of("", table.prefix()).contains(table.location());
+        String place = table.isVersion1() || !table.prefix().equals(registry)
+                ? "give the registry a [[registry]] table of its own with the same settings, and add this as its first"
+                        + " mirror"
+                : "add this to that table as its first mirror";
+        return Optional.of(SetupFinding.rule(
+                registry,
+                table.file() + " has a table for " + table.prefix() + ", which a second one would replace",
+                (goesElsewhere ? "list that table's hosts as endpoints in the daemon's [[registry]] table, then " : "")
+                        + place + ":\n\n" + mirrorTable(registry)));
+    }
+
+    /** A prefix also matches the same host with a port. The mirror's location then gives an invalid name, and the pull fails. */
+    private Optional<SetupFinding> otherPort(String registry, List<Table> tables) throws IOException {
+        return HostsDirectory.names(directory.resolveSibling("certs.d")).stream()
+                .filter(name -> name.startsWith(registry + ":"))
+                .filter(name ->
+                        tables.stream().noneMatch(table -> table.prefix().equals(name)))
+                .findFirst()
+                .map(name -> SetupFinding.rule(
+                        registry,
+                        "its table would also apply to " + name + ", whose pulls would then fail",
+                        "add this to " + directory.resolveSibling(MAIN) + ":\n\n[[registry]]\nlocation = \"" + name
+                                + "\"\n"));
     }
 
     private ClientOutcome remove() throws IOException {
-        Path file = directory.resolve(FILE);
-        Optional<String> present = HostsDirectory.read(file).filter(text -> text.startsWith(MARK));
-        if (present.isEmpty()) {
-            return ClientOutcome.NONE;
+        HostsChanges changes = new HostsChanges(dryRun);
+        for (Path file : List.of(file(), signaturesFile())) {
+            Optional<String> present = own(file);
+            if (present.isPresent()) {
+                put(file, registries.isEmpty() ? "" : withoutRegistries(present.get()), changes);
+            }
         }
-        TreeSet<String> left = new TreeSet<>(
-                registries.isEmpty() ? Set.of() : tables(present.get()).keySet());
-        registries.forEach(left::remove);
-        return put(file, present, left, new HostsChanges(dryRun), List.of());
+        return changes.outcome(List.of());
     }
 
-    private ClientOutcome put(
-            Path file,
-            Optional<String> present,
-            TreeSet<String> wanted,
-            HostsChanges changes,
-            List<SetupFinding> findings)
-            throws IOException {
-        if (wanted.isEmpty()) {
+    /** Each registry's entries begin with an empty line. This needs no mirror's address, which may be unknown. */
+    private String withoutRegistries(String text) {
+        String left = Stream.of(text.substring(MARK.length()).split("(?=\\n\\[\\[registry]]|\\n  \")"))
+                .filter(part -> registries.stream()
+                        .noneMatch(registry -> Pattern.compile(":\\d+/" + Pattern.quote(registry) + "[/\"]")
+                                .matcher(part)
+                                .find()))
+                .collect(Collectors.joining());
+        return left.equals(SCOPES) ? "" : left;
+    }
+
+    /** @param content if empty, the file is deleted */
+    private static void put(Path file, String content, HostsChanges changes) throws IOException {
+        Optional<String> present = own(file);
+        if (content.isEmpty()) {
             if (present.isPresent()) {
                 changes.remove(file);
             }
+        } else if (present.equals(Optional.of(MARK + content))) {
+            changes.inPlace(file);
         } else {
-            String text = MARK + wanted.stream().map(this::table).collect(Collectors.joining());
-            if (!present.equals(Optional.of(text))) {
-                changes.write(file, text);
-            } else {
-                changes.inPlace(file);
-            }
+            changes.write(file, MARK + content);
         }
-        return changes.outcome(findings);
+    }
+
+    private static Optional<String> own(Path file) throws IOException {
+        return HostsDirectory.read(file).filter(text -> text.startsWith(MARK));
+    }
+
+    /** Returns the registries in Ringpull's file. */
+    List<String> listed() throws IOException {
+        return RegistryTables.parse(file(), own(file()).orElse("")).stream()
+                .map(Table::prefix)
+                .toList();
+    }
+
+    private static String signaturesText(Map<String, Boolean> attachments) {
+        return attachments.isEmpty()
+                ? ""
+                : attachments.entrySet().stream()
+                        .map(scope -> "\n  \"" + scope.getKey() + "\":\n    " + SignatureSettings.ATTACHMENTS + ": "
+                                + scope.getValue() + "\n")
+                        .collect(Collectors.joining("", SCOPES, ""));
     }
 
     private String table(String registry) {
@@ -159,44 +234,44 @@ public record PodmanSetup(Path directory, List<String> registries, URI mirror, b
         return mirror.getRawAuthority() + "/" + registry;
     }
 
-    private boolean asks(TomlTable table, String registry) {
-        return tablesIn(table, "mirror").stream()
-                .anyMatch(entry -> location(registry).equals(entry.get("location")));
+    Path file() {
+        return directory.resolve("ringpull.conf");
     }
 
-    /**
-     * Lists the other configuration files. If several have a table for one prefix, the last replaces the others
-     * entirely.
-     */
-    private List<Path> others() throws IOException {
-        List<Path> files = new ArrayList<>(List.of(directory.resolveSibling(MAIN)));
-        if (Files.isDirectory(directory)) {
-            try (DirectoryStream<Path> entries = Files.newDirectoryStream(directory, "*.conf")) {
-                entries.forEach(files::add);
-            }
-        }
-        files.remove(directory.resolve(FILE));
-        files.sort(null);
-        return files;
+    private Path signaturesFile() {
+        return directory.resolveSibling("registries.d").resolve("ringpull.yaml");
     }
 
-    /** Returns the registry tables by their image prefix. */
-    private static Map<String, TomlTable> tables(String text) {
-        Map<String, TomlTable> tables = new TreeMap<>();
-        for (TomlTable table : tablesIn(Toml.parse(text), "registry")) {
-            Optional.ofNullable(table.get("prefix"))
-                    .or(() -> Optional.ofNullable(table.get("location")))
-                    .ifPresent(prefix -> tables.put(prefix.toString(), table));
-        }
-        return tables;
+    /** In the order in which they are read. If several have a table for one prefix, the last replaces the others entirely. */
+    private List<Path> siteTables() throws IOException {
+        return Stream.concat(Stream.of(directory.resolveSibling(MAIN)), siblings(file(), ".conf").stream())
+                .toList();
     }
 
-    private static List<TomlTable> tablesIn(TomlTable toml, String key) {
-        return toml.isArray(key)
-                ? toml.getArrayOrEmpty(key).toList().stream()
-                        .filter(TomlTable.class::isInstance)
-                        .map(TomlTable.class::cast)
-                        .toList()
-                : List.of();
+    private List<Path> siteSignatures() throws IOException {
+        return siblings(signaturesFile(), ".yaml");
+    }
+
+    /** CRI-O's packages have a policy of their own, and it may have one for each namespace. */
+    private List<Path> policies() throws IOException {
+        Path crio = directory.resolveSibling("").resolveSibling("crio");
+        return Stream.concat(
+                        Stream.of(directory.resolveSibling("policy.json"), crio.resolve("policy.json")),
+                        files(crio.resolve("policies"), ".json").stream())
+                .toList();
+    }
+
+    private static List<Path> siblings(Path own, String suffix) throws IOException {
+        return files(own.resolveSibling(""), suffix).stream()
+                .filter(file -> !file.equals(own))
+                .toList();
+    }
+
+    private static List<Path> files(Path folder, String suffix) throws IOException {
+        return HostsDirectory.names(folder).stream()
+                .filter(name -> name.endsWith(suffix))
+                .map(folder::resolve)
+                .filter(Files::isRegularFile)
+                .toList();
     }
 }

@@ -20,8 +20,9 @@ import java.util.regex.Pattern;
  * @param containerd the installed binary; if empty, the configuration files are interpreted without it
  * @param registry host and optional port, as in image references; empty for all registries that have no subdirectory
  * @param mirror {@code http://host:port} of the daemon's mirror
- * @param force adds the mirror to a {@code hosts.toml} that Ringpull did not write, and keeps a backup
+ * @param force adds the mirror to a {@code hosts.toml} that Ringpull did not write, if its rules still hold, and keeps a backup
  * @param dryRun only reports the changes
+ * @param precedence what the daemon's configuration says about registries
  */
 public record Setup(
         Path hostsDirectory,
@@ -30,7 +31,8 @@ public record Setup(
         Optional<String> registry,
         URI mirror,
         boolean force,
-        boolean dryRun) {
+        boolean dryRun,
+        Precedence precedence) {
     public static final Path HOSTS_DIRECTORY = Path.of("/etc/containerd/certs.d");
     public static final Path CONTAINERD_CONFIG = Path.of("/etc/containerd/config.toml");
 
@@ -40,6 +42,18 @@ public record Setup(
             Pattern.compile("(?:[A-Za-z0-9][A-Za-z0-9.-]{0,252}|\\[[0-9A-Fa-f:.]{2,45}])(?::\\d{1,5})?");
 
     private static final Pattern MIRROR = Pattern.compile("http://[A-Za-z0-9.:\\[\\]-]+:\\d{1,5}/?");
+
+    /** For a daemon that has no settings for registries. */
+    public Setup(
+            Path hostsDirectory,
+            Path containerdConfig,
+            Optional<Path> containerd,
+            Optional<String> registry,
+            URI mirror,
+            boolean force,
+            boolean dryRun) {
+        this(hostsDirectory, containerdConfig, containerd, registry, mirror, force, dryRun, Precedence.NONE);
+    }
 
     /** The socket and the root directory of a containerd. */
     public record Locations(Path socket, Path root) {
@@ -94,16 +108,14 @@ public record Setup(
     }
 
     SetupOutcome apply(Path root) throws SetupFailed {
-        return apply(root, Optional.empty());
+        return apply(root, false);
     }
 
-    private SetupOutcome apply(Path root, Optional<Precedence> precedence) throws SetupFailed {
+    private SetupOutcome apply(Path root, boolean inFront) throws SetupFailed {
         return run(root, paths -> {
             SetupOutcome outcome = paths.distribution().generated()
-                    ? ask(
-                            paths,
-                            precedence.isPresent() ? List.of() : paths.config().warnings())
-                    : point(paths, precedence);
+                    ? ask(paths, inFront ? List.of() : paths.config().warnings())
+                    : point(paths, inFront);
             return outcome.withAdvice(new SnapshotterBypass(root, mirror, _ -> {})
                     .findings(paths.config().files()));
         });
@@ -113,8 +125,8 @@ public record Setup(
      * Like {@link #applyWithPath}, but also puts the mirror in front of the site's own files. Registries and snapshotters that bypass it are
      * the only advice, and no findings, because containerd uses the mirror for all others.
      */
-    public SetupOutcome applyInFront(Precedence precedence) throws SetupFailed {
-        return applyWithPath(ROOT, Optional.of(precedence));
+    public SetupOutcome applyInFront() throws SetupFailed {
+        return applyWithPath(ROOT, true);
     }
 
     /**
@@ -125,11 +137,11 @@ public record Setup(
     }
 
     SetupOutcome applyWithPath(Path root) throws SetupFailed {
-        return applyWithPath(root, Optional.empty());
+        return applyWithPath(root, false);
     }
 
-    private SetupOutcome applyWithPath(Path root, Optional<Precedence> precedence) throws SetupFailed {
-        SetupOutcome outcome = apply(root, precedence);
+    private SetupOutcome applyWithPath(Path root, boolean inFront) throws SetupFailed {
+        SetupOutcome outcome = apply(root, inFront);
         if (outcome.findings().isEmpty()) {
             return outcome;
         }
@@ -145,8 +157,7 @@ public record Setup(
         if (changes.written().isEmpty()) {
             return same;
         }
-        return (dryRun ? same.withoutFindings() : apply(root, precedence).after(outcome))
-                .withChanged(changes.written());
+        return (dryRun ? same.withoutFindings() : apply(root, inFront).after(outcome)).withChanged(changes.written());
     }
 
     /**
@@ -199,8 +210,8 @@ public record Setup(
             HostsChanges changes = new HostsChanges(dryRun);
             List<SetupFinding> findings = new ArrayList<>();
             for (Path directory : paths.directories()) {
-                findings.addAll(
-                        new HostsDirectory(directory, List.of(), paths.hostsToml(mirror), changes).undo(registry));
+                findings.addAll(paths.hostsDirectory(directory, mirror, changes, precedence)
+                        .undo(registry));
             }
             ImageVerifier verifier = new ImageVerifier(root, paths.config(), mirror);
             // Another hosts directory may belong to another containerd than the one that runs the verifier.
@@ -214,38 +225,42 @@ public record Setup(
         });
     }
 
-    private SetupOutcome point(ContainerdPaths paths, Optional<Precedence> precedence) throws IOException {
+    private SetupOutcome point(ContainerdPaths paths, boolean inFront) throws IOException {
         EffectiveConfig config = paths.config();
         HostsChanges changes = new HostsChanges(dryRun);
         List<SetupFinding> findings = new ArrayList<>();
         HostsDirectory hosts = new HostsDirectory(
-                paths.hosts(), config.directoriesBeside(paths.hosts()), paths.hostsToml(mirror), changes);
+                paths.hosts(),
+                config.directoriesBeside(paths.hosts()),
+                paths.hostsToml(mirror),
+                changes,
+                paths.rules(precedence));
         List<SetupFinding> bypassing = new ArrayList<>();
-        if (precedence.isPresent()) {
-            hosts.precede(precedence.get());
+        if (inFront) {
+            hosts.precede();
         }
         hosts.write(registry, force, findings);
         if (registry.isEmpty()) {
             hosts.adopt(findings);
-            if (precedence.isPresent()) {
-                bypassing.addAll(hosts.shadowsOfDefault(precedence.get().excluded()));
-            } else {
-                findings.addAll(hosts.shadowsOfDefault(_ -> false));
-            }
+            (inFront ? bypassing : findings).addAll(hosts.shadowsOfDefault());
         }
         findings.addAll(config.findings(paths.hosts(), paths.setting(mirror, registry)));
         return outcome(
                 paths,
                 changes,
-                findings,
-                precedence.isPresent() ? bypassing : config.advice(),
+                findings.stream()
+                        .distinct()
+                        .filter(finding -> !bypassing.contains(finding))
+                        .toList(),
+                inFront ? bypassing : config.advice(),
                 Optional.of(config.socket()));
     }
 
     /** Checks the files that the distribution generated, to see whether it is configured to use the mirror. */
     private SetupOutcome ask(ContainerdPaths paths, List<SetupFinding> advice) throws IOException {
         HostsChanges changes = new HostsChanges(true);
-        boolean isConfigured = new HostsDirectory(paths.hosts(), List.of(), paths.hostsToml(mirror), changes).asks();
+        boolean isConfigured =
+                paths.hostsDirectory(paths.hosts(), mirror, changes, precedence).asks();
         SetupFinding finding = new SetupFinding(
                 paths.distribution().name()
                         + " manages containerd's configuration on this node, and is not configured to use the mirror",

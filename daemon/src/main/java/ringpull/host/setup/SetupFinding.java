@@ -20,9 +20,13 @@ public record SetupFinding(ProblemType type, String subject, String problem, Str
         this(ProblemType.OTHER, problem, remedy);
     }
 
-    /** For a finding whose remedy is one line. */
+    /** For a registry that is left without the mirror, because a rule of the site would not hold with it. */
+    static SetupFinding rule(String registry, String why, String remedy) {
+        return new SetupFinding(ProblemType.SITE_RULE, registry, registry + " is not mirrored: " + why, remedy);
+    }
+
     Problem asProblem() {
-        return asProblem(problem + "; " + remedy);
+        return asProblem(problem + "; " + remedy.strip().replaceAll("\\s+", " "));
     }
 
     Problem asProblem(String text) {
