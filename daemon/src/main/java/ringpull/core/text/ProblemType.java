@@ -100,6 +100,15 @@ public enum ProblemType {
     SITE_RULE(Text.PRIVATE, "pulls from a registry bypass Ringpull, to keep a rule of the site"),
 
     /**
+     * A `hosts.toml` names Spegel or Dragonfly. containerd asks that mirror instead of Ringpull, or after it. The daemon
+     * itself never does.
+     *
+     * <p>Fix: Uninstall that mirror, and delete the files that it leaves, as in [the guide](../guide/switch.md). If the
+     * host is a cache of your own, move it to another port than 4001, 65001, 30020 and 30021.
+     */
+    OLD_MIRROR(Text.PUBLIC, "containerd is still configured for Spegel or Dragonfly"),
+
+    /**
      * The `*.crt` files in a registry's directory have changed since Ringpull wrote its `hosts.toml`. Pulls from
      * that registry may fail with a certificate error.
      *

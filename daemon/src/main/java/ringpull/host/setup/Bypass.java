@@ -132,6 +132,7 @@ public final class Bypass {
             if (files.stream().allMatch(Bypass::isKnown)) {
                 HostsDirectory hosts = paths.hostsDirectory(
                         paths.hosts(), mirror, new HostsChanges(true), Precedence.NONE.excluding(excluded));
+                hosts.oldMirrors().forEach(finding -> problems.add(finding.asProblem()));
                 if (!hosts.asks()) {
                     var _ = ofConfig(paths);
                     problems.add(new Problem(

@@ -116,13 +116,20 @@ public final class CertsDirectories {
                 .findFirst();
     }
 
-    /** Like containerd, falls back to the certificate files if {@code hosts.toml} names neither hosts nor certificates, or is invalid. */
+    /**
+     * Returns the hosts without any {@link OldMirror}. Like containerd, falls back to the certificate files if {@code hosts.toml} names
+     * neither hosts nor certificates, or is invalid.
+     */
     static List<Host> read(Path directory, List<String> problems) {
         Path file = directory.resolve(HostsDirectory.FILE);
         Host server = Host.STANDARD;
         try {
             String text = HostsToml.without(HostsDirectory.read(file).orElse(""));
-            List<Host> hosts = HostsFile.parse(file, text);
+            List<Host> hosts = new ArrayList<>(HostsFile.parse(file, text));
+            if (OldMirror.of(hosts.getLast(), directory, text).isPresent()) {
+                hosts.set(hosts.size() - 1, Host.STANDARD);
+            }
+            hosts.removeIf(host -> OldMirror.of(host, directory, text).isPresent());
             if (!HostsToml.leavesCertificatesOpen(text)) {
                 return hosts;
             }

@@ -88,6 +88,7 @@ record DockerHosts(Path root, URI mirror, HostsChanges changes, Precedence prece
         List<SetupFinding> findings = new ArrayList<>();
         directory.write(Optional.empty(), false, findings);
         findings.addAll(directory.shadowsOfDefault());
+        findings.addAll(directory.oldMirrors());
         return findings;
     }
 

@@ -144,6 +144,9 @@ final class HostsDirectory {
         boolean known = !HostsToml.without(present).equals(present);
         Optional<String> extended = hosts.extend(present, in(file.resolveSibling("")));
         if (extended.isEmpty() || !(force || known)) {
+            if (OldMirror.in(file.resolveSibling("")).isPresent()) {
+                return; // see oldMirrors
+            }
             findings.add(new SetupFinding(
                     ProblemType.FOREIGN_HOSTS_FILE,
                     file.toString(),
@@ -195,6 +198,9 @@ final class HostsDirectory {
             }
             Path directory = root.resolve(name);
             Optional<String> text = read(directory.resolve(FILE));
+            if (OldMirror.in(directory).isPresent()) {
+                continue; // see oldMirrors
+            }
             if (text.isEmpty() || !hosts.asks(text.get())) {
                 findings.add(broken(directory, registryName(name))
                         .orElse(new SetupFinding(
@@ -216,6 +222,16 @@ final class HostsDirectory {
             }
         }
         return findings;
+    }
+
+    /** Finds the mirrors that Ringpull replaces. Their files have no other findings, because they should be deleted, and not extended. */
+    List<SetupFinding> oldMirrors() throws IOException {
+        return names(root).stream()
+                .filter(name -> name.equals(DEFAULT) || isRegistry(root, name))
+                .flatMap(name -> OldMirror.in(root.resolve(name)).stream())
+                .distinct()
+                .map(mirror -> mirror.finding(root))
+                .toList();
     }
 
     private String command(String registry, boolean force) {
@@ -382,7 +398,7 @@ final class HostsDirectory {
     }
 
     static boolean isRegistry(Path root, String name) {
-        return !name.equals(DEFAULT) && !name.startsWith(".") && Files.isDirectory(root.resolve(name));
+        return !name.equals(DEFAULT) && !name.equals(OldMirror.BACKUP) && !name.startsWith(".") && Files.isDirectory(root.resolve(name));
     }
 
     static String registryName(String directory) {

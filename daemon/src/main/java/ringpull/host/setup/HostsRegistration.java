@@ -30,6 +30,7 @@ public record HostsRegistration(Path hostsDirectory, boolean force) {
         }
         hosts.write(Optional.empty(), false, findings);
         findings.addAll(hosts.shadowsOfDefault());
+        findings.addAll(hosts.oldMirrors());
         return findings;
     }
 

@@ -244,6 +244,7 @@ public record Setup(
             hosts.adopt(findings);
             (inFront ? bypassing : findings).addAll(hosts.shadowsOfDefault());
         }
+        (inFront ? bypassing : findings).addAll(hosts.oldMirrors());
         findings.addAll(config.findings(paths.hosts(), paths.setting(mirror, registry)));
         return outcome(
                 paths,
