@@ -17,7 +17,7 @@ imagePullSecrets: []
 distribution: ""
 
 containerd:
-  # For an incident: containerd pulls from the registries, on every distribution, and the unpacker stops. Volumes, config.hub.port and
+  # For an incident: containerd or CRI-O pulls from the registries, on every distribution, and the unpacker stops. Volumes, config.hub.port and
   # the verifier keep working; see docs/reference/helm-chart.md#switch-the-mirror-off.
   bypass: false
   # Whether the Pods add the mirror to containerd's hosts.toml. Set it to false if you provision that file yourself.
@@ -42,6 +42,12 @@ containerd:
   root: ""
   resources:
     requests: {cpu: 10m, memory: "0"}
+
+# For nodes that run CRI-O; see docs/reference/helm-chart.md#cri-o.
+crio:
+  # The registries to mirror, such as [docker.io, quay.io], without ports. If there are any, the Pods configure CRI-O instead of
+  # containerd. Of the values under containerd, only bypass applies then.
+  registries: []
 
 # containerd's image verifier, without which config.policy does not apply to the images of Pods. It needs containerd 2.1 or newer
 # and bash on the nodes; see docs/reference/signatures.md#the-verifier. containerd runs it as root, so control of the Pod gives control of the node.

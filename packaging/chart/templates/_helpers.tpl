@@ -73,7 +73,7 @@ imagePullPolicy: {{ .pullPolicy }}
 {{- define "ringpull.hostsDir" -}}
 {{- $of := dict "k0s" "/etc/k0s/containerd.d/certs.d" "k3s" "/var/lib/rancher/k3s/agent/etc/containerd/certs.d" "rke2" "/var/lib/rancher/rke2/agent/etc/containerd/certs.d" "talos" "/etc/cri/conf.d/hosts" "bottlerocket" "" "gke" "" }}
 {{- $distribution := include "ringpull.distribution" . }}
-{{- if .Values.containerd.manage }}
+{{- if and .Values.containerd.manage (not (.Values.crio).registries) }}
 {{- .Values.containerd.hostsDir | default (hasKey $of $distribution | ternary (get $of $distribution) "/etc/containerd/certs.d") }}
 {{- end }}
 {{- end }}
@@ -103,6 +103,7 @@ settings, or by the hosts.toml of a Pod that was killed. Its connections are the
 {{- $own := dict "peer" (dict "secret_file" "/etc/ringpull/secret/secret") }}
 {{- $hosts := include "ringpull.hostsDir" . }}
 {{- if not (has $hosts (list "" "/etc/containerd/certs.d")) }}{{ $_ := set $own "mirror" (dict "certs_dirs" (list $hosts)) }}{{ end }}
+{{- if (.Values.crio).registries }}{{ $_ := set $own "mirror" (dict "certs_dirs" (list "/etc/containers/certs.d")) }}{{ end }}
 {{- if .Values.containerd.shareImages }}{{ $_ := set $own "containerd" (dict "share" "known") }}{{ end }}
 {{- if .Values.nodeLabels }}{{ $_ := set $own "prefetch" (dict "labels" (include "ringpull.features" .)) }}{{ end }}
 {{- if .Values.hubToken.existing }}{{ $_ := merge $own (dict "prefetch" (dict "token_file" "/etc/ringpull/hub/token")) }}{{ end }}

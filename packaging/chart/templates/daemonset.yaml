@@ -1,6 +1,7 @@
 {{- $name := include "ringpull.name" . }}
 {{- $hosts := include "ringpull.hostsDir" . }}
 {{- $bypass := .Values.containerd.bypass }}
+{{- $crio := (.Values.crio).registries }}
 {{- $unpack := and .Values.containerd.unpack (not $bypass) }}
 {{- $mirror := .Values.config.mirror.port }}
 {{- $hub := .Values.config.hub.networks | empty | ternary 0 .Values.config.hub.port }}
@@ -8,6 +9,9 @@
 {{- $csiIsSidecar := and (.Values.csi).enabled (semverCompare ">=1.29.0-0" .Capabilities.KubeVersion.Version) }}
 {{- if and (.Values.rdma).enabled (not .Values.config.peer.rdma) }}
 {{- fail "rdma.enabled needs config.peer.rdma, the adapters' networks or interfaces, and config.peer.data=plain; see docs/reference/helm-chart.md" }}
+{{- end }}
+{{- if and $crio (or .Values.containerd.unpack .Values.containerd.shareImages (.Values.verifier).enabled) }}
+{{- fail "containerd.unpack, containerd.shareImages and verifier.enabled need containerd, and crio.registries is for nodes with CRI-O" }}
 {{- end }}
 {{- $asked := dict "httpGet" (dict "host" (include "ringpull.bypassAddress" . | default "127.0.0.1") "port" $mirror "path" "/v2/" "httpHeaders" (list (dict "name" "User-Agent" "value" "ringpull-watchdog"))) }}
 apiVersion: apps/v1
@@ -82,6 +86,11 @@ spec:
             - --hosts-dir={{ $hosts }}
             {{- if .Values.containerd.force }}
             - --force
+            {{- end }}
+            {{- end }}
+            {{- if not $bypass }}
+            {{- range $crio }}
+            - --crio-registry={{ . }}
             {{- end }}
             {{- end }}
             {{- with include "ringpull.verifierArgs" . }}{{ trim . | nindent 12 }}{{ end }}
@@ -181,6 +190,15 @@ spec:
             {{- end }}
             - {name: hosts, mountPath: {{ $hosts }}{{ if $bypass }}, readOnly: true{{ end }}}
             {{- end }}
+            {{- if $crio }}
+            # The Pod reads the node's rules, and writes only drop-in files.
+            - {name: crio, mountPath: /etc/crio, readOnly: true}
+            - {name: containers, mountPath: /etc/containers, readOnly: true}
+            {{- if not $bypass }}
+            - {name: registries, mountPath: /etc/containers/registries.conf.d}
+            - {name: signatures, mountPath: /etc/containers/registries.d}
+            {{- end }}
+            {{- end }}
             {{- if .Values.nodeLabels }}
             - {name: features, mountPath: {{ include "ringpull.features" . }}}
             {{- end }}
@@ -232,6 +250,14 @@ spec:
         - {name: containerd, hostPath: {path: /etc/containerd, type: DirectoryOrCreate}}
         {{- end }}
         - {name: hosts, hostPath: {path: {{ $hosts }}, type: DirectoryOrCreate}}
+        {{- end }}
+        {{- if $crio }}
+        - {name: crio, hostPath: {path: /etc/crio, type: DirectoryOrCreate}}
+        - {name: containers, hostPath: {path: /etc/containers, type: DirectoryOrCreate}}
+        {{- if not $bypass }}
+        - {name: registries, hostPath: {path: /etc/containers/registries.conf.d, type: DirectoryOrCreate}}
+        - {name: signatures, hostPath: {path: /etc/containers/registries.d, type: DirectoryOrCreate}}
+        {{- end }}
         {{- end }}
         {{- if .Values.nodeLabels }}
         - {name: features, hostPath: {path: {{ include "ringpull.features" . }}, type: DirectoryOrCreate}}

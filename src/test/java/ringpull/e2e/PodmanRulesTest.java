@@ -15,6 +15,7 @@ import static ringpull.e2e.SiteHost.concat;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
 import java.util.Optional;
@@ -132,6 +133,51 @@ class PodmanRulesTest extends ClusterFixture {
     void setupKeepsThemForPodman() throws IOException, InterruptedException {
         compareSetup((name, _) ->
                 pull(List.of("podman", "--storage-driver=vfs", "--events-backend=none", "pull", name.toString())));
+    }
+
+    @Test
+    @LongRun
+    @NeedsPrograms({"skopeo", "docker-registry", "ip", "curl"})
+    void aPodForCrioKeepsThem() throws IOException, InterruptedException {
+        List<Process> pod = new ArrayList<>();
+        Path own = site.host.file("/etc/containers/registries.conf.d/ringpull.conf");
+        site.compare(
+                RULES,
+                this::copy,
+                () -> {
+                    pod.add(site.daemon(
+                            "",
+                            RULES.stream()
+                                    .map(rule -> "--crio-registry=" + rule.registry())
+                                    .toList()));
+                    Cluster.await("the mirror's file", () -> Files.exists(own));
+                    return site.ringpull(List.of("status")).output();
+                },
+                () -> {
+                    assertThat(site.ringpull(List.of("status")).output()).contains("reload crio");
+                    site.run(List.of(
+                            "curl", "-A", "cri-o/1.37.0", "http://127.0.0.1:7745/v2/plain.test/team/app/manifests/v1"));
+                    assertThat(site.ringpull(List.of("status")).output()).doesNotContain("reload crio");
+                    pod.getFirst().destroy();
+                    return pod.getFirst().waitFor();
+                });
+        assertThat(own).doesNotExist();
+    }
+
+    /** A script stands for systemctl, and an empty file for CRI-O's socket. */
+    @Test
+    @LongRun
+    void setupReloadsCrioOrSaysThatItCouldNot() throws IOException, InterruptedException {
+        site.write("/run/crio/crio.sock", "");
+        site.write("/run/bin/systemctl", "#!/bin/sh\ntest -e /run/works && echo \"$*\" >> /run/calls\n");
+        site.run(List.of("chmod", "+x", "/run/bin/systemctl"));
+
+        assertThat(setup(List.of("plain.test"), ExitCode.ACTION_NEEDED)).contains("until it is reloaded");
+        site.write("/run/works", "");
+        assertThat(setup(List.of(), ExitCode.DONE)).contains("reloaded: CRI-O");
+        assertThat(setup(List.of(), ExitCode.DONE)).doesNotContain("CRI-O");
+        assertThat(setup(List.of("--undo"), ExitCode.DONE)).contains("reloaded: CRI-O");
+        assertThat(site.host.file("/run/calls")).hasContent("reload crio\nreload crio");
     }
 
     private void compareSetup(Client client) throws IOException, InterruptedException {

@@ -100,9 +100,9 @@ final class SiteHost {
         Files.writeString(file, text);
     }
 
-    /** The prefix for a program that trusts the site's CA. */
+    /** The prefix for a program that trusts the site's CA, and prefers the programs in {@code /run/bin}. */
     List<String> inside() {
-        return host.inside("env", "SSL_CERT_FILE=" + host.ca());
+        return host.inside("env", "SSL_CERT_FILE=" + host.ca(), "PATH=/run/bin:" + System.getenv("PATH"));
     }
 
     Programs.Outcome run(List<String> command) throws IOException, InterruptedException {

@@ -102,6 +102,11 @@ final class RunningDaemon {
                     started.containerd()::lastMirrorRequest));
             registration = kept;
             problems = kept::problems;
+        } else if (containerd.crio().isPresent()) {
+            KeptRegistration kept = started.failingJobs.collect(() -> KeptRegistration.start(
+                    containerd.crio().get(), started.mirrorUrl(), started.containerd()::lastCrioRequest));
+            registration = kept;
+            problems = kept::problems;
         } else if (config.node()
                 .controlSocket()
                 .equals(ConfigFile.defaults().node().controlSocket())) {
@@ -130,7 +135,7 @@ final class RunningDaemon {
                 registration.end();
             }
         } catch (IOException e) {
-            log.error("could not remove the mirror from containerd's configuration: {}", e.toString());
+            log.error("could not remove the mirror from the runtime's configuration: {}", e.toString());
         }
     }
 

@@ -89,6 +89,25 @@ class DockerSetupTest {
     }
 
     @Test
+    void dockersCaDoesNotHideTheCacheInContainerdsDefault() throws Exception {
+        Path containerd = temp.resolve("containerd");
+        Path file = Files.createDirectories(containerd.resolve("_default")).resolve("hosts.toml");
+        Path ca = Files.writeString(
+                Files.createDirectories(paths().certs().resolve("a.example")).resolve("ca.crt"), "a CA");
+        CertsDirectories certs = new CertsDirectories(
+                TestConfig.of(
+                                "mirror.port = 330",
+                                "mirror.certs_dirs = ['" + containerd + "', '" + paths().certs() + "']")
+                        .mirror(),
+                InstantSource.system());
+
+        Files.writeString(file, "[host.'" + MIRROR + "']\n");
+        assertThat(certs.hosts("a.example").server().authorities()).containsExactly(ca);
+        Files.writeString(file, "[host.'" + MIRROR + "']\n[host.'https://cache.example']\n");
+        assertThat(certs.hosts("a.example").mirrors()).hasSize(1);
+    }
+
+    @Test
     void anInsecureNetworkRulesOutTheDefault() throws Exception {
         writeAll(List.of(), List.of());
 

@@ -40,7 +40,9 @@ class OldMirrorTest {
 
     private CertsDirectories certs() {
         return new CertsDirectories(
-                TestConfig.of("mirror.port = 330", "mirror.certs_dirs = ['" + hosts() + "']").mirror(), InstantSource.system());
+                TestConfig.of("mirror.port = 330", "mirror.certs_dirs = ['" + hosts() + "']")
+                        .mirror(),
+                InstantSource.system());
     }
 
     @ParameterizedTest
@@ -60,7 +62,9 @@ class OldMirrorTest {
 
         List<SetupFinding> findings = new HostsRegistration(hosts(), true).begin(MIRROR, Precedence.NONE, Set.of());
 
-        assertThat(findings).extracting(SetupFinding::subject).isEqualTo(Stream.ofNullable(mirror).toList());
+        assertThat(findings)
+                .extracting(SetupFinding::subject)
+                .isEqualTo(Stream.ofNullable(mirror).toList());
         assertThat(hosts().resolve("a.example/hosts.toml")).content().contains(MIRROR.toString());
         RegistryHosts upstream = certs().hosts("a.example");
         assertThat(Stream.concat(upstream.mirrors().stream(), Stream.of(upstream.server())))
@@ -73,7 +77,8 @@ class OldMirrorTest {
     void aPodAdvisesToUninstallItAndNotToUseForce(String directory) throws IOException, InterruptedException {
         write(directory + "/hosts.toml", SPEGEL);
         write("quay.io/hosts.toml", SPEGEL);
-        KeptRegistration kept = KeptRegistration.start(new HostsRegistration(hosts(), false), MIRROR, Precedence.NONE, Optional::empty);
+        KeptRegistration kept =
+                KeptRegistration.start(new HostsRegistration(hosts(), false), MIRROR, Precedence.NONE, Optional::empty);
         try {
             Await.until("the check", () -> !kept.problems().isEmpty());
 
@@ -103,7 +108,8 @@ class OldMirrorTest {
     void spegelsBackupIsNoRegistry() throws IOException {
         write("_backup/a.example/ca.crt", "a CA");
 
-        assertThat(new HostsRegistration(hosts(), true).begin(MIRROR, Precedence.NONE, Set.of())).isEmpty();
+        assertThat(new HostsRegistration(hosts(), true).begin(MIRROR, Precedence.NONE, Set.of()))
+                .isEmpty();
         assertThat(hosts().resolve("_backup/hosts.toml")).doesNotExist();
         assertThat(certs().registries()).isEmpty();
     }

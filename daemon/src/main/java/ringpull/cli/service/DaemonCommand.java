@@ -23,10 +23,12 @@ import ringpull.core.blob.ImageName;
 import ringpull.core.blob.Repository;
 import ringpull.core.config.Config;
 import ringpull.core.config.ConfigFile;
+import ringpull.host.setup.CrioRegistration;
 import ringpull.host.setup.HostsRegistration;
 import ringpull.host.setup.ImageVerifier.WhenDown;
 import ringpull.host.setup.PodVerifier;
 import ringpull.host.setup.Registrations;
+import ringpull.host.setup.SetupFailed;
 
 /** {@code ringpull daemon}. */
 @Command(
@@ -90,6 +92,14 @@ public final class DaemonCommand implements Callable<Integer> {
     private boolean force;
 
     @Option(
+            names = "--crio-registry",
+            paramLabel = "REGISTRY",
+            description =
+                    "For the Helm chart, in place of --hosts-dir: register the mirror with CRI-O for this registry"
+                            + " while the daemon runs, as ringpull setup podman does. May be repeated.")
+    private List<String> crioRegistries = new ArrayList<>();
+
+    @Option(
             names = "--verifier",
             paramLabel = "off|allow|refuse",
             description = "For the Helm chart: keep containerd's image verifier installed. While the daemon is down, it"
@@ -124,7 +134,7 @@ public final class DaemonCommand implements Callable<Integer> {
     @Override
     public Integer call() throws IOException, InterruptedException, CommandFailed {
         Registrations containerd =
-                new Registrations(hostsDirectory.map(directory -> new HostsRegistration(directory, force)), verifier());
+                new Registrations(hostsDirectory.map(directory -> new HostsRegistration(directory, force)), crio(), verifier());
         return check ? check() : starter.run(config, containerd);
     }
 
@@ -158,6 +168,20 @@ public final class DaemonCommand implements Callable<Integer> {
                 return Set.of();
             }
             throw e;
+        }
+    }
+
+    private Optional<CrioRegistration> crio() throws CommandFailed {
+        if (crioRegistries.isEmpty()) {
+            return Optional.empty();
+        }
+        if (hostsDirectory.isPresent()) {
+            throw new CommandFailed(ExitCode.WRONG_USAGE, "--crio-registry and --hosts-dir exclude each other");
+        }
+        try {
+            return Optional.of(CrioRegistration.of(crioRegistries));
+        } catch (SetupFailed e) {
+            throw new CommandFailed(ExitCode.WRONG_USAGE, "--crio-registry: " + e.getMessage());
         }
     }
 

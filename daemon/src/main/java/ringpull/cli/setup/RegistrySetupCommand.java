@@ -1,6 +1,7 @@
 package ringpull.cli.setup;
 
 import java.io.IOException;
+import java.io.PrintWriter;
 import java.net.URI;
 import java.util.List;
 import java.util.concurrent.Callable;
@@ -39,6 +40,11 @@ abstract class RegistrySetupCommand implements Callable<Integer> {
     public Integer call() throws SetupFailed, IOException {
         ClientSetup setup = setup(registries, mirror.url(options.undo()), options.dryRun());
         ClientOutcome outcome = options.undo() ? setup.undo() : setup.apply();
-        return options.report(outcome, spec.commandLine().getOut());
+        return finish(outcome, options, spec.commandLine().getOut());
+    }
+
+    /** Reports the outcome, and returns the exit code. */
+    int finish(ClientOutcome outcome, ClientSetupOptions chosen, PrintWriter out) throws IOException {
+        return chosen.report(outcome, out);
     }
 }

@@ -16,6 +16,7 @@ import ringpull.core.limits.Subprocess;
 public record Service(String name) {
     public static final Service RINGPULL = new Service("ringpull");
     public static final Service CONTAINERD = new Service("containerd");
+    static final Service CRIO = new Service("crio");
     public static final Service UNPACKER = new Service("ringpull-unpacker");
     public static final Service HELPER = new Service("ringpull-helper");
 
@@ -45,6 +46,11 @@ public record Service(String name) {
             throw new IOException(
                     name + " does not start: " + e.getMessage() + ". See its log: journalctl -u " + name, e);
         }
+    }
+
+    /** Makes the running service read its configuration again. */
+    void reload() throws IOException {
+        systemctl("reload", name);
     }
 
     /** The link that systemd creates when one of Ringpull's services is enabled. */

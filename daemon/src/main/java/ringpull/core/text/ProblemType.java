@@ -95,7 +95,7 @@ public enum ProblemType {
      * with a login, or a lookaside server for signatures. Ringpull has left that registry alone.
      *
      * <p>Fix: Follow the message, which names the rule. If the registry should bypass Ringpull, list it in
-     * `[mirror] exclude`.
+     * `[mirror] exclude`, or for CRI-O remove it from the chart's `crio.registries`.
      */
     SITE_RULE(Text.PRIVATE, "pulls from a registry bypass Ringpull, to keep a rule of the site"),
 
@@ -182,6 +182,33 @@ public enum ProblemType {
      * <p>Fix: Run `ringpull setup docker` as root again, which writes a `hosts.toml` for that registry.
      */
     INSECURE_REGISTRY_IGNORED(Text.PUBLIC, "Docker ignores an insecure registry"),
+
+    /**
+     * CRI-O is running, but no table in `registries.conf` or its drop-in files names the mirror. In Kubernetes, the Pod
+     * cannot read or write those files.
+     *
+     * <p>Fix: On a host, run `ringpull setup podman` as root, with the registries to mirror. In Kubernetes, correct the
+     * file that the message names.
+     */
+    CRIO_NOT_SET_UP(Text.PUBLIC, "CRI-O bypasses Ringpull: it is not set up"),
+
+    /**
+     * CRI-O reads its registries only when it starts or is reloaded, and Ringpull has not seen either since it wrote
+     * its file.
+     *
+     * <p>Fix: On a host, run `ringpull setup podman` as root. In Kubernetes, [let CRI-O reload itself](helm-chart.md#cri-o),
+     * or run `systemctl reload crio` on the node. A Pod reports the problem until CRI-O's next pull through the mirror.
+     */
+    CRIO_NOT_RELOADED(Text.PUBLIC, "CRI-O may bypass Ringpull until it is reloaded"),
+
+    /**
+     * podman and CRI-O have a table or a setting for signatures that Ringpull's `ringpull.conf` overrides. A blocked
+     * registry may be open, a cache bypassed, or signed images refused. The rule was added after the setup, or release
+     * 0.7.0 or older wrote the file.
+     *
+     * <p>Fix: Run `ringpull setup podman` as root. It keeps the rule, or takes that registry out of its file.
+     */
+    RULE_OVERRIDDEN(Text.PUBLIC, "Ringpull's file overrides a rule for podman and CRI-O"),
 
     /**
      * Within the last hour, a Slurm job imported its image with enroot, because Ringpull's importer could not do it.

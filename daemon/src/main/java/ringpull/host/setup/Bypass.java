@@ -27,6 +27,7 @@ public final class Bypass {
                     + " to end that, run helm upgrade with --set containerd.bypass=false");
 
     private static final String SETUP = "ringpull setup containerd";
+    private static final String SETUP_PODMAN = "ringpull setup podman";
 
     private final URI mirror;
     private final Predicate<String> excluded;
@@ -93,8 +94,42 @@ public final class Bypass {
     }
 
     private List<Problem> find(Consumer<Path> input) {
-        return Stream.concat(ofContainerd(input).stream(), ofDocker(input).stream())
+        return Stream.of(ofContainerd(input), ofDocker(input), ofPodman(input))
+                .flatMap(List::stream)
                 .toList();
+    }
+
+    private List<Problem> ofPodman(Consumer<Path> input) {
+        Crio crio = new Crio(root);
+        PodmanSetup setup = new PodmanSetup(crio.registries(), List.of(), mirror, true);
+        List<Problem> problems = new ArrayList<>();
+        try {
+            setup.inputs(input);
+            crio.inputs(input);
+            if (setup.isByDaemon()) {
+                return problems; // that Pod reports on them
+            }
+            if (setup.overridesRule()) {
+                problems.add(new Problem(
+                        ProblemType.RULE_OVERRIDDEN,
+                        setup.file() + " overrides a table or a setting for signatures of podman and CRI-O: run "
+                                + SETUP_PODMAN));
+            }
+            if (crio.isRunning() && setup.listed().isEmpty() && !setup.isNamedBySite()) {
+                problems.add(new Problem(
+                        ProblemType.CRIO_NOT_SET_UP,
+                        "CRI-O is running, but is not configured to use the mirror: run " + SETUP_PODMAN
+                                + " REGISTRY..."));
+            } else if (crio.isRunning() && !crio.hasLoaded(setup.file())) {
+                problems.add(new Problem(
+                        ProblemType.CRIO_NOT_RELOADED,
+                        "CRI-O started before " + setup.file() + " was written, and ignores that file until it is"
+                                + " reloaded: run " + SETUP_PODMAN + ", or restart CRI-O"));
+            }
+        } catch (IOException e) {
+            // Only root may read one of the files, or it is invalid, which the runtime reports itself.
+        }
+        return problems;
     }
 
     private List<Problem> ofDocker(Consumer<Path> input) {

@@ -23,7 +23,8 @@ import ringpull.core.limits.Caches;
 
 /**
  * Reads how containerd and Docker reach a registry from their {@code certs.d} directories. The first directory that has a
- * subdirectory for the registry decides, and otherwise the first {@code _default}. Needs no root. Thread-safe.
+ * subdirectory for the registry decides, unless an earlier one has a {@code _default} with a cache. Otherwise the first
+ * {@code _default} does. Needs no root. Thread-safe.
  */
 public final class CertsDirectories {
     private static final Duration DETECTION_LASTS = Duration.ofSeconds(30);
@@ -76,7 +77,7 @@ public final class CertsDirectories {
     /** @param registry in canonical form */
     public RegistryHosts hosts(String registry) {
         List<Path> roots = roots();
-        Optional<Path> own = first(roots, registry);
+        Optional<Path> own = first(roots.subList(0, untilDefaultCache(roots)), registry);
         Optional<Path> directory = own.or(() -> first(roots, HostsDirectory.DEFAULT));
         if (directory.isEmpty()) {
             return RegistryHosts.NONE;
@@ -97,6 +98,18 @@ public final class CertsDirectories {
             server = withAuthorities(hosts.removeLast(), server.authorities());
         }
         return new RegistryHosts(hosts, server, problems);
+    }
+
+    /** Returns how many directories count. Docker's CA for a registry must not hide the cache that containerd uses for all registries. */
+    private int untilDefaultCache(List<Path> roots) {
+        for (int i = 0; i < roots.size() - 1; i++) {
+            if (read(roots.get(i).resolve(HostsDirectory.DEFAULT), new ArrayList<>()).stream()
+                    .flatMap(host -> host.api().stream())
+                    .anyMatch(api -> !isThisDaemon(api))) {
+                return i + 1;
+            }
+        }
+        return roots.size();
     }
 
     /** A server without TLS behind the same host with TLS is a fallback, and stays. */

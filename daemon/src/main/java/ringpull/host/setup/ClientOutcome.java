@@ -3,6 +3,7 @@ package ringpull.host.setup;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Set;
+import java.util.stream.Stream;
 
 /**
  * The changes made to a client's configuration files.
@@ -20,5 +21,13 @@ public record ClientOutcome(List<Path> written, Set<Path> changed, List<Path> re
         changed = Set.copyOf(changed);
         removed = List.copyOf(removed);
         findings = List.copyOf(findings);
+    }
+
+    public ClientOutcome with(SetupFinding finding) {
+        return new ClientOutcome(
+                written,
+                changed,
+                removed,
+                Stream.concat(findings.stream(), Stream.of(finding)).toList());
     }
 }

@@ -398,7 +398,10 @@ final class HostsDirectory {
     }
 
     static boolean isRegistry(Path root, String name) {
-        return !name.equals(DEFAULT) && !name.equals(OldMirror.BACKUP) && !name.startsWith(".") && Files.isDirectory(root.resolve(name));
+        return !name.equals(DEFAULT)
+                && !name.equals(OldMirror.BACKUP)
+                && !name.startsWith(".")
+                && Files.isDirectory(root.resolve(name));
     }
 
     static String registryName(String directory) {

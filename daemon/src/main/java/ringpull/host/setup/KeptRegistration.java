@@ -1,5 +1,6 @@
 package ringpull.host.setup;
 
+import java.io.Closeable;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Path;
@@ -11,6 +12,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 import ringpull.core.files.FileCheck;
 import ringpull.core.files.FileProblem;
@@ -18,7 +20,7 @@ import ringpull.core.limits.Periodic;
 import ringpull.core.text.Problem;
 import ringpull.core.text.ProblemType;
 
-/** Keeps a {@link HostsRegistration} in place until it is closed: files that are deleted or replaced are written again. Thread-safe. */
+/** Keeps a {@link HostsRegistration} or a {@link CrioRegistration} in place until it is closed: files that are deleted or replaced are written again. Thread-safe. */
 public final class KeptRegistration {
     private static final Duration PERIOD = Duration.ofSeconds(3);
     static final Set<String> DISPROVED_BY_REQUEST =
@@ -28,19 +30,17 @@ public final class KeptRegistration {
     private static final Set<ProblemType> FOR_FORCE =
             Set.of(ProblemType.FOREIGN_HOSTS_FILE, ProblemType.DEFAULT_HIDDEN, ProblemType.STALE_HOSTS_FILE);
 
-    private final HostsRegistration registration;
-    private final URI mirror;
-    private final Precedence precedence;
-    private final DisprovedProblems evidence;
+    private final FileCheck.Check begin;
+    private final UnaryOperator<List<Problem>> remaining;
+    private final Closeable end;
     private final FileCheck files = new FileCheck(this::register);
     private final Periodic timer = Periodic.platform("hosts-directory");
 
-    private KeptRegistration(
-            HostsRegistration registration, URI mirror, Precedence precedence, DisprovedProblems evidence) {
-        this.evidence = evidence;
-        this.registration = registration;
-        this.mirror = mirror;
-        this.precedence = precedence;
+    /** @param remaining drops the problems that the runtime's requests have disproved */
+    private KeptRegistration(FileCheck.Check begin, UnaryOperator<List<Problem>> remaining, Closeable end) {
+        this.begin = begin;
+        this.remaining = remaining;
+        this.end = end;
     }
 
     /** @param lastRequest returns when containerd last asked the mirror */
@@ -49,22 +49,45 @@ public final class KeptRegistration {
             URI mirror,
             Precedence precedence,
             Supplier<Optional<Instant>> lastRequest) {
-        KeptRegistration kept = new KeptRegistration(
-                registration, mirror, precedence, new DisprovedProblems(lastRequest, DISPROVED_BY_REQUEST));
-        var _ = kept.problems();
-        kept.timer.start(PERIOD, kept::problems);
-        return kept;
+        DisprovedProblems evidence = new DisprovedProblems(lastRequest, DISPROVED_BY_REQUEST);
+        return new KeptRegistration(
+                        input -> begin(registration, mirror, precedence, evidence, input),
+                        evidence::apply,
+                        () -> registration.end(mirror))
+                .start();
+    }
+
+    /** @param lastRequest returns when CRI-O last asked the mirror */
+    public static KeptRegistration start(
+            CrioRegistration registration, URI mirror, Supplier<Optional<Instant>> lastRequest) {
+        return new KeptRegistration(
+                        input -> registration.begin(mirror, input),
+                        problems -> registration.remaining(problems, mirror, lastRequest.get()),
+                        () -> registration.end(mirror))
+                .start();
+    }
+
+    private KeptRegistration start() {
+        var _ = problems();
+        timer.start(PERIOD, this::problems);
+        return this;
     }
 
     /** Writes what is missing, and returns the reasons why some pulls still bypass the mirror. */
     public List<Problem> problems() {
-        return evidence.apply(files.problems());
+        return remaining.apply(files.problems());
     }
 
     private synchronized List<Problem> register(Consumer<Path> input) {
-        if (timer.isStopped()) {
-            return List.of();
-        }
+        return timer.isStopped() ? List.of() : begin.run(input);
+    }
+
+    private static List<Problem> begin(
+            HostsRegistration registration,
+            URI mirror,
+            Precedence precedence,
+            DisprovedProblems evidence,
+            Consumer<Path> input) {
         Path hosts = registration.hostsDirectory();
         try {
             Bypass.inputs(hosts).forEach(input);
@@ -130,9 +153,9 @@ public final class KeptRegistration {
         }
     }
 
-    /** Restores containerd's files. */
+    /** Restores the runtime's files. */
     public synchronized void end() throws IOException {
         timer.stop();
-        registration.end(mirror);
+        end.close();
     }
 }

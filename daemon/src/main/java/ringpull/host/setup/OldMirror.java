@@ -16,8 +16,10 @@ import ringpull.core.text.ProblemType;
  * with a private image, and its files can outlast it.
  */
 enum OldMirror {
-    SPEGEL("Spegel", "uninstall it with Helm, whose hook restores the earlier files; if it is gone already, delete its"
-            + " hosts.toml files, and move back what is in _backup"),
+    SPEGEL(
+            "Spegel",
+            "uninstall it with Helm, whose hook restores the earlier files; if it is gone already, delete its"
+                    + " hosts.toml files, and move back what is in _backup"),
     DRAGONFLY("Dragonfly", "uninstall it, then delete its hosts.toml files, which it leaves behind");
 
     /** Where Spegel keeps the files that the hosts directory had before. */
@@ -52,7 +54,8 @@ enum OldMirror {
                 return Optional.of(DRAGONFLY);
             }
             boolean isSpegel = ADDRESS.matcher(name).matches()
-                    && (SPEGEL_PORTS.contains(api.getPort()) || isFirstInSpegelsFile(api.getRawAuthority(), directory, text));
+                    && (SPEGEL_PORTS.contains(api.getPort())
+                            || isFirstInSpegelsFile(api.getRawAuthority(), directory, text));
             return Optional.of(SPEGEL).filter(_ -> isSpegel);
         });
     }
@@ -75,7 +78,9 @@ enum OldMirror {
         } catch (IOException e) {
             return Optional.empty(); // the runtime ignores an invalid file
         }
-        return hosts.stream().flatMap(host -> of(host, directory, text).stream()).findFirst();
+        return hosts.stream()
+                .flatMap(host -> of(host, directory, text).stream())
+                .findFirst();
     }
 
     SetupFinding finding(Path root) {

@@ -11,6 +11,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.Consumer;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -36,6 +37,10 @@ public record PodmanSetup(Path directory, List<String> registries, URI mirror, b
     private static final String MARK =
             "# Written by \"ringpull setup podman\", which replaces it; delete this file to undo that.\n";
 
+    private static final String DAEMON_MARK =
+            "# Written by Ringpull's Pod on this node, which deletes this file when it ends."
+                    + " If no such Pod is left, delete it.\n";
+
     public PodmanSetup {
         registries = List.copyOf(registries);
     }
@@ -50,15 +55,24 @@ public record PodmanSetup(Path directory, List<String> registries, URI mirror, b
         return run(true);
     }
 
-    private ClientOutcome run(boolean undo) throws SetupFailed {
+    /** Mirrors no other registries than these, and marks the files as the daemon's. */
+    ClientOutcome applyForDaemon() throws IOException {
+        return set(new TreeSet<>(registries), DAEMON_MARK);
+    }
+
+    static void check(List<String> registries) throws SetupFailed {
         for (String registry : registries) {
-            Setup.check(Optional.of(registry), mirror);
+            Setup.check(registry);
             if (registry.contains(":")) {
-                throw new SetupFailed("podman cannot use the mirror for \"" + registry
+                throw new SetupFailed("podman and CRI-O cannot use the mirror for \"" + registry
                         + "\": a registry name with a port cannot be part of the mirror's path. Pulls go to"
                         + " that registry directly");
             }
         }
+    }
+
+    private ClientOutcome run(boolean undo) throws SetupFailed {
+        check(registries);
         Setup.check(Optional.empty(), mirror);
         try {
             return undo ? remove() : add();
@@ -76,11 +90,11 @@ public record PodmanSetup(Path directory, List<String> registries, URI mirror, b
                     "name the registries that podman should pull through the mirror, such as docker.io: podman has no"
                             + " wildcard for all registries");
         }
-        return set(wanted);
+        return set(wanted, MARK);
     }
 
     /** Mirrors exactly these registries, except those whose rules would not hold. */
-    ClientOutcome set(Set<String> wanted) throws IOException {
+    private ClientOutcome set(Set<String> wanted, String mark) throws IOException {
         HostsChanges changes = new HostsChanges(dryRun);
         for (Path file : List.of(file(), signaturesFile())) {
             if (Files.exists(file) && own(file).isEmpty()) {
@@ -90,10 +104,7 @@ public record PodmanSetup(Path directory, List<String> registries, URI mirror, b
                         "if it is not needed, delete it")));
             }
         }
-        List<Table> tables = new ArrayList<>();
-        for (Path other : siteTables()) {
-            tables.addAll(RegistryTables.parse(other, HostsDirectory.read(other).orElse("")));
-        }
+        List<Table> tables = tables();
         SignatureSettings signatures = SignatureSettings.read(siteSignatures(), policies());
         List<SetupFinding> findings = new ArrayList<>();
         Set<String> own = new TreeSet<>();
@@ -115,8 +126,8 @@ public record PodmanSetup(Path directory, List<String> registries, URI mirror, b
             attachments.putAll(signatures.attachments(registry, mirror.getRawAuthority()));
         }
         // No pull may reach the mirror before its signatures can be found there.
-        put(signaturesFile(), signaturesText(attachments), changes);
-        put(file(), own.stream().map(this::table).collect(Collectors.joining()), changes);
+        put(signaturesFile(), mark, signaturesText(attachments), changes);
+        put(file(), mark, own.stream().map(this::table).collect(Collectors.joining()), changes);
         return changes.outcome(findings);
     }
 
@@ -143,7 +154,7 @@ public record PodmanSetup(Path directory, List<String> registries, URI mirror, b
 
     /** A prefix also matches the same host with a port. The mirror's location then gives an invalid name, and the pull fails. */
     private Optional<SetupFinding> otherPort(String registry, List<Table> tables) throws IOException {
-        return HostsDirectory.names(directory.resolveSibling("certs.d")).stream()
+        return HostsDirectory.names(certs()).stream()
                 .filter(name -> name.startsWith(registry + ":"))
                 .filter(name ->
                         tables.stream().noneMatch(table -> table.prefix().equals(name)))
@@ -155,20 +166,20 @@ public record PodmanSetup(Path directory, List<String> registries, URI mirror, b
                                 + "\"\n"));
     }
 
-    private ClientOutcome remove() throws IOException {
+    ClientOutcome remove() throws IOException {
         HostsChanges changes = new HostsChanges(dryRun);
         for (Path file : List.of(file(), signaturesFile())) {
             Optional<String> present = own(file);
             if (present.isPresent()) {
-                put(file, registries.isEmpty() ? "" : withoutRegistries(present.get()), changes);
+                put(file, MARK, registries.isEmpty() ? "" : withoutRegistries(present.get()), changes);
             }
         }
         return changes.outcome(List.of());
     }
 
-    /** Each registry's entries begin with an empty line. This needs no mirror's address, which may be unknown. */
+    /** Removes the entries that name one of the registries after a mirror's address, which may have changed since. */
     private String withoutRegistries(String text) {
-        String left = Stream.of(text.substring(MARK.length()).split("(?=\\n\\[\\[registry]]|\\n  \")"))
+        String left = Stream.of(text.substring(text.indexOf('\n') + 1).split("(?=\\n\\[\\[registry]]|\\n  \")"))
                 .filter(part -> registries.stream()
                         .noneMatch(registry -> Pattern.compile(":\\d+/" + Pattern.quote(registry) + "[/\"]")
                                 .matcher(part)
@@ -178,21 +189,21 @@ public record PodmanSetup(Path directory, List<String> registries, URI mirror, b
     }
 
     /** @param content if empty, the file is deleted */
-    private static void put(Path file, String content, HostsChanges changes) throws IOException {
+    private static void put(Path file, String mark, String content, HostsChanges changes) throws IOException {
         Optional<String> present = own(file);
         if (content.isEmpty()) {
             if (present.isPresent()) {
                 changes.remove(file);
             }
-        } else if (present.equals(Optional.of(MARK + content))) {
+        } else if (present.equals(Optional.of(mark + content))) {
             changes.inPlace(file);
         } else {
-            changes.write(file, MARK + content);
+            changes.write(file, mark + content);
         }
     }
 
     private static Optional<String> own(Path file) throws IOException {
-        return HostsDirectory.read(file).filter(text -> text.startsWith(MARK));
+        return HostsDirectory.read(file).filter(text -> text.startsWith(MARK) || text.startsWith(DAEMON_MARK));
     }
 
     /** Returns the registries in Ringpull's file. */
@@ -234,6 +245,53 @@ public record PodmanSetup(Path directory, List<String> registries, URI mirror, b
         return mirror.getRawAuthority() + "/" + registry;
     }
 
+    /** Whether a Pod has written the files. */
+    boolean isByDaemon() throws IOException {
+        return own(file()).filter(text -> text.startsWith(DAEMON_MARK)).isPresent();
+    }
+
+    /** Whether the site has a rule that an earlier setup did not keep. Changes nothing. */
+    boolean overridesRule() throws IOException {
+        Set<String> listed = new TreeSet<>(listed());
+        if (listed.isEmpty()) {
+            return false;
+        }
+        ClientOutcome again = new PodmanSetup(directory, List.of(), mirror, true).set(listed, MARK);
+        return !again.findings().isEmpty() || again.changed().contains(signaturesFile());
+    }
+
+    /** Whether one of the site's own tables names the mirror. */
+    boolean isNamedBySite() throws IOException {
+        return tables().stream()
+                .flatMap(table -> table.mirrors().stream())
+                .anyMatch(location -> location.startsWith(location("")));
+    }
+
+    /** Names the files that a setup depends on. */
+    void inputs(Consumer<Path> input) throws IOException {
+        List.of(directory, file(), signaturesFile().resolveSibling(""), signaturesFile(), certs(), crioPolicies())
+                .forEach(input);
+        siteTables().forEach(input);
+        siteSignatures().forEach(input);
+        policies().forEach(input);
+    }
+
+    private List<Table> tables() throws IOException {
+        List<Table> tables = new ArrayList<>();
+        for (Path other : siteTables()) {
+            tables.addAll(RegistryTables.parse(other, HostsDirectory.read(other).orElse("")));
+        }
+        return tables;
+    }
+
+    private Path certs() {
+        return directory.resolveSibling("certs.d");
+    }
+
+    private Path crioPolicies() {
+        return directory.resolveSibling("").resolveSibling("crio/policies");
+    }
+
     Path file() {
         return directory.resolve("ringpull.conf");
     }
@@ -254,10 +312,11 @@ public record PodmanSetup(Path directory, List<String> registries, URI mirror, b
 
     /** CRI-O's packages have a policy of their own, and it may have one for each namespace. */
     private List<Path> policies() throws IOException {
-        Path crio = directory.resolveSibling("").resolveSibling("crio");
         return Stream.concat(
-                        Stream.of(directory.resolveSibling("policy.json"), crio.resolve("policy.json")),
-                        files(crio.resolve("policies"), ".json").stream())
+                        Stream.of(
+                                directory.resolveSibling("policy.json"),
+                                crioPolicies().resolveSibling("policy.json")),
+                        files(crioPolicies(), ".json").stream())
                 .toList();
     }
 

@@ -310,12 +310,18 @@ public record Setup(
         }
     }
 
-    /** Validates the values before they are written into other programs' files. */
-    static void check(Optional<String> registry, URI mirror) throws SetupFailed {
-        if (registry.isPresent() && !REGISTRY.matcher(registry.get()).matches()) {
-            throw new SetupFailed("\"" + registry.get()
+    static void check(String registry) throws SetupFailed {
+        if (!REGISTRY.matcher(registry).matches()) {
+            throw new SetupFailed("\"" + registry
                     + "\" is not a registry name: write host or host:port, as in image names, without https://"
                     + " and path");
+        }
+    }
+
+    /** Validates the values before they are written into other programs' files. */
+    static void check(Optional<String> registry, URI mirror) throws SetupFailed {
+        if (registry.isPresent()) {
+            check(registry.get());
         }
         if (!MIRROR.matcher(mirror.toString()).matches()) {
             throw new SetupFailed("\"" + mirror + "\" is not a valid mirror URL: write http://host:port");

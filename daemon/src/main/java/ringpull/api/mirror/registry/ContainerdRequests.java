@@ -33,6 +33,7 @@ public final class ContainerdRequests {
     private final SequencedMap<String, Registry> registries = new LinkedHashMap<>();
     private Optional<Instant> lastMirror = Optional.empty();
     private Optional<Instant> lastVerifier = Optional.empty();
+    private volatile Optional<Instant> lastCrio = Optional.empty();
 
     /** @param excluded the registries that are meant to bypass the mirror */
     public ContainerdRequests(InstantSource clock, Predicate<String> excluded) {
@@ -48,6 +49,8 @@ public final class ContainerdRequests {
                 lastMirror = Optional.of(now);
                 registryOf(image).ifPresent(name -> put(name, new Registry(now, 0, Instant.EPOCH)));
             }
+        } else if (userAgent.startsWith("cri-o/")) {
+            lastCrio = Optional.of(clock.instant());
         }
     }
 
@@ -83,6 +86,11 @@ public final class ContainerdRequests {
     /** When containerd last asked the mirror for an image. */
     public synchronized Optional<Instant> lastMirrorRequest() {
         return lastMirror;
+    }
+
+    /** When CRI-O, in containerd's place, last asked the mirror for an image. */
+    public Optional<Instant> lastCrioRequest() {
+        return lastCrio;
     }
 
     /** When containerd last ran the verifier. */
