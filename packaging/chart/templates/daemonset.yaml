@@ -2,6 +2,8 @@
 {{- $hosts := include "ringpull.hostsDir" . }}
 {{- $bypass := .Values.containerd.bypass }}
 {{- $crio := (.Values.crio).registries }}
+{{- /* containerd's config_path on EKS also lists Docker's directory, which the Pod's _default would hide. */}}
+{{- $dockerCerts := and (eq (include "ringpull.distribution" .) "eks") (eq $hosts "/etc/containerd/certs.d") }}
 {{- $unpack := and .Values.containerd.unpack (not $bypass) }}
 {{- $mirror := .Values.config.mirror.port }}
 {{- $hub := .Values.config.hub.networks | empty | ternary 0 .Values.config.hub.port }}
@@ -190,6 +192,9 @@ spec:
             {{- end }}
             - {name: hosts, mountPath: {{ $hosts }}{{ if $bypass }}, readOnly: true{{ end }}}
             {{- end }}
+            {{- if $dockerCerts }}
+            - {name: docker-certs, mountPath: /etc/docker/certs.d, readOnly: true}
+            {{- end }}
             {{- if $crio }}
             # The Pod reads the node's rules, and writes only drop-in files.
             - {name: crio, mountPath: /etc/crio, readOnly: true}
@@ -250,6 +255,9 @@ spec:
         - {name: containerd, hostPath: {path: /etc/containerd, type: DirectoryOrCreate}}
         {{- end }}
         - {name: hosts, hostPath: {path: {{ $hosts }}, type: DirectoryOrCreate}}
+        {{- end }}
+        {{- if $dockerCerts }}
+        - {name: docker-certs, hostPath: {path: /etc/docker/certs.d, type: DirectoryOrCreate}}
         {{- end }}
         {{- if $crio }}
         - {name: crio, hostPath: {path: /etc/crio, type: DirectoryOrCreate}}

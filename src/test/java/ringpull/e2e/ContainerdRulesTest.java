@@ -5,7 +5,6 @@ import static ringpull.e2e.SiteHost.Sender.CACHE;
 import static ringpull.e2e.SiteHost.Sender.LOCKED_CACHE;
 import static ringpull.e2e.SiteHost.Sender.NOBODY;
 import static ringpull.e2e.SiteHost.Sender.REGISTRY;
-import static ringpull.e2e.SiteHost.Setup.IS_OVERRULED;
 import static ringpull.e2e.SiteHost.Setup.MIRRORS;
 import static ringpull.e2e.SiteHost.Setup.REPORTS;
 
@@ -21,6 +20,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import ringpull.BesideOthers;
 import ringpull.LongRun;
@@ -88,7 +88,9 @@ class ContainerdRulesTest extends ClusterFixture {
         return List.copyOf(table.keySet());
     }
 
-    private void start() throws IOException, InterruptedException {
+    @BeforeEach
+    void start() throws IOException, InterruptedException {
+        addAll();
         site = new SiteHost(cluster, temp, rules());
         Path directory = temp.resolve("c");
         containerd = Containerd.start(
@@ -130,8 +132,6 @@ class ContainerdRulesTest extends ClusterFixture {
 
     @Test
     void aPodWithForceKeepsThem() throws IOException, InterruptedException {
-        addAll();
-        start();
         List<Process> pod = new ArrayList<>();
         site.compare(
                 rules(),
@@ -152,8 +152,6 @@ class ContainerdRulesTest extends ClusterFixture {
     @Test
     @LongRun
     void joinKeepsThem() throws IOException, InterruptedException {
-        addAll();
-        start();
         Path secret =
                 Files.writeString(temp.resolve("secret"), RingSecret.create().text());
         Files.setPosixFilePermissions(secret, PosixFilePermissions.fromString("rw-------"));
@@ -170,8 +168,6 @@ class ContainerdRulesTest extends ClusterFixture {
     @Test
     @LongRun
     void setupWithForceKeepsThem() throws IOException, InterruptedException {
-        addAll();
-        start();
         site.daemon(DAEMON, List.of());
         site.compare(
                 rules(),
@@ -194,16 +190,14 @@ class ContainerdRulesTest extends ClusterFixture {
     @Test
     @LongRun
     void setupForOneRegistryKeepsTheDefaultCache() throws IOException, InterruptedException {
-        add("named.test", CACHE, REPORTS, "");
-        add("other.test", CACHE, IS_OVERRULED, "");
-        start();
+        List<Rule> rules = List.of(new Rule("plain.test", CACHE, REPORTS));
         write("_default", USES_CACHE);
         site.daemon("", List.of());
 
         site.compare(
-                rules(),
+                rules,
                 this::pull,
-                () -> ringpull(ExitCode.ACTION_NEEDED, "setup", "containerd", "named.test"),
+                () -> ringpull(ExitCode.ACTION_NEEDED, "setup", "containerd", "plain.test"),
                 this::undo);
     }
 }

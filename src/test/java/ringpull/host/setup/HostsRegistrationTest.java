@@ -31,8 +31,8 @@ class HostsRegistrationTest {
     void leavesADirectoryAsItWas() throws IOException {
         HostsRegistration pointing = new HostsRegistration(hosts.resolve("certs.d"), false);
 
-        assertThat(pointing.begin(MIRROR, Precedence.NONE, Set.of())).isEmpty();
-        pointing.begin(MIRROR, Precedence.NONE, Set.of());
+        assertThat(pointing.begin(MIRROR, Precedence.NONE, Set.of(), List.of())).isEmpty();
+        pointing.begin(MIRROR, Precedence.NONE, Set.of(), List.of());
         assertThat(hosts.resolve("certs.d/_default/hosts.toml"))
                 .content()
                 .startsWith("# Written by \"ringpull daemon --hosts-dir\"")
@@ -59,7 +59,7 @@ class HostsRegistrationTest {
         Map<Path, String> before = files();
         HostsRegistration pointing = new HostsRegistration(hosts, false);
 
-        assertThat(pointing.begin(MIRROR, Precedence.NONE, Set.of()))
+        assertThat(pointing.begin(MIRROR, Precedence.NONE, Set.of(), List.of()))
                 .singleElement()
                 .satisfies(finding -> assertThat(finding.problem()).contains("docker.io"));
         assertThat(hosts.resolve("docker.io/hosts.toml")).hasContent(THEIRS);
@@ -78,7 +78,8 @@ class HostsRegistrationTest {
         HostsRegistration pointing = new HostsRegistration(hosts, true);
 
         for (int i = 0; i < 2; i++) {
-            assertThat(pointing.begin(MIRROR, Precedence.NONE, Set.of())).isEmpty();
+            assertThat(pointing.begin(MIRROR, Precedence.NONE, Set.of(), List.of()))
+                    .isEmpty();
             assertThat(files().entrySet())
                     .filteredOn(file -> file.getKey().endsWith("hosts.toml"))
                     .hasSize(3)
@@ -98,13 +99,13 @@ class HostsRegistrationTest {
     void forceRetractsFromAFileThatGetsARuleWhichWouldNotHold(String rule, String reason) throws IOException {
         write("docker.io/hosts.toml", "");
         HostsRegistration pointing = new HostsRegistration(hosts, true);
-        assertThat(pointing.begin(MIRROR, Precedence.NONE, Set.of("locked.example")))
+        assertThat(pointing.begin(MIRROR, Precedence.NONE, Set.of("locked.example"), List.of()))
                 .isEmpty();
         Path file = hosts.resolve("docker.io/hosts.toml");
         String site = rule.replace("\\n", "\n") + "\n";
         Files.writeString(file, site.startsWith("[") ? Files.readString(file) + site : site + Files.readString(file));
 
-        assertThat(pointing.begin(MIRROR, Precedence.NONE, Set.of("locked.example")))
+        assertThat(pointing.begin(MIRROR, Precedence.NONE, Set.of("locked.example"), List.of()))
                 .singleElement()
                 .satisfies(finding -> assertThat(finding.remedy()).contains(reason));
         assertThat(file).hasContent(site);
@@ -117,9 +118,42 @@ class HostsRegistrationTest {
         Files.setPosixFilePermissions(
                 hosts.resolve("docker.io/hosts.toml"), PosixFilePermissions.fromString("rw-------"));
 
-        assertThat(new HostsRegistration(hosts, true).begin(MIRROR, Precedence.NONE, Set.of("registry-1.docker.io")))
+        assertThat(new HostsRegistration(hosts, true)
+                        .begin(MIRROR, Precedence.NONE, Set.of("registry-1.docker.io"), List.of()))
                 .isEmpty();
         assertThat(hosts.resolve("docker.io/hosts.toml")).content().contains(NAMES_IT);
+    }
+
+    @Test
+    void theDefaultDoesNotHideACaInTheNextDirectoryOfConfigPath() throws Exception {
+        write("docker/a.example/ca.crt", "a CA");
+        write(
+                "config.toml",
+                "version = 2\n[plugins.'io.containerd.grpc.v1.cri'.registry]\nconfig_path = '%1$s/certs.d:%1$s/docker'\n"
+                        .formatted(hosts));
+        Map<Path, String> before = files();
+        KeptRegistration kept = KeptRegistration.start(
+                new HostsRegistration(hosts.resolve("certs.d"), false), MIRROR, Precedence.NONE, Optional::empty);
+        try {
+            Await.until("the file", () -> Files.exists(hosts.resolve("certs.d/_default/hosts.toml")));
+
+            assertThat(hosts.resolve("certs.d/a.example/hosts.toml")).content().contains("ca = [\"ca.crt\"]", NAMES_IT);
+            assertThat(hosts.resolve("certs.d/a.example/ca.crt")).hasContent("a CA");
+        } finally {
+            kept.end();
+        }
+        assertThat(files()).isEqualTo(before);
+    }
+
+    @Test
+    void aDirectoryThatTheSitesDefaultHidesStaysHidden() throws IOException {
+        write("docker/a.example/ca.crt", "a CA");
+        write("certs.d/_default/hosts.toml", THEIRS);
+
+        new HostsRegistration(hosts.resolve("certs.d"), true)
+                .begin(MIRROR, Precedence.NONE, Set.of(), List.of(hosts.resolve("docker")));
+
+        assertThat(hosts.resolve("certs.d/a.example")).doesNotExist();
     }
 
     @Test

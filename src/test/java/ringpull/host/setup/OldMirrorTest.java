@@ -60,7 +60,8 @@ class OldMirrorTest {
         write("a.example/hosts.toml", file.replace(';', '\n') + "\n");
         Files.createDirectory(hosts().resolve("_backup"));
 
-        List<SetupFinding> findings = new HostsRegistration(hosts(), true).begin(MIRROR, Precedence.NONE, Set.of());
+        List<SetupFinding> findings =
+                new HostsRegistration(hosts(), true).begin(MIRROR, Precedence.NONE, Set.of(), List.of());
 
         assertThat(findings)
                 .extracting(SetupFinding::subject)
@@ -108,7 +109,7 @@ class OldMirrorTest {
     void spegelsBackupIsNoRegistry() throws IOException {
         write("_backup/a.example/ca.crt", "a CA");
 
-        assertThat(new HostsRegistration(hosts(), true).begin(MIRROR, Precedence.NONE, Set.of()))
+        assertThat(new HostsRegistration(hosts(), true).begin(MIRROR, Precedence.NONE, Set.of(), List.of()))
                 .isEmpty();
         assertThat(hosts().resolve("_backup/hosts.toml")).doesNotExist();
         assertThat(certs().registries()).isEmpty();

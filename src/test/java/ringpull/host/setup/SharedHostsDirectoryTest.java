@@ -34,7 +34,7 @@ class SharedHostsDirectoryTest {
     private void setUp(Writer writer) throws IOException, SetupFailed {
         switch (writer) {
             case SETUP -> containerd(Optional.empty()).apply();
-            case DAEMON -> new HostsRegistration(certs(), true).begin(MIRROR, Precedence.NONE, Set.of());
+            case DAEMON -> new HostsRegistration(certs(), true).begin(MIRROR, Precedence.NONE, Set.of(), List.of());
             case DOCKER ->
                 new DockerHosts(certs(), MIRROR, new HostsChanges(false), Precedence.NONE)
                         .writeAll(new DockerEngine.Info("29.0.0", true, List.of(), List.of(), List.of()), List.of());

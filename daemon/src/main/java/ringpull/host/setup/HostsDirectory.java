@@ -174,6 +174,12 @@ final class HostsDirectory {
      * certificates.
      */
     void adopt(List<SetupFinding> findings) throws IOException {
+        if (defaultHasSiteSettings()
+                && !SOURCE_LINE
+                        .matcher(read(root.resolve(DEFAULT).resolve(FILE)).orElse(""))
+                        .find()) {
+            return; // the site's own _default hides them already, and a new directory would hide that
+        }
         for (Path other : others) {
             for (String name : names(other)) {
                 if (isRegistry(other, name)
@@ -362,7 +368,7 @@ final class HostsDirectory {
         Optional<String> theirs = read(source.resolve(FILE))
                 .flatMap(own -> hosts.asks(own) || !keepsRules ? Optional.of(own) : hosts.extend(own, certificates));
         String text = hosts.of(registry, certificates);
-        int mark = text.indexOf('\n') + 1;
+        int mark = hosts.writer().mark().length();
         return text.substring(0, mark) + SOURCE + source + "\n" + theirs.orElse(text.substring(mark));
     }
 

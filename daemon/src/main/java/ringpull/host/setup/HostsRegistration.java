@@ -20,29 +20,32 @@ public record HostsRegistration(Path hostsDirectory, boolean force) {
      * Writes the files. Idempotent.
      *
      * @param logins the hosts for which containerd has a login
+     * @param others the other directories in {@code config_path}, whose certificates {@code _default} must not hide
      * @return the reasons why some pulls still bypass the mirror
      */
-    public List<SetupFinding> begin(URI mirror, Precedence precedence, Set<String> logins) throws IOException {
+    public List<SetupFinding> begin(URI mirror, Precedence precedence, Set<String> logins, List<Path> others)
+            throws IOException {
         List<SetupFinding> findings = new ArrayList<>();
-        HostsDirectory hosts = directory(mirror, new SiteRules(precedence, logins, true));
+        HostsDirectory hosts = directory(mirror, new SiteRules(precedence, logins, true), others);
+        hosts.adopt(findings);
         if (force) {
             hosts.precede();
         }
         hosts.write(Optional.empty(), false, findings);
         findings.addAll(hosts.shadowsOfDefault());
         findings.addAll(hosts.oldMirrors());
-        return findings;
+        return findings.stream().distinct().toList();
     }
 
     /** Restores the files. */
     public void end(URI mirror) throws IOException {
-        directory(mirror, SiteRules.NONE).undo(Optional.empty());
+        directory(mirror, SiteRules.NONE, List.of()).undo(Optional.empty());
     }
 
-    private HostsDirectory directory(URI mirror, SiteRules rules) {
+    private HostsDirectory directory(URI mirror, SiteRules rules, List<Path> others) {
         return new HostsDirectory(
                 hostsDirectory,
-                List.of(),
+                others,
                 new HostsToml(mirror, false, HostsToml.Writer.DAEMON),
                 new HostsChanges(false, false),
                 rules);

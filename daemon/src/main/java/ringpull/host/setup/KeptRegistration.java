@@ -96,7 +96,13 @@ public final class KeptRegistration {
                     ? "correct that file"
                     : "to add the mirror there, set containerd.force=true in the chart's values (the daemon's option"
                             + " --force)";
-            for (SetupFinding finding : registration.begin(mirror, precedence, logins(hosts, input))) {
+            EffectiveConfig config = configBeside(hosts, input);
+            List<Path> others = config.hasPathList() ? config.directoriesBeside(hosts) : List.of();
+            for (Path other : others) {
+                Bypass.inputs(other).forEach(input);
+            }
+            for (SetupFinding finding :
+                    registration.begin(mirror, precedence, config.files().logins(), others)) {
                 problems.add(
                         FOR_FORCE.contains(finding.type())
                                 ? finding.asProblem(finding.problem() + "; " + remedy)
@@ -116,15 +122,15 @@ public final class KeptRegistration {
     }
 
     /** Every distribution has its {@code config.toml} beside the hosts directory, but a Pod may not see that. */
-    private static Set<String> logins(Path hosts, Consumer<Path> input) {
+    private static EffectiveConfig configBeside(Path hosts, Consumer<Path> input) {
         Path file = hosts.resolveSibling("config.toml");
         input.accept(file);
         try {
-            ContainerdConfig config = ContainerdConfig.read(file);
-            Bypass.inputs(config).forEach(input);
-            return config.logins();
+            EffectiveConfig config = EffectiveConfig.of(file, Optional.empty());
+            Bypass.inputs(config.files()).forEach(input);
+            return config;
         } catch (IOException e) {
-            return Set.of(); // the cache's refusals are then reported
+            return new EffectiveConfig(new ContainerdConfig(file, List.of()), Optional.empty(), Optional.empty(), "");
         }
     }
 

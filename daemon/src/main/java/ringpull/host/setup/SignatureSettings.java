@@ -101,8 +101,9 @@ record SignatureSettings(List<Entry> entries, List<Path> unknown, Map<String, Pa
                 .path("docker")
                 .properties()
                 .forEach(scope -> scopes.put(scope.getKey(), scope.getValue()));
-        return scopes.keySet().stream()
-                .filter(scope -> scopes.get(scope).findValuesAsText("type").contains("signedBy"))
+        return scopes.entrySet().stream()
+                .filter(scope -> scope.getValue().findValuesAsText("type").contains("signedBy"))
+                .map(Map.Entry::getKey)
                 .toList();
     }
 
@@ -151,7 +152,7 @@ record SignatureSettings(List<Entry> entries, List<Path> unknown, Map<String, Pa
         all.stream()
                 .filter(entry -> includes(entry.scope, registry))
                 .max(Comparator.comparing((Entry entry) -> entry.scope.equals(registry))
-                        .thenComparing(entry -> entry.scope.length()))
+                        .thenComparingInt(entry -> entry.scope.length()))
                 .filter(entry -> !entry.scope.equals(ALL))
                 .ifPresent(entry -> values.put(mirror + "/" + registry, isTrue(entry)));
         all.stream()
