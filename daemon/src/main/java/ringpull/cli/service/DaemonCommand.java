@@ -133,8 +133,8 @@ public final class DaemonCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException, InterruptedException, CommandFailed {
-        Registrations containerd =
-                new Registrations(hostsDirectory.map(directory -> new HostsRegistration(directory, force)), crio(), verifier());
+        Registrations containerd = new Registrations(
+                hostsDirectory.map(directory -> new HostsRegistration(directory, force)), crio(), verifier());
         return check ? check() : starter.run(config, containerd);
     }
 
