@@ -13,6 +13,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 import ringpull.Slow;
 import ringpull.core.blob.Digest;
 import ringpull.core.limits.Tasks;
+import ringpull.core.limits.TestClock;
 import ringpull.core.limits.Timeouts;
 import ringpull.core.limits.Wait;
 import ringpull.origin.hub.ModelHub;
@@ -49,12 +50,13 @@ class HubRecoveryTest extends HubRingFixture {
 
     @Test
     void aLastingOutageIsNotWaitedFor() throws Exception {
-        ring.useTimeouts(Timeouts.STRETCHED.withStandard(Wait.ORIGIN_FAULT_HUB));
+        TestClock clock = new TestClock(Timeouts.STRETCHED.withStandard(Wait.ORIGIN_FAULT_HUB));
+        ring.useTimeouts(clock.timeouts());
         LocalNode node = grow(1).getFirst();
         hub.refuse(503, Integer.MAX_VALUE, 1);
         var first = Tasks.start("loader", () -> node.send("GET", API + "/revision/main", LOADER));
         Await.until("a retry", () -> hub.count("GET /api") > 1);
-        ring.clock().advance(Duration.ofMinutes(1));
+        clock.advance(Wait.ORIGIN_FAULT_HUB);
         assertThat(first.get().statusCode()).isEqualTo(429);
         hub.requests().clear();
         assertThat(node.send("GET", API + "/revision/main", LOADER).statusCode())
@@ -89,10 +91,7 @@ class HubRecoveryTest extends HubRingFixture {
         hub.rule(exchange -> {
             if (exchange.getRequestURI().getPath().endsWith(".safetensors")) {
                 twoRequests.countDown();
-                if (twoRequests.getCount() > 0) {
-                    ring.clock().advance(Wait.ORIGIN_ANSWER); // ends the ordinary retries
-                }
-                Uninterruptibles.awaitUninterruptibly(twoRequests);
+                boolean _ = Uninterruptibles.awaitUninterruptibly(twoRequests, Duration.ofSeconds(5));
             }
             return false;
         });

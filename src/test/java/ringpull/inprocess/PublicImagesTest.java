@@ -257,9 +257,10 @@ class PublicImagesTest extends GatewayFixture {
     @ParameterizedTest
     @CsvSource({"/manifests/, true", "/blobs/, true", "/blobs/, false"})
     void theLoginIsUsedWhenAnonymousDownloadsAreLimited(String path, boolean isSquashfs) throws Exception {
-if (path.contains("manifests")) {
-    ring.useTimeouts(Timeouts.STRETCHED.with(Wait.ORIGIN_FAULT, Duration.ofHours(1))); // a limit on manifests is not waited for
-}
+        if (path.contains("manifests")) {
+            ring.useTimeouts(Timeouts.STRETCHED.with(
+                    Wait.ORIGIN_FAULT, Duration.ofHours(1))); // a limit on manifests is not waited for
+        }
         LocalNode node = ring.join(node("a"));
         registry.limited.add(path);
         logIn();

@@ -75,18 +75,20 @@ final class FetchWait {
     }
 
     /** Like {@link #await}, but outlasts only a short rate limit. A registry's limit on pulls lasts for hours, and a login may avoid it. */
-void awaitManifest(Fetch fetch, Observer observer) throws PullFailed, InterruptedException {
-    long dueNanos = System.nanoTime() + timeouts.nanos(Wait.ORIGIN_FAULT_RUNTIME);
-    await(fetch, running -> {
-        observer.at(running);
-        Optional<Fetch.Pause> limit = running.pause().filter(pause -> pause.reason() == Reason.BUSY && pause.untilNanos() - dueNanos > 0);
-        if (limit.isPresent() && running.state() == Fetch.State.RUNNING) {
-            throw PullFailed.of(fetch.digest().toString(), Reason.BUSY, limit.get().detail());
-        }
-    });
-}
+    void awaitManifest(Fetch fetch, Observer observer) throws PullFailed, InterruptedException {
+        long dueNanos = System.nanoTime() + timeouts.nanos(Wait.ORIGIN_FAULT_RUNTIME);
+        await(fetch, running -> {
+            observer.at(running);
+            Optional<Fetch.Pause> limit =
+                    running.pause().filter(pause -> pause.reason() == Reason.BUSY && pause.untilNanos() - dueNanos > 0);
+            if (limit.isPresent() && running.state() == Fetch.State.RUNNING) {
+                throw PullFailed.of(
+                        fetch.digest().toString(), Reason.BUSY, limit.get().detail());
+            }
+        });
+    }
 
-/** Throws if the actual size is known and differs from the descriptor's. */
+    /** Throws if the actual size is known and differs from the descriptor's. */
     static void checkSize(Digest digest, long promised, OptionalLong actual) throws PullFailed {
         if (actual.isPresent() && actual.getAsLong() != promised) {
             throw PullFailed.of(

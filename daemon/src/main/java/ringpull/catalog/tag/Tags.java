@@ -25,9 +25,13 @@ public interface Tags {
         Retry retry = new Retry(timeouts);
         while (true) {
             TagOutcome outcome = tags.resolve(tag);
-            if (!(outcome instanceof TagOutcome.Unresolved failed)) { return outcome; }
-Wait within = failed.reason() == Reason.BUSY ? Wait.ORIGIN_FAULT_RUNTIME : limit; // a login may avoid a rate limit
-if (!retry.await(Retry.Temporary.ifPaused(within, failed.retryAfter()), Thread::sleep)) {
+            if (!(outcome instanceof TagOutcome.Unresolved failed)) {
+                return outcome;
+            }
+            Wait within = failed.reason() == Reason.BUSY
+                    ? Wait.ORIGIN_FAULT_RUNTIME
+                    : limit; // a login may avoid a rate limit
+            if (!retry.await(Retry.Temporary.ifPaused(within, failed.retryAfter()), Thread::sleep)) {
                 return outcome;
             }
         }

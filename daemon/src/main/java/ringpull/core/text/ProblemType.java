@@ -646,7 +646,7 @@ public enum ProblemType {
      * request, and sends only a few probes each minute. Content that a node has is still served.
      *
      * <p>Fix: The text has the origin's own message. After a 429, wait or use a login with a higher limit. Otherwise check that server. The
-     * problem ends with the first success, or shortly after the last request.
+     * problem ends with the first success, or a few minutes after the last request.
      */
     ORIGIN_PAUSED(Text.PRIVATE, "requests to an overloaded or failing origin are paused"),
 
@@ -654,8 +654,7 @@ public enum ProblemType {
      * A registry has rejected this node's own login. The node does not send that password for five minutes, because many failed logins
      * can lock the account. Meanwhile it mirrors only public images and those that are cached.
      *
-     * <p>Fix: Correct the password in the registry's `[[registry]]` table, or in its `docker_config` file. The node uses a new password at
-     * once.
+     * <p>Fix: Correct the password in the registry's `[[registry]]` table, or in its `docker_config` file. The node needs no restart.
      */
     LOGIN_REJECTED(Text.PRIVATE, "a registry rejects this node's login"),
 
