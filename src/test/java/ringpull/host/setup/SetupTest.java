@@ -262,6 +262,63 @@ class SetupTest {
         assertThat(own.resolve("a.pem")).exists();
     }
 
+    /** Adds a second directory to config_path. */
+    private Path second() throws IOException {
+        Path docker = directory.resolve("docker");
+        Files.writeString(config, Files.readString(config).replace(hosts + "/", hosts + ":" + docker));
+        return docker;
+    }
+
+    private static Path write(Path file, String text) throws IOException {
+        Files.createDirectories(file.resolveSibling(""));
+        return Files.setPosixFilePermissions(Files.writeString(file, text), READABLE);
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void aRegistryDoesNotHideTheDefaultCacheOfEitherDirectory(boolean inFirst) throws SetupFailed, IOException {
+        Path docker = second();
+        Path cache = (inFirst ? hosts : docker).resolve("_default");
+        write(cache.resolve("hosts.toml"), "[host.\"https://cache.example\"]\n");
+        if (inFirst) {
+            write(docker.resolve("a.example/ca.crt"), "x");
+        }
+
+        assertThat(setup(Optional.of("a.example"), false).apply().findings())
+                .singleElement()
+                .satisfies(finding -> assertThat(finding.problem()).contains("would hide", cache.toString()));
+        assertThat(hosts.resolve("a.example")).doesNotExist();
+    }
+
+    @Test
+    void anAdoptedFileKeepsItsRelativePaths() throws SetupFailed, IOException {
+        Path docker = second();
+        write(docker.resolve("a.example/hosts.toml"), "ca = ['../shared/ca.crt', \"tls/ca.pem\"]\n");
+        write(docker.resolve("shared/ca.crt"), "shared");
+        Path own = write(docker.resolve("a.example/tls/ca.pem"), "own");
+
+        assertThat(setup(Optional.of("a.example"), false).apply().findings()).isEmpty();
+
+        Path file = hosts.resolve("a.example/hosts.toml");
+        assertThat(HostsFile.parse(file, Files.readString(file)).getLast().authorities())
+                .map(Files::readString)
+                .containsExactly("shared", "own");
+        setup(Optional.empty(), false).undo();
+        assertThat(hosts).isEmptyDirectory();
+        assertThat(own).exists();
+    }
+
+    @Test
+    void anAdoptedFileThatCannotBeExtendedKeepsItsHosts() throws SetupFailed, IOException {
+        String text = "[host.\"https://cache.example\"]\n" + STANZA.replace(", \"resolve\"", "");
+        write(second().resolve("a.example/hosts.toml"), text);
+
+        assertThat(setup(Optional.of("a.example"), false).apply().findings())
+                .singleElement()
+                .satisfies(finding -> assertThat(finding.problem()).contains("cannot be added"));
+        assertThat(hosts.resolve("a.example/hosts.toml")).content().endsWith(text);
+    }
+
     @Test
     void namesACertificateWithItsKeyInOneFile() throws SetupFailed, IOException {
         Path registry = Files.createDirectories(hosts.resolve("registry.example"));

@@ -28,6 +28,9 @@ final class HostsDirectory {
     private static final String SOURCE = "# Its links and settings come from ";
     private static final Pattern SOURCE_LINE = Pattern.compile("(?m)^" + SOURCE + "(.+)$");
 
+    /** The start of a path that leaves the registry's subdirectory, where no link can stand in for the file. */
+    private static final Pattern PARENT = Pattern.compile("(?<=[\"'])(?:\\./)?\\.\\./");
+
     private final Path root;
     private final List<Path> others;
     private final HostsToml hosts;
@@ -51,10 +54,11 @@ final class HostsDirectory {
         Optional<String> present = read(file);
         if (present.isEmpty() || HostsToml.isOurs(present.get())) {
             Optional<Path> source = source(directory, registry, present);
-            if (source.isEmpty() && Files.notExists(directory) && defaultHasSiteSettings()) {
+            Optional<Path> hidden = Files.notExists(directory) ? siteDefault(name, source) : Optional.empty();
+            if (hidden.isPresent()) {
                 findings.add(SetupFinding.rule(
                         name,
-                        "a directory of its own would hide the site's settings in " + root.resolve(DEFAULT),
+                        "a directory of its own would hide the site's settings in " + hidden.get(),
                         "copy that directory to " + directory + ", then run: " + command(name, true)));
                 return;
             }
@@ -66,7 +70,11 @@ final class HostsDirectory {
             }
             put(file, present, text, source.map(from -> from.resolve(FILE)).orElse(file));
             if (!hosts.asks(text)) {
-                broken(directory, name).ifPresent(findings::add);
+                findings.add(broken(directory, name)
+                        .orElse(SetupFinding.rule(
+                                name,
+                                "the mirror cannot be added to the settings in " + source.orElse(directory),
+                                "put this before the other [host] tables of its hosts.toml:\n\n" + hosts.stanza())));
             }
             return;
         }
@@ -82,8 +90,31 @@ final class HostsDirectory {
         }
     }
 
-    private boolean defaultHasSiteSettings() throws IOException {
-        Path directory = root.resolve(DEFAULT);
+    /** Returns the {@code _default} with the site's settings that applies to a registry without a subdirectory here. */
+    private Optional<Path> siteDefault(String registry, Optional<Path> source) throws IOException {
+        if (source.isPresent() ? defaultIsSites() : defaultHasSiteSettings(root)) {
+            return Optional.of(root.resolve(DEFAULT));
+        }
+        for (Path other : others) {
+            if (directoryOf(other, registry).isPresent()) {
+                break;
+            } else if (defaultHasSiteSettings(other)) {
+                return Optional.of(other.resolve(DEFAULT));
+            }
+        }
+        return Optional.empty();
+    }
+
+    /** Whether {@code _default} has settings that the site put there, and that were not copied from another directory. */
+    private boolean defaultIsSites() throws IOException {
+        return defaultHasSiteSettings(root)
+                && !SOURCE_LINE
+                        .matcher(read(root.resolve(DEFAULT).resolve(FILE)).orElse(""))
+                        .find();
+    }
+
+    private boolean defaultHasSiteSettings(Path parent) throws IOException {
+        Path directory = parent.resolve(DEFAULT);
         String text = read(directory.resolve(FILE)).orElse("");
         boolean isOwn = HostsToml.isOurs(text) && !SOURCE_LINE.matcher(text).find();
         List<Host> settings = CertsDirectories.read(directory, new ArrayList<>());
@@ -174,10 +205,7 @@ final class HostsDirectory {
      * certificates.
      */
     void adopt(List<SetupFinding> findings) throws IOException {
-        if (defaultHasSiteSettings()
-                && !SOURCE_LINE
-                        .matcher(read(root.resolve(DEFAULT).resolve(FILE)).orElse(""))
-                        .find()) {
+        if (defaultIsSites()) {
             return; // the site's own _default hides them already, and a new directory would hide that
         }
         for (Path other : others) {
@@ -366,7 +394,10 @@ final class HostsDirectory {
         boolean keepsRules =
                 rules.obstacleInCopy(source, registry.orElse(DEFAULT)).isEmpty();
         Optional<String> theirs = read(source.resolve(FILE))
-                .flatMap(own -> hosts.asks(own) || !keepsRules ? Optional.of(own) : hosts.extend(own, certificates));
+                .map(own -> PARENT.matcher(own).replaceAll(Matcher.quoteReplacement(source.getParent() + "/")))
+                .map(own -> hosts.asks(own) || !keepsRules
+                        ? own
+                        : hosts.extend(own, certificates).orElse(own));
         String text = hosts.of(registry, certificates);
         int mark = hosts.writer().mark().length();
         return text.substring(0, mark) + SOURCE + source + "\n" + theirs.orElse(text.substring(mark));
@@ -418,7 +449,6 @@ final class HostsDirectory {
         return names(directory).stream()
                 .filter(name -> !name.startsWith(FILE))
                 .map(directory::resolve)
-                .filter(Files::isRegularFile)
                 .toList();
     }
 
