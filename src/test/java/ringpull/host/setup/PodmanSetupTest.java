@@ -30,15 +30,17 @@ class PodmanSetupTest {
         """;
 
     @TempDir
-    private Path etc;
+    private Path root;
 
+    private Path etc;
     private Path containers;
     private Path directory;
     private Path file;
 
     @BeforeEach
     void paths() throws IOException {
-        containers = Files.createDirectory(etc.resolve("containers"));
+        etc = root.resolve("etc");
+        containers = Files.createDirectories(etc.resolve("containers"));
         directory = containers.resolve("registries.conf.d");
         file = directory.resolve("ringpull.conf");
     }
@@ -107,6 +109,18 @@ class PodmanSetupTest {
         containers/registries.d/a.yaml      | docker:;  "*.example":;    lookaside: "file:///s"               | lookaside
         containers/policy.json              | {"transports": {"docker": {"a.example": [{"type": "signedBy"}]}}} | GPG
         crio/policies/team.json             | {"transports": {"docker": {"*.example": [{"type": "signedBy"}]}}} | GPG
+        containers/registries.conf | [[Registry]];Location = 'a.example';BLOCKED = true | blocks it
+        containers/registries.conf | [Registries.Block];Registries = ['a.example'] | blocks it
+        containers/registries.conf | [[registry]];location = 'a.example:5000/team' | a.example:5000, whose
+        containers/registries.conf | unqualified-search-registries = ['a.example:5000'] | would then fail
+        containers/registries.conf | [registries.search];registries = ['a.example:5000'] | would then fail
+        containers/policy.json | {"transports": {"docker": {"a.example:5000/team": []}}} | would then fail
+        containers/registries.rootful.conf.d/50.conf | [[registry]];location = 'a.example';blocked = true | blocks it
+        containers/registries.rootless.conf.d/1000/50.conf | [[registry]];location = 'a.example';blocked = true | blocks it
+        containers/registries.rootless.d/a.yaml | docker:;  a.example:;    lookaside: file:///s | lookaside
+        ../usr/share/containers/registries.conf | [[registry]];location = 'a.example';blocked = true | blocks it
+        ../usr/share/containers/registries.conf.d/50.conf | [[registry]];location = 'a.example';blocked = true | blocks it
+        ../usr/share/containers/registries.d/a.yaml | docker:;  a.example:;    lookaside: file:///s | lookaside
         """)
     void aRuleThatAppearsLaterTakesItsRegistryOutOfTheFile(String name, String rule, String reason)
             throws IOException, SetupFailed {
@@ -160,8 +174,30 @@ class PodmanSetupTest {
         assertThat(own).doesNotExist();
     }
 
+    @ParameterizedTest
+    @ValueSource(strings = {"registries.conf", "registries.conf.d/50.conf"})
+    void aFileOfTheAdministratorHidesTheVendors(String name) throws IOException, SetupFailed {
+        write("../usr/share/containers/" + name, "[[registry]]\nlocation = 'docker.io'\nblocked = true\n");
+        write("containers/" + name, "");
+
+        assertThat(setup("docker.io").apply().findings()).isEmpty();
+        assertThat(file).content().endsWith(HUB);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"registries.conf", "registries.conf.d/50.conf", "policy.json", "registries.rootful.d"})
+    void aPodWritesNoTablesIfItCannotFollowALink(String name) throws IOException {
+        assertThat(setup("docker.io").applyForDaemon().findings()).isEmpty();
+        Path link = Files.createSymbolicLink(containers.resolve(name), root.resolve("not-mounted"));
+
+        assertThat(setup("docker.io").applyForDaemon().findings())
+                .singleElement()
+                .satisfies(finding -> assertThat(finding.problem()).contains(link.toString(), "symbolic link"));
+        assertThat(file).doesNotExist();
+    }
+
     private void write(String name, String text) throws IOException {
-        Path path = etc.resolve(name);
+        Path path = etc.resolve(name).normalize();
         Files.createDirectories(path.resolveSibling(""));
         Files.writeString(path, text);
     }

@@ -106,6 +106,7 @@ public record PodmanSetup(Path directory, List<String> registries, URI mirror, b
         }
         List<Table> tables = tables();
         SignatureSettings signatures = SignatureSettings.read(siteSignatures(), policies());
+        Optional<Path> unseen = mark.equals(DAEMON_MARK) ? danglingLink() : Optional.empty();
         List<SetupFinding> findings = new ArrayList<>();
         Set<String> own = new TreeSet<>();
         Map<String, Boolean> attachments = new TreeMap<>();
@@ -114,9 +115,13 @@ public record PodmanSetup(Path directory, List<String> registries, URI mirror, b
                     .filter(one -> one.covers(registry))
                     .reduce((first, later) ->
                             later.prefix().length() >= first.prefix().length() ? later : first);
-            Optional<SetupFinding> obstacle = signatures.obstacle(registry);
+            Optional<SetupFinding> obstacle = unseen.map(link -> SetupFinding.rule(
+                            registry,
+                            link + " may have a rule for it, but is a symbolic link whose target the Pod cannot see",
+                            "replace the link with a copy, or mount its target at the same path in the Pod"))
+                    .or(() -> signatures.obstacle(registry));
             if (obstacle.isEmpty()) {
-                obstacle = table.isEmpty() ? otherPort(registry, tables) : replaced(table.get(), registry);
+                obstacle = table.isEmpty() ? otherPort(registry, tables, signatures) : replaced(table.get(), registry);
             }
             if (obstacle.isPresent()) {
                 findings.add(obstacle.get());
@@ -129,6 +134,12 @@ public record PodmanSetup(Path directory, List<String> registries, URI mirror, b
         put(signaturesFile(), mark, signaturesText(attachments), changes);
         put(file(), mark, own.stream().map(this::table).collect(Collectors.joining()), changes);
         return changes.outcome(findings);
+    }
+
+    private Optional<Path> danglingLink() throws IOException {
+        List<Path> paths = new ArrayList<>();
+        inputs(paths::add);
+        return paths.stream().filter(ContainersFiles::isDangling).findFirst();
     }
 
     /** Returns what a second table would remove. Empty if the site's table names the mirror itself. */
@@ -153,8 +164,17 @@ public record PodmanSetup(Path directory, List<String> registries, URI mirror, b
     }
 
     /** A prefix also matches the same host with a port. The mirror's location then gives an invalid name, and the pull fails. */
-    private Optional<SetupFinding> otherPort(String registry, List<Table> tables) throws IOException {
-        return HostsDirectory.names(certs()).stream()
+    private Optional<SetupFinding> otherPort(String registry, List<Table> tables, SignatureSettings signatures)
+            throws IOException {
+        List<String> used = new ArrayList<>(HostsDirectory.names(certs()));
+        used.addAll(signatures.policyScopes());
+        tables.forEach(table -> used.add(table.prefix()));
+        for (Path other : siteTables()) {
+            used.addAll(
+                    RegistryTables.searched(other, HostsDirectory.read(other).orElse("")));
+        }
+        return used.stream()
+                .map(name -> name.replaceFirst("/.*", ""))
                 .filter(name -> name.startsWith(registry + ":"))
                 .filter(name ->
                         tables.stream().noneMatch(table -> table.prefix().equals(name)))
@@ -269,8 +289,9 @@ public record PodmanSetup(Path directory, List<String> registries, URI mirror, b
 
     /** Names the files that a setup depends on. */
     void inputs(Consumer<Path> input) throws IOException {
-        List.of(directory, file(), signaturesFile().resolveSibling(""), signaturesFile(), certs(), crioPolicies())
-                .forEach(input);
+        List.of(file(), signaturesFile(), certs(), crioPolicies()).forEach(input);
+        site().folders(directory, ".conf.d").forEach(input);
+        site().folders(signaturesFile().resolveSibling(""), ".d").forEach(input);
         siteTables().forEach(input);
         siteSignatures().forEach(input);
         policies().forEach(input);
@@ -282,6 +303,10 @@ public record PodmanSetup(Path directory, List<String> registries, URI mirror, b
             tables.addAll(RegistryTables.parse(other, HostsDirectory.read(other).orElse("")));
         }
         return tables;
+    }
+
+    private ContainersFiles site() {
+        return new ContainersFiles(directory.resolveSibling(""));
     }
 
     private Path certs() {
@@ -302,35 +327,19 @@ public record PodmanSetup(Path directory, List<String> registries, URI mirror, b
 
     /** In the order in which they are read. If several have a table for one prefix, the last replaces the others entirely. */
     private List<Path> siteTables() throws IOException {
-        return Stream.concat(Stream.of(directory.resolveSibling(MAIN)), siblings(file(), ".conf").stream())
+        return Stream.concat(site().main(MAIN).stream(), site().dropIns(file(), ".conf.d", ".conf").stream())
                 .toList();
     }
 
     private List<Path> siteSignatures() throws IOException {
-        return siblings(signaturesFile(), ".yaml");
+        return site().dropIns(signaturesFile(), ".d", ".yaml");
     }
 
     /** CRI-O's packages have a policy of their own, and it may have one for each namespace. */
     private List<Path> policies() throws IOException {
-        return Stream.concat(
-                        Stream.of(
-                                directory.resolveSibling("policy.json"),
-                                crioPolicies().resolveSibling("policy.json")),
-                        files(crioPolicies(), ".json").stream())
-                .toList();
-    }
-
-    private static List<Path> siblings(Path own, String suffix) throws IOException {
-        return files(own.resolveSibling(""), suffix).stream()
-                .filter(file -> !file.equals(own))
-                .toList();
-    }
-
-    private static List<Path> files(Path folder, String suffix) throws IOException {
-        return HostsDirectory.names(folder).stream()
-                .filter(name -> name.endsWith(suffix))
-                .map(folder::resolve)
-                .filter(Files::isRegularFile)
-                .toList();
+        List<Path> policies = new ArrayList<>(site().main("policy.json"));
+        policies.add(crioPolicies().resolveSibling("policy.json"));
+        policies.addAll(ContainersFiles.in(crioPolicies(), ".json"));
+        return policies;
     }
 }

@@ -4,9 +4,9 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Objects;
 import java.util.stream.Stream;
 import org.tomlj.Toml;
+import org.tomlj.TomlArray;
 import org.tomlj.TomlParseResult;
 import org.tomlj.TomlTable;
 
@@ -34,11 +34,7 @@ final class RegistryTables {
 
     /** @throws IOException if the text is invalid */
     static List<Table> parse(Path file, String text) throws IOException {
-        TomlParseResult toml = Toml.parse(text);
-        if (toml.hasErrors()) {
-            throw new IOException(file + " is not valid TOML (line "
-                    + toml.errors().getFirst().position().line() + ")");
-        }
+        TomlTable toml = toml(file, text);
         List<Table> tables = new ArrayList<>();
         for (TomlTable table : tablesIn(toml, "registry")) {
             String location = name(table, "location");
@@ -47,22 +43,45 @@ final class RegistryTables {
                     file,
                     prefix.isEmpty() ? location : prefix,
                     location,
-                    Boolean.TRUE.equals(table.get("blocked")),
+                    items(table, "blocked").anyMatch(Boolean.TRUE::equals),
                     tablesIn(table, "mirror").stream()
                             .map(mirror -> name(mirror, "location"))
                             .toList(),
                     false));
         }
         for (String list : List.of("block", "insecure")) {
-            items(toml, "registries." + list + ".registries")
+            version1(toml, list)
                     .map(RegistryTables::trimmed)
                     .forEach(name -> tables.add(new Table(file, name, name, list.equals("block"), List.of(), true)));
         }
         return tables;
     }
 
+    /** Returns the registries in which short names are looked up. */
+    static List<String> searched(Path file, String text) throws IOException {
+        TomlTable toml = toml(file, text);
+        return Stream.concat(items(toml, "unqualified-search-registries"), version1(toml, "search"))
+                .map(RegistryTables::trimmed)
+                .toList();
+    }
+
+    private static TomlTable toml(Path file, String text) throws IOException {
+        TomlParseResult toml = Toml.parse(text);
+        if (toml.hasErrors()) {
+            throw new IOException(file + " is not valid TOML (line "
+                    + toml.errors().getFirst().position().line() + ")");
+        }
+        return toml;
+    }
+
+    private static Stream<Object> version1(TomlTable toml, String list) {
+        return tablesIn(toml, "registries").stream()
+                .flatMap(lists -> tablesIn(lists, list).stream())
+                .flatMap(table -> items(table, "registries"));
+    }
+
     private static String name(TomlTable table, String key) {
-        return trimmed(Objects.toString(table.get(key), ""));
+        return trimmed(items(table, key).findFirst().orElse(""));
     }
 
     private static String trimmed(Object name) {
@@ -76,7 +95,12 @@ final class RegistryTables {
                 .toList();
     }
 
+    /** Returns a key's value, or the items of its array. Like podman, ignores the case of the key. */
     private static Stream<Object> items(TomlTable toml, String key) {
-        return toml.isArray(key) ? toml.getArrayOrEmpty(key).toList().stream() : Stream.empty();
+        return toml.entrySet().stream()
+                .filter(entry -> entry.getKey().equalsIgnoreCase(key))
+                .flatMap(entry -> entry.getValue() instanceof TomlArray array
+                        ? array.toList().stream()
+                        : Stream.of(entry.getValue()));
     }
 }

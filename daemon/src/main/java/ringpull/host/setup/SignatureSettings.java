@@ -23,8 +23,10 @@ import java.util.stream.Stream;
  *
  * @param unknown the files that use more of YAML than nested keys
  * @param gpgPolicies the scopes for which a policy requires GPG signatures, each with its file
+ * @param policyScopes all scopes that a policy names
  */
-record SignatureSettings(List<Entry> entries, List<Path> unknown, Map<String, Path> gpgPolicies) {
+record SignatureSettings(
+        List<Entry> entries, List<Path> unknown, Map<String, Path> gpgPolicies, List<String> policyScopes) {
     static final String ATTACHMENTS = "use-sigstore-attachments";
 
     /** The scope of the settings for all registries. */
@@ -50,10 +52,16 @@ record SignatureSettings(List<Entry> entries, List<Path> unknown, Map<String, Pa
             }
         }
         Map<String, Path> gpg = new TreeMap<>();
+        List<String> scopes = new ArrayList<>();
         for (Path file : policies) {
-            gpgScopes(file).forEach(scope -> gpg.put(scope, file));
+            requirements(file).forEach((scope, required) -> {
+                scopes.add(scope);
+                if (required.findValuesAsText("type").contains("signedBy")) {
+                    gpg.put(scope, file);
+                }
+            });
         }
-        return new SignatureSettings(entries, unknown, gpg);
+        return new SignatureSettings(entries, unknown, gpg, scopes);
     }
 
     /** Returns false if a line is not understood. */
@@ -89,7 +97,7 @@ record SignatureSettings(List<Entry> entries, List<Path> unknown, Map<String, Pa
         return text.replaceFirst("^([\"'])(.*)\\1$", "$2");
     }
 
-    private static List<String> gpgScopes(Path file) throws IOException {
+    private static Map<String, JsonNode> requirements(Path file) throws IOException {
         JsonNode policy;
         try {
             policy = new ObjectMapper().readTree(HostsDirectory.read(file).orElse("{}"));
@@ -101,10 +109,7 @@ record SignatureSettings(List<Entry> entries, List<Path> unknown, Map<String, Pa
                 .path("docker")
                 .properties()
                 .forEach(scope -> scopes.put(scope.getKey(), scope.getValue()));
-        return scopes.entrySet().stream()
-                .filter(scope -> scope.getValue().findValuesAsText("type").contains("signedBy"))
-                .map(Map.Entry::getKey)
-                .toList();
+        return scopes;
     }
 
     /** Returns why this registry's signatures would not be found through the mirror. */
