@@ -318,6 +318,19 @@ class CommandLineAppTest {
         assertThat(hosts.resolve("_default/hosts.toml")).exists();
     }
 
+    @Test
+    void undoSaysWhatItHasRestored(@TempDir Path directory) throws IOException {
+        Path hosts = directory.resolve("certs.d");
+        Path config = Files.writeString(directory.resolve("config.toml"), "version = 2\n");
+        Path file = Files.createDirectories(hosts.resolve("a.example")).resolve("hosts.toml");
+        Files.writeString(file, "server = \"https://a.example\"\n");
+        assertThat(Ran.of(setup(hosts, config, "a.example", "--force")).out()).contains("in place: " + file);
+
+        Ran ran = Ran.of(setup(hosts, config, "a.example", "--undo"));
+
+        assertThat(ran.out()).contains("restored: " + file).doesNotContain("in place");
+    }
+
     private static String[] setup(Path hosts, Path config, String... more) {
         List<String> arguments = new ArrayList<>(List.of("setup", "containerd", "--hosts-dir", hosts.toString()));
         arguments.addAll(List.of("--containerd-config", config.toString()));

@@ -38,7 +38,7 @@ public final class ClientSetupOptions {
             Json.print(out, json(outcome));
         } else {
             String would = dryRun ? "would be " : "";
-            SetupContainerdCommand.inPlace(would, outcome.written(), outcome.changed(), out);
+            SetupContainerdCommand.written(would, undo, outcome.written(), outcome.changed(), out);
             outcome.removed().forEach(file -> out.println(would + "removed: " + file));
             SetupContainerdCommand.findings("action needed", outcome.findings(), out);
             summary.stream().flatMap(String::lines).forEach(out::println);

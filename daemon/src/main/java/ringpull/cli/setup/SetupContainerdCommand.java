@@ -196,7 +196,7 @@ public final class SetupContainerdCommand implements Callable<Integer> {
 
     private void print(SetupOutcome outcome, MirrorTrial trial, PrintWriter out) {
         String would = dryRun ? "would be " : "";
-        inPlace(would, outcome.written(), outcome.changed(), out);
+        written(would, undo, outcome.written(), outcome.changed(), out);
         outcome.backups().forEach(file -> out.println(would + "backup: " + file));
         outcome.removed().forEach(file -> out.println(would + "removed: " + file));
         findings("action needed", outcome.findings(), out);
@@ -243,8 +243,13 @@ public final class SetupContainerdCommand implements Callable<Integer> {
     }
 
     public static void inPlace(String prefix, List<Path> files, Set<Path> changed, PrintWriter out) {
+        written(prefix, false, files, changed, out);
+    }
+
+    static void written(String prefix, boolean undo, List<Path> files, Set<Path> changed, PrintWriter out) {
         for (Path file : files) {
-            out.println(prefix + "in place: " + file + (changed.contains(file) ? " (changed)" : " (unchanged)"));
+            String state = changed.contains(file) ? " (changed)" : " (unchanged)";
+            out.println(prefix + (undo && changed.contains(file) ? "restored: " + file : "in place: " + file + state));
         }
     }
 
