@@ -48,7 +48,7 @@ class LastingFaultsTest {
     @TempDir
     Path temp;
 
-    private enum Fault {
+    enum Fault {
         CONTENT_503,
         CONTENT_500,
         CONTENT_429,

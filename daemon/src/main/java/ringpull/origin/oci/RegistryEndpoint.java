@@ -328,7 +328,7 @@ final class RegistryEndpoint extends HttpEndpoint {
                 return !(here || follow);
             }
 
-            /** Another registry's answer would say nothing about a client's rights at this one. */
+            // Another registry's answer would say nothing about a client's rights at this one.
             @Override
             public boolean logsIn() {
                 return false;
