@@ -7,6 +7,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -115,6 +116,7 @@ class LastingFaultsTest {
         "REGISTRY, SLOW, 3",
         "HUB, CONTENT_500, 3",
         "HUB, CONTENT_403, 3",
+        "HUB, PASSING_503, 3",
         "URL, ALL_429, 3",
         "GOOGLE, PASSING_503, 3"
     })
@@ -202,13 +204,20 @@ class LastingFaultsTest {
         int files = source == SpoiledSource.URL ? 1 : 2;
         boolean isUrl = source != SpoiledSource.REGISTRY && source != SpoiledSource.HUB;
         int firstAttempts = isUrl || fault == Fault.PASSING_OUTAGE ? files * nodes : files + 2;
-        return switch (fault) {
-            case LOGIN -> 2 * nodes;
-            case CONTENT_403 -> 3 * files * nodes;
-            case SLOW -> 2 * firstAttempts + 2 * nodes;
-            case CONTENT_500 -> 2 * firstAttempts + probes(spoiledAtNanos);
-            default -> firstAttempts + probes(spoiledAtNanos);
-        };
+        // The hub still answers HEAD. A node that probes with it ends the pause, but only once, and the short pauses
+        // then recur.
+        boolean answersHead = source == SpoiledSource.HUB
+                && Set.of(Fault.CONTENT_500, Fault.CONTENT_503, Fault.PASSING_503)
+                        .contains(fault);
+        int repeated = answersHead ? 5 * (nodes - 1) : 0;
+        return repeated
+                + switch (fault) {
+                    case LOGIN -> 2 * nodes;
+                    case CONTENT_403 -> 3 * files * nodes;
+                    case SLOW -> 2 * firstAttempts + 2 * nodes;
+                    case CONTENT_500 -> 2 * firstAttempts + probes(spoiledAtNanos);
+                    default -> firstAttempts + probes(spoiledAtNanos);
+                };
     }
 
     /** The probes that the schedule has between the first and the last request. */

@@ -242,6 +242,17 @@ final class ModelLookup {
             Optional<Hub.Response> response = authorization.isEmpty() ? hub.recall(path) : Optional.empty();
             return response.orElseThrow(() -> earlier).answer();
         }
+        try {
+            return askOnce(path);
+        } catch (HubFailed e) {
+            if (e.isBusy() || !e.retryAfter().isPositive()) {
+                throw e; // a token may avoid a rate limit
+            }
+            return hub.withRetries(() -> askOnce(path));
+        }
+    }
+
+    private HubAnswer askOnce(HubPath path) throws HubFailed, InterruptedException {
         if (authorization.isPresent()) {
             return hub.describe(path, authorization.get());
         }

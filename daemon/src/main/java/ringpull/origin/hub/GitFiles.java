@@ -5,6 +5,7 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HexFormat;
@@ -20,6 +21,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
 import java.util.stream.Stream;
 import ringpull.core.blob.Digest;
+import ringpull.core.limits.Caches;
 import ringpull.core.limits.MemoryBudget;
 import ringpull.core.limits.Tasks;
 import ringpull.core.limits.Timeouts;
@@ -44,6 +46,12 @@ final class GitFiles implements AutoCloseable {
     private static final int DOWNLOADS_MAX = 32;
 
     private final HubOrigin.Keeper keeper;
+    private static final int PAUSED_MAX = 256;
+    private static final Duration HEAD_LASTS = Duration.ofMinutes(2);
+
+    /** The files whose download is paused. Their next probe is that download, because a successful HEAD would end the pause. */
+    private final Map<HubPath, FileHead> paused;
+
     private final HttpEnvironment httpEnvironment;
     private final Timeouts timeouts;
     private final BiConsumer<HubPath, HubAnswer> finished;
@@ -59,6 +67,7 @@ final class GitFiles implements AutoCloseable {
         this.timeouts = httpEnvironment.timeouts();
         this.keeper = keeper;
         this.finished = finished;
+        this.paused = Caches.map(PAUSED_MAX, HEAD_LASTS, httpEnvironment.clock());
     }
 
     /** Starts or joins the download of a public file. Returns {@link HubAnswer#HASHING} if it takes long. */
@@ -72,13 +81,17 @@ final class GitFiles implements AutoCloseable {
         return await(other == null ? mine : other);
     }
 
-    /** Joins the download of a file at a commit, if one is running. */
+    /** Joins the download of a file at a commit, if one is running, or repeats one that is paused. */
     Optional<HubAnswer> join(HubPath path) throws OriginException, InterruptedException {
         Optional<CompletableFuture<HubAnswer>> download = running.entrySet().stream()
                 .filter(entry -> entry.getKey().path.equals(path))
                 .map(Map.Entry::getValue)
                 .findAny();
-        return download.isPresent() ? Optional.of(await(download.get())) : Optional.empty();
+        if (download.isPresent()) {
+            return Optional.of(await(download.get()));
+        }
+        FileHead head = paused.get(path);
+        return head == null ? Optional.empty() : Optional.of(hash(path, head));
     }
 
     private void run(Version version, FileHead head, CompletableFuture<HubAnswer> result) {
@@ -95,9 +108,15 @@ final class GitFiles implements AutoCloseable {
                     slots.release();
                 }
             }
+            paused.remove(version.path);
             running.remove(version);
             result.complete(answer);
         } catch (OriginException | InterruptedException | RuntimeException e) {
+            if (e instanceof OriginException failure && failure.status() != 0) {
+                paused.putIfAbsent(version.path, head);
+            } else {
+                paused.remove(version.path);
+            }
             running.remove(version);
             result.completeExceptionally(e);
         }
