@@ -160,7 +160,10 @@ class LastingFaultsTest {
             System.out.printf(
                     "%s %s on %d nodes: %d spoiled requests of %d%n",
                     source, fault, size, spoiledAtNanos.size(), front.requests());
-            boolean succeeds = fault.passes() || fault == Fault.SLOW || !login.isEmpty();
+            // The image and the bucket at S3 can be read without a login.
+            boolean succeeds = fault.passes()
+                    || fault == Fault.SLOW
+                    || (fault == Fault.LOGIN && (source == SpoiledSource.REGISTRY || source == SpoiledSource.S3));
             for (Ran ran : commands) {
                 assertThat(ran.exitCode() == 0).as(ran.toString()).isEqualTo(succeeds);
                 if (!succeeds) {
@@ -213,7 +216,10 @@ class LastingFaultsTest {
         return repeated
                 + switch (fault) {
                     case LOGIN -> 2 * nodes;
-                    case CONTENT_403 -> 3 * files * nodes;
+                    case CONTENT_403 -> (isUrl ? 4 : 3) * files * nodes;
+                    // Each command lists a bucket itself, and sends up to five requests of its own in that time.
+                    case PASSING_OUTAGE ->
+                        firstAttempts + probes(spoiledAtNanos) + (isUrl && source != SpoiledSource.URL ? 5 * nodes : 0);
                     case SLOW -> 2 * firstAttempts + 2 * nodes;
                     case CONTENT_500 -> 2 * firstAttempts + probes(spoiledAtNanos);
                     default -> firstAttempts + probes(spoiledAtNanos);
