@@ -97,6 +97,16 @@ class LauncherTest {
                         .toList());
     }
 
+    /** Java would size it from the host's memory, so an idle service on a large node would grow for hours. */
+    @Test
+    void boundsTheYoungGenerationOfEveryProcess() throws IOException, InterruptedException {
+        Path launcher = installed.resolve("ringpull");
+        for (String service : List.of("helper", "unpacker", "csi", "untaint")) {
+            assertThat(run(Map.of(), launcher, service).output()).contains("-Xmn2m", "-XX:TrimNativeHeapInterval=");
+        }
+        assertThat(run(Map.of(), launcher, "mount").output()).contains("-Xmn32m");
+    }
+
     private static boolean isTuning(String flag) {
         return flag.matches("-Xm.*|-XX:(?!AOTCache=).*|-Dio\\.netty\\..*");
     }
@@ -116,6 +126,7 @@ class LauncherTest {
             Files.writeString(cache, "not empty");
         }
 
+        assertThat(run(Map.of(), launcher, "unpacker").output()).contains("-Dringpull.extractor.cache=");
         assertThat(run(Map.of(), launcher, "demo", "--json").output()).contains("-Dringpull.daemon.cache=");
         for (List<String> record : List.of(List.of("--record", "x.aot"), List.of("--json", "--record=x.aot"))) {
             String[] arguments =
@@ -135,7 +146,7 @@ class LauncherTest {
                 .satisfies(ran -> assertThat(ran.exit()).isEqualTo(1))
                 .satisfies(ran -> assertThat(ran.errors()).contains("could not record"));
         assertThat(run(Map.of(), launcher, "train").exit()).isZero();
-        assertThat(caches()).hasSize(2).anySatisfy(cache -> assertThat(cache).isNotEmptyFile());
+        assertThat(caches()).hasSize(3).anySatisfy(cache -> assertThat(cache).isNotEmptyFile());
         assertThat(run(Map.of(), launcher, "x").output()).startsWith("first");
 
         jar("second");
@@ -226,7 +237,7 @@ class LauncherTest {
                         System.out.println(System.getProperty("sun.jnu.encoding"));
                     }
                     System.out.println("%s " + Arrays.toString(arguments));
-                    if (arguments.length > 0 && arguments[0].matches("daemon|demo")) {
+                    if (arguments.length > 0 && arguments[0].matches("daemon|demo|helper|unpacker|csi|untaint|mount")) {
                         System.out.println(ManagementFactory.getRuntimeMXBean().getInputArguments());
                     }
                     System.exit(3);

@@ -18,7 +18,7 @@ import ringpull.volume.squashfs.SquashfsImage;
         name = "train",
         header = "Make the daemon and the commands start faster.",
         description = {
-            "Runs a small demo on loopback, and records the classes and code that it uses in two Java AOT caches"
+            "Runs a small demo on loopback, and records the classes and code that it uses in Java AOT caches"
                     + " next to ringpull.jar. The caches roughly halve the startup time.",
             "",
             "Run this once after each update of Ringpull or Java, as the user who owns the program. It takes"

@@ -218,10 +218,19 @@ class ExtractorTest {
     }
 
     @Test
-    void everyThreadIsConfined() throws Exception {
+    void everyThreadIsConfinedAlsoWithTheRecordedCache() throws Exception {
+        Path cache = directory.resolve("extractor.aot");
+        Rehearsal.record(Files.write(directory.resolve("rehearsed.tar"), SMALL), cache);
+        assertThat(directory.resolve("rehearsal/root/1/fs/a/f")).hasContent("content");
+        System.setProperty(Extractor.CACHE_PROPERTY, cache.toString());
         try (Extractor extractor = Extractor.start(staging(), 0)) {
-            extract(extractor, SMALL);
+            assertThat(extract(extractor, SMALL).folder().resolve("a/f")).hasContent("content");
             Path process = Path.of("/proc/" + process().pid());
+            assertThat(Files.readAllLines(process.resolve("maps")))
+                    .filteredOn(mapping -> mapping.endsWith("extractor.aot"))
+                    .isNotEmpty()
+                    .as("the cache is private, and not at its preferred address")
+                    .allMatch(mapping -> mapping.matches("(?!800)\\S+ ...p .*"));
             List<String> statuses = new ArrayList<>();
             try (Stream<Path> threads = Files.list(process.resolve("task"))) {
                 for (Path thread : threads.toList()) {
@@ -237,7 +246,30 @@ class ExtractorTest {
                     .allSatisfy(status ->
                             assertThat(status).contains("CapPrm:\t000000008004001b", "NoNewPrivs:\t1", "Seccomp:\t2"));
             assertThat(Files.getPosixFilePermissions(staging())).hasSize(3);
+        } finally {
+            System.clearProperty(Extractor.CACHE_PROPERTY);
         }
+    }
+
+    @Test
+    void theCallerKeepsItsCapabilities() throws Exception {
+        Path own = Path.of("/proc/thread-self/status");
+        List<String> before = privileges(Files.readString(own));
+        String child = output(Capabilities.start(new ProcessBuilder("cat", "/proc/self/status")));
+        assertThat(privileges(child))
+                .containsExactly(
+                        "CapInh:\t0000000000000000",
+                        "CapPrm:\t000000008004001b",
+                        "CapEff:\t000000008004001b",
+                        "CapAmb:\t0000000000000000",
+                        "NoNewPrivs:\t1");
+        assertThat(privileges(Files.readString(own))).isEqualTo(before).isNotEqualTo(privileges(child));
+    }
+
+    private static List<String> privileges(String status) {
+        return status.lines()
+                .filter(line -> line.matches("(Cap(?!Bnd)|NoNewPrivs).*"))
+                .toList();
     }
 
     @Test
@@ -247,19 +279,17 @@ class ExtractorTest {
         Files.writeString(outside.resolve("f"), "unchanged");
         List<String> before = Trees.describe(outside);
         String classPath = Extractor.jar() + ":" + Extractor.jar().resolveSibling("test-classes");
-        ProcessBuilder probe = Extractor.command(staging(), classPath, Probe.class, outside.toString());
-        assertThat(run(probe)).as(Files.readString(staging().resolve("log"))).isEqualTo("inside;");
+        ProcessBuilder probe = Extractor.command(staging(), List.of("-cp", classPath), Probe.class, outside.toString());
+        assertThat(output(Capabilities.start(probe)))
+                .as(Files.readString(staging().resolve("log")))
+                .isEqualTo("inside;");
         assertThat(Trees.describe(outside)).isEqualTo(before);
 
         // With all capabilities, it must not go on.
-        List<String> command = probe.command();
-        assertThat(run(probe.command(List.copyOf(
-                        command.subList(command.indexOf(Capabilities.class.getName()) + 1, command.size())))))
-                .isEmpty();
+        assertThat(output(probe.start())).isEmpty();
     }
 
-    private static String run(ProcessBuilder command) throws IOException, InterruptedException {
-        Process process = command.start();
+    private static String output(Process process) throws IOException, InterruptedException {
         String output = new String(process.getInputStream().readAllBytes(), ISO_8859_1);
         process.waitFor();
         return output;

@@ -17,6 +17,7 @@ import ringpull.api.client.CommandFailed;
 import ringpull.api.client.ExitCode;
 import ringpull.cli.common.ControlCommand;
 import ringpull.core.config.Units;
+import ringpull.core.limits.IdleHeap;
 import ringpull.origin.bucket.TokenServers;
 import ringpull.volume.csi.AllowList;
 import ringpull.volume.csi.CsiServer;
@@ -159,8 +160,9 @@ public final class CsiCommand implements Callable<Integer> {
         Mounter.checkRoot("csi");
         CsiServer.Settings settings =
                 new CsiServer.Settings(kubelet.toAbsolutePath().normalize(), node, version);
-        try (CsiServer server =
-                CsiServer.start(settings, new CsiVolumes(socket, state, allowList, limits, servers, System.getenv()))) {
+        try (IdleHeap _ = IdleHeap.start();
+                CsiServer server = CsiServer.start(
+                        settings, new CsiVolumes(socket, state, allowList, limits, servers, System.getenv()))) {
             Runtime.getRuntime()
                     .addShutdownHook(Thread.ofPlatform().name("stop").unstarted(server::close));
             spec.commandLine().getOut().println("ready: csi=" + server.socket());

@@ -8,6 +8,7 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 import ringpull.api.client.ExitCode;
+import ringpull.core.limits.IdleHeap;
 import ringpull.host.containerd.ContainerdContent;
 import ringpull.host.containerd.IngestPurge;
 import ringpull.host.helper.HelperServer;
@@ -84,7 +85,9 @@ public final class HelperCommand implements Callable<Integer> {
                 new ContainerdContent(containerd, containerdRoot));
         Runtime.getRuntime().addShutdownHook(Thread.ofPlatform().name("stop").unstarted(server::close));
         spec.commandLine().getOut().println("ready: helper=" + socket);
-        server.await();
+        try (IdleHeap _ = IdleHeap.start()) {
+            server.await();
+        }
         return ExitCode.FAILED;
     }
 }

@@ -10,6 +10,7 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 import ringpull.api.client.CommandFailed;
 import ringpull.api.client.ExitCode;
+import ringpull.core.limits.IdleHeap;
 import ringpull.host.setup.Setup;
 import ringpull.host.setup.SnapshotSettings;
 import ringpull.host.unpack.UnpackerClient;
@@ -93,7 +94,9 @@ public final class UnpackerCommand implements Callable<Integer> {
         UnpackerServer server = UnpackerServer.start(socket, user, settings);
         Runtime.getRuntime().addShutdownHook(Thread.ofPlatform().name("stop").unstarted(server::close));
         spec.commandLine().getOut().println("ready: unpacker=" + socket);
-        server.await();
+        try (IdleHeap _ = IdleHeap.start()) {
+            server.await();
+        }
         return ExitCode.FAILED;
     }
 }

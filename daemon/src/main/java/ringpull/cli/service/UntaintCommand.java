@@ -9,6 +9,7 @@ import picocli.CommandLine.Option;
 import ringpull.api.client.CommandFailed;
 import ringpull.api.client.ExitCode;
 import ringpull.core.config.Units;
+import ringpull.core.limits.IdleHeap;
 import ringpull.host.kubernetes.ApiServer;
 import ringpull.host.kubernetes.TaintRemover;
 
@@ -61,7 +62,8 @@ public final class UntaintCommand implements Callable<Integer> {
             throw new CommandFailed(
                     ExitCode.WRONG_USAGE, "--timeout takes a number and a unit, such as 90s or 5m, or never");
         }
-        try (ApiServer api = new ApiServer(System.getenv())) {
+        try (IdleHeap _ = IdleHeap.start();
+                ApiServer api = new ApiServer(System.getenv())) {
             new TaintRemover(api, new TaintRemover.Settings(key, namespace, selector, limit, verifierCheck)).run();
         }
         return ExitCode.DONE;

@@ -4,7 +4,7 @@ import java.time.Duration;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 
-/** Shrinks the heap when the daemon is idle, or when it has grown much. The JVM would otherwise keep the memory until the heap is full again. */
+/** Shrinks the heap when the process is idle, or when it has grown much. The JVM would otherwise keep the memory until the heap is full again. */
 public final class IdleHeap implements AutoCloseable {
     private static final Duration PERIOD = Duration.ofSeconds(2);
 
@@ -34,6 +34,11 @@ public final class IdleHeap implements AutoCloseable {
         IdleHeap heap = new IdleHeap(isBusy, Runtime.getRuntime()::totalMemory, System::gc);
         heap.timer.start(PERIOD, heap::poll);
         return heap;
+    }
+
+    /** For the services beside the daemon, whose heaps are so small that a collection delays no request noticeably. */
+    public static IdleHeap start() {
+        return start(() -> false);
     }
 
     void poll() {

@@ -1,60 +1,58 @@
 package ringpull.host.extract;
 
-import static java.lang.foreign.ValueLayout.ADDRESS;
-import static java.lang.foreign.ValueLayout.JAVA_INT;
-import static java.lang.foreign.ValueLayout.JAVA_LONG;
+import static ringpull.host.extract.Kernel.LIBC;
 
-import java.lang.foreign.Arena;
-import java.lang.foreign.FunctionDescriptor;
-import java.lang.foreign.Linker;
-import java.lang.foreign.MemorySegment;
-import java.lang.invoke.MethodHandle;
+import com.google.common.util.concurrent.Uninterruptibles;
+import java.io.IOException;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.FutureTask;
+import ringpull.core.layer.Declined;
 
 /**
- * A program that gives up all capabilities but those of the extractor, and then executes its arguments. Capabilities belong to a
- * thread, and a JVM has many before it runs any code, so only a new program can have fewer in all of them. It uses no library, because
- * it delays every extraction.
+ * Starts a program with only the capabilities of the extractor. Capabilities belong to a thread, and a JVM has many threads before it
+ * runs any code, so the program cannot give them up itself. Here a thread gives them up, starts the program, and ends.
  */
 final class Capabilities {
-    private static final int CHOWN = 1;
-    private static final int DAC_OVERRIDE = 1 << 1;
-    private static final int FOWNER = 1 << 3;
-    private static final int FSETID = 1 << 4;
-    private static final int SYS_CHROOT = 1 << 18;
-    private static final int SETFCAP = 1 << 31;
+    private static final int CAP_CHOWN = 0;
+    private static final int CAP_DAC_OVERRIDE = 1;
+    private static final int CAP_FOWNER = 3;
+    private static final int CAP_FSETID = 4;
+    private static final int CAP_SYS_CHROOT = 18;
+    private static final int CAP_SETFCAP = 31;
 
-    /** The filter of system calls makes SYS_CHROOT useless after its one use. */
-    static final int KEPT = CHOWN | DAC_OVERRIDE | FOWNER | FSETID | SYS_CHROOT | SETFCAP;
+    /** The filter of system calls makes CAP_SYS_CHROOT useless after its one use. */
+    static final int KEPT = 1 << CAP_CHOWN
+            | 1 << CAP_DAC_OVERRIDE
+            | 1 << CAP_FOWNER
+            | 1 << CAP_FSETID
+            | 1 << CAP_SYS_CHROOT
+            | 1 << CAP_SETFCAP;
 
-    private static final int CAPABILITY_VERSION_3 = 0x20080522;
-    private static final int SET_NO_NEW_PRIVS = 38;
+    private static final int LINUX_CAPABILITY_VERSION_3 = 0x20080522;
+    private static final int PR_SET_NO_NEW_PRIVS = 38;
 
     private Capabilities() {}
 
-    public static void main(String[] command) throws Throwable {
-        Arena memory = Arena.global();
-        MemorySegment header = memory.allocateFrom(JAVA_INT, CAPABILITY_VERSION_3, 0);
-        MemorySegment sets = memory.allocateFrom(JAVA_INT, KEPT, KEPT, 0, 0, 0, 0);
-        MemorySegment arguments = memory.allocate(ADDRESS, command.length + 1L);
-        for (int i = 0; i < command.length; i++) {
-            arguments.setAtIndex(ADDRESS, i, memory.allocateFrom(command[i]));
+    static Process start(ProcessBuilder program) throws IOException {
+        FutureTask<Process> start = new FutureTask<>(() -> {
+            drop();
+            return program.start();
+        });
+        Thread.ofPlatform().daemon().name("extractor-start").start(start);
+        try {
+            return Uninterruptibles.getUninterruptibly(start); // an interrupt would leave the process without an owner
+        } catch (ExecutionException e) {
+            throw Declined.of(Declined.Kind.FAILED, e.getCause() == null ? e : e.getCause());
         }
-        MethodHandle function = Linker.nativeLinker()
-                .downcallHandle(FunctionDescriptor.of(JAVA_INT, JAVA_LONG, JAVA_LONG, JAVA_LONG, JAVA_LONG, JAVA_LONG));
-        // Without no_new_privs, root would get all capabilities back from execv.
-        if (call(function, "prctl", SET_NO_NEW_PRIVS, 1)
-                && call(function, "capset", header.address(), sets.address())) {
-            var _ = call(function, "execv", arguments.get(ADDRESS, 0).address(), arguments.address());
-            System.err.println("cannot execute " + command[0]);
-        } else {
-            System.err.println("it needs the capabilities CHOWN, DAC_OVERRIDE, FOWNER, FSETID, SETFCAP and SYS_CHROOT,"
-                    + " and the system call capset");
-        }
-        System.exit(1);
     }
 
-    private static boolean call(MethodHandle function, String name, long first, long second) throws Throwable {
-        MemorySegment address = Linker.nativeLinker().defaultLookup().findOrThrow(name);
-        return (int) function.invokeExact(address, first, second, 0L, 0L, 0L) == 0;
+    private static void drop() throws IOException {
+        int[] thisThread = {LINUX_CAPABILITY_VERSION_3, 0};
+        int[] sets = {KEPT, KEPT, 0, 0, 0, 0}; // effective, permitted and inheritable, for the low and the high 32 bits
+        // Without no_new_privs, root would get all capabilities back from execve.
+        if (LIBC.prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) != 0 || LIBC.capset(thisThread, sets) != 0) {
+            throw new IOException("the unpacker needs the capabilities CHOWN, DAC_OVERRIDE, FOWNER, FSETID, SETFCAP and"
+                    + " SYS_CHROOT, and the system call capset");
+        }
     }
 }

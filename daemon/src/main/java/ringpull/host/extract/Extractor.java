@@ -48,12 +48,15 @@ public final class Extractor implements AutoCloseable {
     private static final Duration TIMEOUT = Duration.ofMinutes(1);
 
     // The names in the staging folder, besides the finished jobs.
-    private static final String ROOT = "root";
+    static final String ROOT = "root";
     private static final String LOG = "log";
 
     private static final int LOG_BYTES_MAX = 1000;
 
-    /** For both programs. The standard output is for replies. */
+    /** The launcher sets this property to the AOT cache that {@link Rehearsal} has recorded. */
+    static final String CACHE_PROPERTY = "ringpull.extractor.cache";
+
+    /** The standard output is for replies. Unlike the launcher's flags, these leave the cache at a random address. */
     private static final List<String> JAVA_FLAGS = List.of(
             "--enable-native-access=ALL-UNNAMED",
             "-XX:+UseSerialGC",
@@ -63,6 +66,9 @@ public final class Extractor implements AutoCloseable {
             "-XX:CICompilerCount=1",
             "-XX:+DisplayVMOutputToStderr",
             "-Xlog:disable",
+            // Machine code that was recorded on a newer processor would kill the JVM on an older one.
+            "-XX:+UnlockDiagnosticVMOptions",
+            "-XX:-AOTAdapterCaching",
             // With 96 MiB for zstd and the JVM's own memory, these stay below 512 MiB.
             "-Xms32m",
             "-Xmn16m",
@@ -70,13 +76,12 @@ public final class Extractor implements AutoCloseable {
             "-XX:MaxDirectMemorySize=176m",
             "-XX:+ExitOnOutOfMemoryError");
 
-    // Linux constants.
-    private static final int GET_FLAGS = 3;
-    private static final int ACCESS_MODE = 03;
     private static final int SIGCONT = 18;
     private static final int SIGSTOP = 19;
-    private static final int BY_PID = 1;
-    private static final int STOPPED_OR_EXITED_WITHOUT_REAPING = 2 | 4 | 0x01000000;
+    private static final int P_PID = 1;
+    private static final int WSTOPPED = 2;
+    private static final int WEXITED = 4;
+    private static final int WNOWAIT = 0x01000000;
 
     private final Path staging;
     private final AtomicInteger numbers = new AtomicInteger();
@@ -121,10 +126,8 @@ public final class Extractor implements AutoCloseable {
                 UnixSocket listener = UnixSocket.listen(folder.path().resolve(ExtractorProcess.SOCKET), 1)) {
             Kernel.setMode(Kernel.raw(staging), 0700); // removes an inherited setgid bit
             Files.createDirectory(staging.resolve(ROOT));
-            extractor = new Extractor(
-                    staging,
-                    command(staging, jar().toString(), ExtractorProcess.class, Long.toString(freeBytesMin))
-                            .start());
+            ProcessBuilder program = command(staging, options(), ExtractorProcess.class, Long.toString(freeBytesMin));
+            extractor = new Extractor(staging, Capabilities.start(program));
             onLaunch.accept(extractor);
             extractor.connect(listener);
             return extractor;
@@ -138,15 +141,20 @@ public final class Extractor implements AutoCloseable {
         }
     }
 
+    private static List<String> options() throws IOException {
+        String cache = System.getProperty(CACHE_PROPERTY);
+        String jar = jar().toString();
+        return cache == null ? List.of("-cp", jar) : List.of("-XX:AOTCache=" + cache, "-cp", jar);
+    }
+
     /** The command for a main class that enters the {@link Sandbox}. It inherits no variable. */
-    static ProcessBuilder command(Path staging, String classPath, Class<?> main, String... arguments) {
+    static ProcessBuilder command(Path staging, List<String> options, Class<?> main, String... arguments) {
         List<String> command = new ArrayList<>();
-        for (Class<?> program : List.of(Capabilities.class, main)) {
-            command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
-            command.addAll(JAVA_FLAGS);
-            command.add("-XX:ActiveProcessorCount=" + Runtime.getRuntime().availableProcessors());
-            command.addAll(List.of("-cp", classPath, program.getName()));
-        }
+        command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
+        command.addAll(JAVA_FLAGS);
+        command.add("-XX:ActiveProcessorCount=" + Runtime.getRuntime().availableProcessors());
+        command.addAll(options);
+        command.add(main.getName());
         command.addAll(List.of(arguments));
         ProcessBuilder builder = new ProcessBuilder(command)
                 .directory(staging.resolve(ROOT).toFile())
@@ -183,7 +191,9 @@ public final class Extractor implements AutoCloseable {
         } catch (ExecutionException e) {
             throw declined(e);
         } catch (TimeoutException e) {
-            throw new IOException("the extractor has not started in " + TIMEOUT.toSeconds() + " s", e);
+            String late = "the extractor has not started in " + TIMEOUT.toSeconds() + " s" + lastWords();
+            log.warn("{}", late);
+            throw new IOException(late, e);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             throw new InterruptedIOException("interrupted");
@@ -295,7 +305,6 @@ public final class Extractor implements AutoCloseable {
                 throw failure != null ? failure : new IOException("the extractor is closed");
             }
             try {
-
                 open.send(job, Optional.of(blob));
             } catch (IOException e) {
                 process.destroyForcibly();
@@ -315,8 +324,7 @@ public final class Extractor implements AutoCloseable {
 
     /** Any other descriptor would let the process reach something outside its folder. */
     private static void checkReadOnlyFile(Descriptor file) throws Declined {
-        int number = Integer.parseInt(String.valueOf(file.path().getFileName()));
-        if (!file.isFile() || (LIBC.fcntl(number, GET_FLAGS, 0) & ACCESS_MODE) != 0) {
+        if (!file.isFile() || !file.isReadOnly()) {
             throw new Declined(Declined.Kind.FAILED, "the layer is not a regular file that is open only for reading");
         }
     }
@@ -340,8 +348,7 @@ public final class Extractor implements AutoCloseable {
         boolean isStopping = process.isAlive() && LIBC.kill(pid, SIGSTOP) == 0;
         try {
             while (process.isAlive()
-                    && !(isStopping
-                            && LIBC.waitid(BY_PID, pid, new byte[128], STOPPED_OR_EXITED_WITHOUT_REAPING) == 0)) {
+                    && !(isStopping && LIBC.waitid(P_PID, pid, new byte[128], WSTOPPED | WEXITED | WNOWAIT) == 0)) {
                 if (!isStopping || Kernel.errno() != Kernel.EINTR) {
                     throw new IOException("cannot stop the extractor");
                 }

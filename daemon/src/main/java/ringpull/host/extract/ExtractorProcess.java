@@ -38,6 +38,9 @@ final class ExtractorProcess {
 
     static final String SOCKET = "socket";
 
+    /** The staging folder's own path may be too long for a socket. */
+    static final Path SOCKET_FROM_ROOT = Path.of("/proc/self/cwd/..", SOCKET);
+
     private static final int LAYERS_AT_ONCE = 16;
     private static final int TEXT_CHARACTERS_MAX = 1000;
 
@@ -47,17 +50,13 @@ final class ExtractorProcess {
     private final Set<Integer> cancelled = ConcurrentHashMap.newKeySet();
     private final long freeBytesMin;
 
-    private ExtractorProcess(long freeBytesMin) throws IOException {
+    ExtractorProcess(long freeBytesMin) throws IOException {
         this.freeBytesMin = freeBytesMin;
     }
 
     public static void main(String[] arguments) {
         try {
-            Path staging = Path.of("..").toRealPath();
-            NativeLibraries.unpackTo(staging);
-            // The staging folder's own path may be too long for a socket.
-            UnixSocket jobs = UnixSocket.connect(Path.of("/proc/self/cwd/..", SOCKET), Duration.ZERO);
-            Descriptor.openFolder(staging).close(); // binds its functions of libc
+            UnixSocket jobs = connect();
             ExtractorProcess process = new ExtractorProcess(Long.parseLong(arguments[0]));
             Sandbox.enter();
             process.serve(jobs);
@@ -65,6 +64,14 @@ final class ExtractorProcess {
             System.err.println(Declined.of(Declined.Kind.FAILED, e).getMessage());
         }
         Runtime.getRuntime().halt(1);
+    }
+
+    /** Also binds the functions of libc, which is not possible in the sandbox. */
+    static UnixSocket connect() throws IOException {
+        Path staging = Path.of("..").toRealPath();
+        NativeLibraries.unpackTo(staging);
+        Descriptor.openFolder(staging).close();
+        return UnixSocket.connect(SOCKET_FROM_ROOT, Duration.ZERO);
     }
 
     private void serve(UnixSocket jobs) throws IOException {
@@ -80,7 +87,7 @@ final class ExtractorProcess {
         }
     }
 
-    private void run(UnixSocket.Message job) {
+    void run(UnixSocket.Message job) {
         String[] words = job.text().split(" ", -1);
         int number = Integer.parseInt(words[0]);
         try (job) {

@@ -118,6 +118,10 @@ final class Kernel {
 
         int umask(int mask);
 
+        int prctl(int option, long second, long third, long fourth, long fifth);
+
+        int capset(@In int[] header, @In int[] sets);
+
         int chroot(@In byte[] path);
 
         int kill(int pid, int signal);
