@@ -19,6 +19,7 @@ import ringpull.core.blob.Source;
 import ringpull.core.limits.RateLimiter;
 import ringpull.core.limits.StreamLimit;
 import ringpull.core.text.Problem;
+import ringpull.core.text.Remedy;
 
 class WatchedOriginTest {
     private static final Origin.TagAnswer ANSWER = new Origin.TagAnswer(Digest.of(new byte[0]), "text/plain", 0);
@@ -92,14 +93,15 @@ class WatchedOriginTest {
         fail("a.example", new OriginException.Denied("https://a.example answered 401"));
         fail(
                 "b.example",
-                new OriginException.Unreachable("no handshake", new CertificateException("PKIX path building failed")));
+                new OriginException.Unreachable(
+                        Remedy.after("its certificate has expired", "renew it"), new CertificateException()));
         fail("c.example", new OriginException.Unreachable("tls.c.example does not resolve"));
 
         assertThat(origin.problems())
                 .map(Problem::text)
                 .satisfiesExactly(
                         login -> assertThat(login).contains("a.example", "answered 401", "username and password"),
-                        authority -> assertThat(authority).contains("b.example", "PKIX", "as ca in its [[registry]]"),
+                        expired -> assertThat(expired).contains("b.example").endsWith("renew it"),
                         other -> assertThat(other).contains("c.example", "clients ask it themselves"));
     }
 

@@ -1,6 +1,5 @@
 package ringpull.origin;
 
-import com.google.common.base.Throwables;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
@@ -147,10 +146,8 @@ public final class WatchedOrigin extends RateLimitedOrigin {
                         + " the last request";
         if (why instanceof OriginException.Denied) {
             remedy = "set a valid username and password in its [[registry]] table";
-        } else if (why instanceof OriginException.Unreachable unreachable && unreachable.isUntrusted()) {
-            message = "its certificate is not trusted: "
-                    + Throwables.getRootCause(why).getMessage();
-            remedy = Remedy.TRUST_REGISTRY_CA.toString().replace("REGISTRY", registry);
+        } else if (Remedy.isIn(message) && settings.unused(registry).isEmpty()) {
+            return "the registry " + registry + " is not mirrored: " + message;
         }
         return "the registry " + registry + " is not mirrored (" + message + "): "
                 + settings.unused(registry).orElse(remedy);
