@@ -159,7 +159,7 @@ public final class ContentPulls {
         Map<ContentPart, PartProgress> ends = new BatchPull(parts, blobs, progress).run();
         // Once a pause has outlasted one blob's wait, the others do not wait for it again.
         AtomicBoolean hasFailed = new AtomicBoolean();
-        FetchWait untilFailure = wait.outlastingPausesWhile(() -> !hasFailed.get());
+        FetchWait untilFailure = wait.outlasting(_ -> !hasFailed.get());
         window.run(
                         parts.keySet().stream()
                                 .filter(part -> !ends.containsKey(part))

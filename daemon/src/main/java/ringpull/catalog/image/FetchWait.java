@@ -4,7 +4,7 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
-import java.util.function.BooleanSupplier;
+import java.util.function.Predicate;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.Reason;
 import ringpull.core.limits.Timeouts;
@@ -17,20 +17,26 @@ final class FetchWait {
     private static final long TICK_MILLIS = 200;
 
     private final Timeouts timeouts;
-    private final BooleanSupplier outlastsPause;
+    private final Predicate<Fetch.Pause> outlasts;
 
     FetchWait(Timeouts timeouts) {
-        this(timeouts, () -> true);
+        this(timeouts, _ -> true);
     }
 
-    private FetchWait(Timeouts timeouts, BooleanSupplier outlastsPause) {
+    private FetchWait(Timeouts timeouts, Predicate<Fetch.Pause> outlasts) {
         this.timeouts = timeouts;
-        this.outlastsPause = outlastsPause;
+        this.outlasts = outlasts;
     }
 
-    /** Returns a wait that fails at an origin's pause, unless the condition holds. */
-    FetchWait outlastingPausesWhile(BooleanSupplier condition) {
-        return new FetchWait(timeouts, condition);
+    /** Returns a wait that also fails at each pause of the origin for which the condition does not hold. */
+    FetchWait outlasting(Predicate<Fetch.Pause> condition) {
+        return new FetchWait(timeouts, outlasts.and(condition));
+    }
+
+    /** For a manifest or a config. A registry's limit on pulls lasts for hours, and a login may avoid it. */
+    FetchWait outlastingOnlyShortLimits() {
+        long dueNanos = System.nanoTime() + timeouts.nanos(Wait.ORIGIN_FAULT_RUNTIME);
+        return outlasting(pause -> pause.reason() != Reason.BUSY || pause.untilNanos() - dueNanos <= 0);
     }
 
     /** Called five times a second while the fetch runs, and once when it has ended. */
@@ -49,7 +55,8 @@ final class FetchWait {
             while (!over) {
                 observer.at(fetch);
                 over = ended.await(TICK_MILLIS, TimeUnit.MILLISECONDS);
-                Optional<Fetch.Pause> pause = over || outlastsPause.getAsBoolean() ? Optional.empty() : fetch.pause();
+                Optional<Fetch.Pause> pause =
+                        over ? Optional.empty() : fetch.pause().filter(outlasts.negate());
                 if (pause.isPresent()) {
                     throw PullFailed.of(
                             fetch.digest().toString(),
@@ -72,20 +79,6 @@ final class FetchWait {
         if (fetch.state() == Fetch.State.FAILED) {
             throw PullFailed.of(fetch.digest().toString(), fetch.failureReason(), fetch.failureDetail());
         }
-    }
-
-    /** Like {@link #await}, but outlasts only a short rate limit. A registry's limit on pulls lasts for hours, and a login may avoid it. */
-    void awaitManifest(Fetch fetch, Observer observer) throws PullFailed, InterruptedException {
-        long dueNanos = System.nanoTime() + timeouts.nanos(Wait.ORIGIN_FAULT_RUNTIME);
-        await(fetch, running -> {
-            observer.at(running);
-            Optional<Fetch.Pause> limit =
-                    running.pause().filter(pause -> pause.reason() == Reason.BUSY && pause.untilNanos() - dueNanos > 0);
-            if (limit.isPresent() && running.state() == Fetch.State.RUNNING) {
-                throw PullFailed.of(
-                        fetch.digest().toString(), Reason.BUSY, limit.get().detail());
-            }
-        });
     }
 
     /** Throws if the actual size is known and differs from the descriptor's. */

@@ -43,8 +43,7 @@ public final class LocalHomeAnswers implements HomeAnswers {
             RateLimiter upload,
             Timeouts timeouts) {
         this.tags = tags;
-        this.manifests = new ManifestReader(
-                blobs, new FetchWait(timeouts).outlastingPausesWhile(() -> false)); // the caller waits
+        this.manifests = new ManifestReader(blobs, new FetchWait(timeouts).outlasting(_ -> false)); // the caller waits
         this.blobs = blobs;
         this.smallBlobs = smallBlobs;
         this.store = store;

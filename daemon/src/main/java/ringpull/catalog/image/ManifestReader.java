@@ -98,9 +98,11 @@ public final class ManifestReader {
                 case Delivery.Complete(BlobFile file, String mediaType) ->
                     new Manifest(readAndClose(digest, file), true, "");
                 case Delivery.Arriving(Fetch fetch) -> {
-                    wait.awaitManifest(
-                            fetch,
-                            running -> checkSize(digest, running.sizeBytes().orElse(0)));
+                    wait.outlastingOnlyShortLimits()
+                            .await(
+                                    fetch,
+                                    running -> checkSize(
+                                            digest, running.sizeBytes().orElse(0)));
                     yield new Manifest(readAndClose(digest, fetch.open()), false, "");
                 }
                 case Delivery.PassThrough(OriginStream stream) ->

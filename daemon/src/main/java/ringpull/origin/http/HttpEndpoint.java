@@ -109,20 +109,9 @@ public class HttpEndpoint {
         for (int hops = 0; hops <= REDIRECTS_MAX; hops++) {
             authentic &= url.isTls();
             Map<String, String> sent = home ? here(headers) : away(headers, url);
-            HttpAnswer answer = send(new HttpRequestSpec(method, url, sent, body, maxWait(purpose)), purpose);
-            String token = "";
-            for (int i = 0;
-                    i < 2 && !home && answer.status() == 401 && arrival.logsIn();
-                    i++) { // a cached token may have expired
-                Optional<String> next = anonymousToken(path, url, answer, token);
-                if (next.isEmpty()) {
-                    break;
-                }
-                token = next.get();
-                Map<String, String> withToken = new HashMap<>(sent);
-                withToken.put("Authorization", "Bearer " + token);
-                answer = send(new HttpRequestSpec(method, url, withToken, body, maxWait(purpose)), purpose);
-            }
+            HttpRequestSpec request = new HttpRequestSpec(method, url, sent, body, maxWait(purpose));
+            HttpAnswer answer =
+                    home || !arrival.logsIn() ? send(request, purpose) : sendAnonymously(request, path, purpose);
             Optional<HttpUrl> next = answer.redirect();
             if (next.isEmpty() || arrival.isReached(answer, home && isHome(next.get()))) {
                 return new EndpointAnswer(answer, this, path, home, authentic);
@@ -132,6 +121,26 @@ public class HttpEndpoint {
             home &= isHome(url); // no credentials after a redirect to another site
         }
         throw new OriginException.Malformed(site() + " redirects more than " + REDIRECTS_MAX + " times");
+    }
+
+    /** Answers the challenges of a redirect's target with anonymous tokens. It tries two, because a cached one may have expired. */
+    private HttpAnswer sendAnonymously(HttpRequestSpec request, String path, Purpose purpose)
+            throws OriginException, InterruptedException {
+        HttpAnswer answer = send(request, purpose);
+        String token = "";
+        for (int i = 0; i < 2 && answer.status() == 401; i++) {
+            Optional<String> next = anonymousToken(path, request.url(), answer, token);
+            if (next.isEmpty()) {
+                break;
+            }
+            token = next.get();
+            Map<String, String> headers = new HashMap<>(request.headers());
+            headers.put("Authorization", "Bearer " + token);
+            answer = send(
+                    new HttpRequestSpec(request.method(), request.url(), headers, request.body(), maxWait(purpose)),
+                    purpose);
+        }
+        return answer;
     }
 
     /** An endpoint that is left while it keeps a body waiting is asked last for a while, so that a pull waits for it once. */
