@@ -14,6 +14,8 @@ import ringpull.origin.PublicContent.Subject;
 /**
  * Decides what is public: exactly the tags and digests that a trusted registry has served in a repository to a request without
  * credentials, from this node or from another member. The subject's home collects those answers, and asks once for all. Thread-safe.
+ *
+ * <p>The records have no marker in the inventory, because that would double its size. They do not move in a drain.
  */
 public final class Attestations implements PublicContent.Observer {
     /** An answer of this age is shared as the current one, like a tag's. */

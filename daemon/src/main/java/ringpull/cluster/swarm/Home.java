@@ -150,6 +150,7 @@ final class Home {
     /**
      * Counts the chunks of retired pullers again, for a new puller that their announcement has not reached yet. It would
      * otherwise read the blob from the origin. If others have leases already, it shares the work with them instead.
+     * While finished pullers linger, the new one may therefore read from a paused member, or wait for one that it distrusts.
      */
     private void recallRetired(LeaseBook book) {
         if (blob.finished() > 0
