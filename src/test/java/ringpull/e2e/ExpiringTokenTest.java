@@ -5,22 +5,17 @@ import static ringpull.e2e.Cluster.CEILING;
 import static ringpull.e2e.Cluster.IMAGE;
 
 import com.sun.net.httpserver.HttpExchange;
-import com.sun.net.httpserver.HttpServer;
 import java.io.IOException;
-import java.net.InetAddress;
-import java.net.InetSocketAddress;
-import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
-import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.Executors;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 import ringpull.BesideOthers;
 import ringpull.demo.Containerd;
+import ringpull.demo.LocalServer;
 import ringpull.demo.NodeProcess;
 import ringpull.demo.Programs;
 import ringpull.demo.SampleImage;
@@ -39,14 +34,10 @@ class ExpiringTokenTest extends ClusterFixture {
     void containerdRenewsItsTokenAtTheMirror() throws IOException, InterruptedException {
         SampleImage image = cluster.push(List.of(new Layer(2 * Cluster.MIB, Compression.GZIP)));
         String layer = image.platforms().getFirst().layers().getFirst().digest().toString();
-        HttpServer gate = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
-        URI url = URI.create("http://127.0.0.1:" + gate.getAddress().getPort());
-        gate.setExecutor(Executors.newVirtualThreadPerTaskExecutor());
-        gate.createContext("/", exchange -> answer(exchange, url, layer));
-        gate.start();
-        cluster.atEnd(() -> gate.stop(0));
+        LocalServer gate = LocalServer.start("/", exchange -> answer(exchange, layer));
+        cluster.atEnd(gate::close);
         cluster.atEnd(client::shutdownNow);
-        NodeProcess node = cluster.start(cluster.config("n1", url));
+        NodeProcess node = cluster.start(cluster.config("n1", gate.url()));
         // That release keeps its token, and must fall back to the registry. All others have nothing to fall back to.
         boolean keepsToken = Programs.run(temp.resolve("version"), CEILING, List.of("containerd", "--version"))
                 .output()
@@ -64,35 +55,29 @@ class ExpiringTokenTest extends ClusterFixture {
                 .isBetween(2.0, 6.0);
     }
 
-    private void answer(HttpExchange exchange, URI self, String layer) throws IOException {
-        try (exchange) {
-            String path = exchange.getRequestURI().getPath();
-            String presented = exchange.getRequestHeaders().getFirst("Authorization");
-            if (path.equals("/token")) {
-                boolean user = presented != null || exchange.getRequestMethod().equals("POST");
-                String token = user ? "t" + valid : "anonymous";
-                send(
-                        exchange,
-                        ("{\"token\":\"" + token + "\",\"access_token\":\"" + token + "\"}")
-                                .getBytes(StandardCharsets.UTF_8));
-                return;
-            }
-            if (path.endsWith(layer) && exchange.getRequestMethod().equals("GET") && "Bearer t0".equals(presented)) {
-                valid.set(1);
-            }
-            if (("Bearer t" + valid).equals(presented)) {
-                forward(exchange, path);
-            } else {
-                exchange.getResponseHeaders()
-                        .set(
-                                "WWW-Authenticate",
-                                presented == null
-                                        ? "Bearer realm=\"" + self + "/token\",service=\"gate\""
-                                        : "Basic realm=\"gate\"");
-                exchange.sendResponseHeaders(401, -1);
-            }
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
+    private void answer(HttpExchange exchange, String layer) throws IOException, InterruptedException {
+        String path = exchange.getRequestURI().getPath();
+        String presented = exchange.getRequestHeaders().getFirst("Authorization");
+        if (path.equals("/token")) {
+            boolean user = presented != null || exchange.getRequestMethod().equals("POST");
+            String token = user ? "t" + valid : "anonymous";
+            LocalServer.send(exchange, 200, "{\"token\":\"" + token + "\",\"access_token\":\"" + token + "\"}");
+            return;
+        }
+        if (path.endsWith(layer) && exchange.getRequestMethod().equals("GET") && "Bearer t0".equals(presented)) {
+            valid.set(1);
+        }
+        if (("Bearer t" + valid).equals(presented)) {
+            forward(exchange, path);
+        } else {
+            exchange.getResponseHeaders()
+                    .set(
+                            "WWW-Authenticate",
+                            presented == null
+                                    ? "Bearer realm=\"http://127.0.0.1:"
+                                            + exchange.getLocalAddress().getPort() + "/token\",service=\"gate\""
+                                    : "Basic realm=\"gate\"");
+            exchange.sendResponseHeaders(401, -1);
         }
     }
 
@@ -105,14 +90,6 @@ class ExpiringTokenTest extends ClusterFixture {
                         .build(),
                 HttpResponse.BodyHandlers.ofByteArray());
         exchange.getResponseHeaders().putAll(response.headers().map());
-        send(exchange, response.body());
-    }
-
-    private static void send(HttpExchange exchange, byte[] body) throws IOException {
-        boolean head = exchange.getRequestMethod().equals("HEAD");
-        exchange.sendResponseHeaders(200, head ? -1 : body.length);
-        if (!head) {
-            exchange.getResponseBody().write(body);
-        }
+        LocalServer.send(exchange, 200, response.body());
     }
 }

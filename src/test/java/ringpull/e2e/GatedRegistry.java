@@ -1,61 +1,42 @@
 package ringpull.e2e;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import com.fasterxml.jackson.databind.ObjectMapper;
-import com.google.common.collect.ConcurrentHashMultiset;
-import com.google.common.collect.Multiset;
 import com.sun.net.httpserver.Headers;
 import com.sun.net.httpserver.HttpExchange;
-import com.sun.net.httpserver.HttpServer;
 import java.io.IOException;
-import java.net.InetAddress;
-import java.net.InetSocketAddress;
-import java.net.URI;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.Executors;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.ImageName;
 import ringpull.core.layer.TestLayers;
 import ringpull.core.tar.TestTar;
+import ringpull.demo.LocalServer;
 import ringpull.demo.SampleImage;
+import ringpull.inprocess.BlobRegistry;
 
 /** A registry in memory that can delay single layers. Repositories below {@code private/} need a token, which a test can expire. */
-final class GatedRegistry implements AutoCloseable {
+final class GatedRegistry extends BlobRegistry {
     private static final ObjectMapper JSON = new ObjectMapper();
     private static final String OCI = "application/vnd.oci.image.";
 
-    private final HttpServer server = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
     private final Map<Digest, byte[]> contents = new ConcurrentHashMap<>();
-    private final Map<Digest, CompletableFuture<Boolean>> gates = new ConcurrentHashMap<>();
-    private final Multiset<Digest> reads = ConcurrentHashMultiset.create();
+    private final Map<String, CompletableFuture<Boolean>> gates = new ConcurrentHashMap<>();
     private final AtomicInteger token = new AtomicInteger();
 
     record Layer(Digest digest, Digest diffId, int bytes) {}
 
-    GatedRegistry() throws IOException {
-        server.setExecutor(Executors.newVirtualThreadPerTaskExecutor());
-        server.createContext(
-                "/token",
-                exchange -> send(
-                        exchange, JSON.writeValueAsBytes(Map.of("access_token", "t" + token, "token", "anonymous"))));
-        server.createContext("/v2/", this::answer);
-        server.start();
-    }
-
-    URI url() {
-        return URI.create("http://127.0.0.1:" + server.getAddress().getPort());
-    }
+    GatedRegistry() throws IOException {}
 
     Layer layer(TestTar entries) throws IOException {
         byte[] tar = entries.bytes();
         byte[] blob = TestLayers.gzip(tar);
-        return new Layer(add(blob), Digest.of(tar), blob.length);
+        Digest digest = add(blob);
+        contents.put(digest, blob);
+        return new Layer(digest, Digest.of(tar), blob.length);
     }
 
     ImageName image(String path, Layer... layers) throws IOException {
@@ -75,7 +56,7 @@ final class GatedRegistry implements AutoCloseable {
                 "schemaVersion",
                 2,
                 "mediaType",
-                OCI + "manifest.v1+json",
+                MANIFEST_TYPE,
                 "config",
                 descriptor("config.v1+json", add(config), config.length),
                 "layers",
@@ -87,15 +68,9 @@ final class GatedRegistry implements AutoCloseable {
         return Map.of("mediaType", OCI + type, "digest", digest.toString(), "size", bytes);
     }
 
-    private Digest add(byte[] content) {
-        Digest digest = Digest.of(content);
-        contents.put(digest, content);
-        return digest;
-    }
-
     /** Delays the downloads of a layer, and the check of their tokens, until {@link #release}. */
     void hold(Layer layer) {
-        gates.put(layer.digest, new CompletableFuture<>());
+        gates.put(layer.digest.toString(), new CompletableFuture<>());
     }
 
     void release() {
@@ -112,51 +87,40 @@ final class GatedRegistry implements AutoCloseable {
 
     /** The number of GET requests. */
     int reads(Layer layer) {
-        return reads.count(layer.digest);
+        return downloads(layer.digest).size();
     }
 
-    private void answer(HttpExchange exchange) throws IOException {
-        try (exchange) {
-            String path = exchange.getRequestURI().getPath();
-            Digest digest =
-                    Digest.tryParse(path.substring(path.lastIndexOf('/') + 1)).orElse(Digest.of(path.getBytes(UTF_8)));
-            if (exchange.getRequestMethod().equals("GET")) {
-                reads.add(digest);
-                gates.getOrDefault(digest, CompletableFuture.completedFuture(true))
-                        .join();
-            }
-            Headers headers = exchange.getResponseHeaders();
-            byte[] content = contents.get(digest);
-            if (path.startsWith("/v2/private/")
-                    && !("Bearer t" + token).equals(exchange.getRequestHeaders().getFirst("Authorization"))) {
-                headers.set("WWW-Authenticate", "Bearer realm=\"" + url() + "/token\",service=\"test\"");
-                exchange.sendResponseHeaders(401, -1);
-            } else if (content == null) {
-                exchange.sendResponseHeaders(404, -1);
-            } else {
-                headers.set("Docker-Content-Digest", digest.toString());
-                headers.set(
-                        "Content-Type",
-                        path.contains("/manifests/") ? OCI + "manifest.v1+json" : "application/octet-stream");
-                send(exchange, content);
-            }
+    @Override
+    protected void answer(HttpExchange exchange) throws IOException {
+        String path = exchange.getRequestURI().getPath();
+        String reference = path.substring(path.lastIndexOf('/') + 1);
+        if (exchange.getRequestMethod().equals("GET")) {
+            gates.getOrDefault(reference, CompletableFuture.completedFuture(true))
+                    .join();
+        }
+        Headers headers = exchange.getResponseHeaders();
+        if (path.equals("/token")) {
+            LocalServer.send(
+                    exchange, 200, JSON.writeValueAsBytes(Map.of("access_token", "t" + token, "token", "anonymous")));
+        } else if (path.startsWith("/v2/private/")
+                && !("Bearer t" + token).equals(exchange.getRequestHeaders().getFirst("Authorization"))) {
+            headers.set("WWW-Authenticate", "Bearer realm=\"" + url() + "/token\",service=\"test\"");
+            exchange.sendResponseHeaders(401, -1);
+        } else {
+            headers.set("Docker-Content-Digest", reference);
+            super.answer(exchange);
         }
     }
 
-    private static void send(HttpExchange exchange, byte[] body) throws IOException {
-        try (exchange) {
-            boolean isHead = exchange.getRequestMethod().equals("HEAD");
-            exchange.getResponseHeaders().set("Content-Length", Integer.toString(body.length));
-            exchange.sendResponseHeaders(200, isHead ? -1 : body.length);
-            if (!isHead) {
-                exchange.getResponseBody().write(body);
-            }
-        }
+    /** Ignores ranges, so that a download is one request. */
+    @Override
+    protected String range(HttpExchange exchange) {
+        return "";
     }
 
     @Override
     public void close() {
         release();
-        server.stop(0);
+        super.close();
     }
 }

@@ -2,12 +2,8 @@ package ringpull.e2e;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.sun.net.httpserver.HttpExchange;
-import com.sun.net.httpserver.HttpServer;
 import java.io.IOException;
-import java.io.OutputStream;
 import java.io.UncheckedIOException;
-import java.net.InetAddress;
-import java.net.InetSocketAddress;
 import java.net.URI;
 import java.net.URLDecoder;
 import java.nio.charset.StandardCharsets;
@@ -25,12 +21,12 @@ import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.Executors;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import ringpull.core.pki.Authority;
 import ringpull.core.pki.PemFiles;
+import ringpull.demo.LocalServer;
 
 /** Gives out tokens for a registry, to users who show a password, for the repositories that each may pull. */
 final class TokenServer implements AutoCloseable {
@@ -45,7 +41,7 @@ final class TokenServer implements AutoCloseable {
     private final X509Certificate authority;
     private final X509Certificate certificate;
     private final PrivateKey key;
-    private final HttpServer server;
+    private final LocalServer server;
     private final Map<String, User> users = new ConcurrentHashMap<>();
 
     private record User(String password, Set<String> repositories) {}
@@ -58,14 +54,7 @@ final class TokenServer implements AutoCloseable {
                 signer.issue(new Authority.Request(ISSUER, "tokens", List.of()), now, Duration.ofDays(1));
         certificate = issued.certificate();
         key = issued.key();
-        try {
-            server = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
-        }
-        server.setExecutor(Executors.newVirtualThreadPerTaskExecutor());
-        server.createContext("/token", this::answer);
-        server.start();
+        server = LocalServer.start("/token", this::answer);
     }
 
     /** Of the authority that signed what signs the tokens, as PEM. */
@@ -74,7 +63,7 @@ final class TokenServer implements AutoCloseable {
     }
 
     URI url() {
-        return URI.create("http://127.0.0.1:" + server.getAddress().getPort() + "/token");
+        return server.url().resolve("/token");
     }
 
     /** From now on this user may pull from these repositories, and from no others. */
@@ -83,36 +72,30 @@ final class TokenServer implements AutoCloseable {
     }
 
     private void answer(HttpExchange exchange) throws IOException {
-        try (exchange) {
-            Map<String, String> asked = query(exchange.getRequestURI().getRawQuery());
-            asked.putAll(query(new String(exchange.getRequestBody().readAllBytes(), StandardCharsets.UTF_8)));
-            String header = exchange.getRequestHeaders().getFirst("Authorization");
-            if (header != null && header.startsWith("Basic ")) {
-                String[] pair = new String(
-                                Base64.getDecoder().decode(header.substring("Basic ".length())), StandardCharsets.UTF_8)
-                        .split(":", 2);
-                asked.put("username", pair[0]);
-                asked.put("password", pair[1]);
-            }
-            User user = users.get(asked.getOrDefault("username", ""));
-            Matcher scope = SCOPE.matcher(asked.getOrDefault("scope", ""));
-            boolean allowed = user != null
-                    && user.password.equals(asked.get("password"))
-                    && scope.matches()
-                    && user.repositories.contains(scope.group(1));
-            if (!allowed) {
-                exchange.sendResponseHeaders(401, -1);
-                return;
-            }
-            String token = token(scope.group(1), "pull");
-            byte[] body =
-                    JSON.writeValueAsBytes(Map.of("token", token, "access_token", token, "expires_in", LIFE_SECONDS));
-            exchange.getResponseHeaders().set("Content-Type", "application/json");
-            exchange.sendResponseHeaders(200, body.length);
-            try (OutputStream out = exchange.getResponseBody()) {
-                out.write(body);
-            }
+        Map<String, String> asked = query(exchange.getRequestURI().getRawQuery());
+        asked.putAll(query(new String(exchange.getRequestBody().readAllBytes(), StandardCharsets.UTF_8)));
+        String header = exchange.getRequestHeaders().getFirst("Authorization");
+        if (header != null && header.startsWith("Basic ")) {
+            String[] pair = new String(
+                            Base64.getDecoder().decode(header.substring("Basic ".length())), StandardCharsets.UTF_8)
+                    .split(":", 2);
+            asked.put("username", pair[0]);
+            asked.put("password", pair[1]);
         }
+        User user = users.get(asked.getOrDefault("username", ""));
+        Matcher scope = SCOPE.matcher(asked.getOrDefault("scope", ""));
+        boolean allowed = user != null
+                && user.password.equals(asked.get("password"))
+                && scope.matches()
+                && user.repositories.contains(scope.group(1));
+        if (!allowed) {
+            exchange.sendResponseHeaders(401, -1);
+            return;
+        }
+        String token = token(scope.group(1), "pull");
+        byte[] body = JSON.writeValueAsBytes(Map.of("token", token, "access_token", token, "expires_in", LIFE_SECONDS));
+        exchange.getResponseHeaders().set("Content-Type", "application/json");
+        LocalServer.send(exchange, 200, body);
     }
 
     private static Map<String, String> query(@Nullable String text) {
@@ -161,6 +144,6 @@ final class TokenServer implements AutoCloseable {
 
     @Override
     public void close() {
-        server.stop(0);
+        server.close();
     }
 }

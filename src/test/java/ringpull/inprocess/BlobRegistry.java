@@ -1,16 +1,10 @@
 package ringpull.inprocess;
 
 import com.sun.net.httpserver.HttpExchange;
-import com.sun.net.httpserver.HttpServer;
 import com.sun.net.httpserver.HttpsConfigurator;
-import com.sun.net.httpserver.HttpsServer;
 import java.io.IOException;
 import java.io.OutputStream;
-import java.net.InetSocketAddress;
 import java.net.URI;
-import java.security.GeneralSecurityException;
-import java.security.KeyStore;
-import java.security.cert.Certificate;
 import java.security.cert.X509Certificate;
 import java.util.Arrays;
 import java.util.List;
@@ -19,15 +13,12 @@ import java.util.Optional;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
-import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
-import javax.net.ssl.KeyManagerFactory;
 import javax.net.ssl.SSLContext;
+import ringpull.core.blob.ByteRange;
 import ringpull.core.blob.Digest;
 import ringpull.core.tls.Pem;
 import ringpull.core.tls.TestCertificates;
+import ringpull.demo.LocalServer;
 import ringpull.transport.ReservedPort;
 
 /**
@@ -37,16 +28,13 @@ import ringpull.transport.ReservedPort;
 public class BlobRegistry implements AutoCloseable {
     public static final String MANIFEST_TYPE = "application/vnd.oci.image.manifest.v1+json";
 
-    private static final Pattern RANGE = Pattern.compile("bytes=(\\d+)-(\\d*)");
-
     private final Map<String, byte[]> blobs = new ConcurrentHashMap<>();
-    private final ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor();
     private final Map<String, Digest> tags = new ConcurrentHashMap<>();
     private final Queue<Request> requests = new ConcurrentLinkedQueue<>();
     private final Valve valve = new Valve();
     private final Optional<TestCertificates.Issued> certificate;
     private final ReservedPort port = new ReservedPort("127.0.0.1");
-    private volatile HttpServer server;
+    private volatile LocalServer server;
     private volatile boolean announcesRanges;
 
     /** @param range the Range header, or empty */
@@ -65,53 +53,25 @@ public class BlobRegistry implements AutoCloseable {
         server = listen();
     }
 
-    private HttpServer listen() throws IOException {
-        InetSocketAddress address = port.address();
-        HttpServer server;
-        if (certificate.isEmpty()) {
-            server = HttpServer.create(address, 0);
-        } else {
-            HttpsServer https = HttpsServer.create(address, 0);
-            https.setHttpsConfigurator(new HttpsConfigurator(context(certificate.get())));
-            server = https;
-        }
-        server.setExecutor(threads);
-        server.createContext("/", exchange -> {
-            try (exchange) {
-                String range = exchange.getRequestHeaders().getFirst("Range");
-                requests.add(new Request(
-                        exchange.getRequestMethod(), exchange.getRequestURI().getPath(), range == null ? "" : range));
-                valve.awaitAnswering();
-                answer(exchange);
-            }
+    private LocalServer listen() throws IOException {
+        Optional<HttpsConfigurator> tls = certificate.isPresent()
+                ? Optional.of(new HttpsConfigurator(context(certificate.get())))
+                : Optional.empty();
+        return LocalServer.start(port.address(), tls, "/", exchange -> {
+            requests.add(new Request(
+                    exchange.getRequestMethod(), exchange.getRequestURI().getPath(), LocalServer.range(exchange)));
+            valve.awaitAnswering();
+            answer(exchange);
         });
-        server.start();
-        return server;
     }
 
     public static SSLContext context(TestCertificates.Issued issued) throws IOException {
-        try {
-            List<X509Certificate> chain = Pem.certificates(issued.certificate());
-            KeyStore keys = KeyStore.getInstance("PKCS12");
-            keys.load(null, null);
-            keys.setKeyEntry(
-                    "key",
-                    Pem.privateKey(issued.key(), chain.getFirst().getPublicKey()),
-                    new char[0],
-                    chain.toArray(Certificate[]::new));
-            KeyManagerFactory managers = KeyManagerFactory.getInstance(KeyManagerFactory.getDefaultAlgorithm());
-            managers.init(keys, new char[0]);
-            SSLContext context = SSLContext.getInstance("TLS");
-            context.init(managers.getKeyManagers(), null, null);
-            return context;
-        } catch (GeneralSecurityException e) {
-            throw new IOException(e);
-        }
+        List<X509Certificate> chain = Pem.certificates(issued.certificate());
+        return LocalServer.tls(Pem.privateKey(issued.key(), chain.getFirst().getPublicKey()), chain);
     }
 
     public final URI url() {
-        String scheme = server instanceof HttpsServer ? "https" : "http";
-        return URI.create(scheme + "://127.0.0.1:" + server.getAddress().getPort());
+        return server.url();
     }
 
     public final Digest add(byte[] blob) {
@@ -153,7 +113,7 @@ public class BlobRegistry implements AutoCloseable {
 
     /** Closes all connections, and refuses new ones. */
     public final void stop() {
-        server.stop(0);
+        server.close();
     }
 
     /** Listens again at the same address after {@link #stop}. */
@@ -180,15 +140,6 @@ public class BlobRegistry implements AutoCloseable {
             exchange.sendResponseHeaders(path.equals("/v2/") ? 200 : 404, -1);
             return;
         }
-        Matcher asked = RANGE.matcher(range(exchange));
-        int from = 0;
-        int end = blob.length;
-        if (asked.matches()) {
-            from = Integer.parseInt(asked.group(1));
-            end = asked.group(2).isEmpty() ? end : Math.min(end, Integer.parseInt(asked.group(2)) + 1);
-            exchange.getResponseHeaders().set("Content-Range", "bytes " + from + "-" + (end - 1) + "/" + blob.length);
-        }
-        boolean head = exchange.getRequestMethod().equals("HEAD");
         exchange.getResponseHeaders()
                 .set("Content-Type", path.contains("/manifests/") ? MANIFEST_TYPE : "application/octet-stream");
         if (announcesRanges) {
@@ -197,19 +148,16 @@ public class BlobRegistry implements AutoCloseable {
         if (tagged != null) {
             exchange.getResponseHeaders().set("Docker-Content-Digest", tagged.toString());
         }
-        if (head) {
-            exchange.getResponseHeaders().set("Content-Length", Integer.toString(end - from));
-        }
-        exchange.sendResponseHeaders(asked.matches() ? 206 : 200, head ? -1 : end - from);
-        if (!head) {
-            send(Arrays.copyOfRange(blob, from, end), from, valve.before(exchange.getResponseBody()));
+        ByteRange part = LocalServer.beginDownload(exchange, range(exchange), blob.length);
+        if (part.length() > 0) {
+            int from = (int) part.offset();
+            send(Arrays.copyOfRange(blob, from, (int) part.end()), from, valve.before(exchange.getResponseBody()));
         }
     }
 
     /** What part of a blob is asked for; empty: all of it. */
     protected String range(HttpExchange exchange) {
-        String range = exchange.getRequestHeaders().getFirst("Range");
-        return range == null ? "" : range;
+        return LocalServer.range(exchange);
     }
 
     /** @param from where in the blob these bytes begin */
@@ -219,8 +167,7 @@ public class BlobRegistry implements AutoCloseable {
 
     @Override
     public void close() {
-        server.stop(0);
+        server.close();
         port.close();
-        threads.shutdownNow();
     }
 }

@@ -1,15 +1,11 @@
 package ringpull.inprocess;
 
 import com.sun.net.httpserver.HttpExchange;
-import com.sun.net.httpserver.HttpServer;
 import java.io.IOException;
-import java.net.InetAddress;
-import java.net.InetSocketAddress;
 import java.net.URLDecoder;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
-import java.util.Arrays;
 import java.util.Base64;
 import java.util.List;
 import java.util.Locale;
@@ -19,20 +15,19 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
 import java.util.function.Function;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.apache.hc.client5.http.utils.DateUtils;
+import ringpull.core.blob.ByteRange;
 import ringpull.core.blob.Digest;
+import ringpull.demo.LocalServer;
 
 /**
  * The bucket {@code models} of an S3 server whose answers a test can replace. It checks no signature: {@code S3Test} does that with a
  * real server. It also acts as an HTTP proxy for itself.
  */
 final class ObjectStore implements AutoCloseable {
-    private static final Pattern RANGE = Pattern.compile("bytes=(\\d+)-(\\d*)");
     private static final int PAGE = 4;
 
     final Map<String, byte[]> objects = new ConcurrentSkipListMap<>();
@@ -47,8 +42,7 @@ final class ObjectStore implements AutoCloseable {
     /** Rewrites each page of a listing. */
     volatile Function<String, String> pages = page -> page;
 
-    private final ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor();
-    private final HttpServer server;
+    private final LocalServer server = LocalServer.start("/", this::answer);
 
     /** @param text the query and all headers, decoded and in lower case */
     record Request(String method, String host, String key, String range, String text) {
@@ -62,20 +56,8 @@ final class ObjectStore implements AutoCloseable {
         String refusal(Request request) throws InterruptedException;
     }
 
-    ObjectStore() throws IOException {
-        server = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0, "/", exchange -> {
-            try (exchange) {
-                answer(exchange);
-            } catch (InterruptedException e) {
-                Thread.currentThread().interrupt();
-            }
-        });
-        server.setExecutor(threads);
-        server.start();
-    }
-
     String host() {
-        return "127.0.0.1:" + server.getAddress().getPort();
+        return server.host();
     }
 
     private void answer(HttpExchange exchange) throws IOException, InterruptedException {
@@ -98,13 +80,13 @@ final class ObjectStore implements AutoCloseable {
         }
         if (!refusal.isEmpty()) {
             String[] words = refusal.split(" ", 3);
-            send(
+            LocalServer.send(
                     exchange,
                     Integer.parseInt(words[0]),
                     "<Error><Code>" + words[1] + "</Code>"
                             + (words.length > 2 ? "<Message>" + words[2] + "</Message>" : "") + "</Error>");
         } else if (key.isEmpty()) {
-            send(exchange, 200, pages.apply(page(query)));
+            LocalServer.send(exchange, 200, pages.apply(page(query)));
         } else {
             object(exchange, request, Objects.requireNonNull(objects.get(key)));
         }
@@ -150,44 +132,24 @@ final class ObjectStore implements AutoCloseable {
     private void object(HttpExchange exchange, Request request, byte[] bytes) throws IOException {
         exchange.getResponseHeaders().set("ETag", etag(bytes));
         exchange.getResponseHeaders().set("Last-Modified", DateUtils.formatStandardDate(modified(bytes)));
-        Matcher range = RANGE.matcher(request.range);
-        if (!range.matches()) {
-            if (checksummed.contains(request.key) && request.text.contains("x-amz-checksum-mode=[enabled]")) {
-                exchange.getResponseHeaders()
-                        .set(
-                                "x-amz-checksum-sha256",
-                                Base64.getEncoder()
-                                        .encodeToString(Digest.of(bytes).bytes()));
-            }
-            send(exchange, 200, bytes);
-        } else if (bytes.length == 0) {
-            send(exchange, 416, "<Error><Code>InvalidRange</Code></Error>");
-        } else {
-            int from = Integer.parseInt(range.group(1));
-            int end = range.group(2).isEmpty()
-                    ? bytes.length
-                    : Math.min(bytes.length, Integer.parseInt(range.group(2)) + 1);
-            exchange.getResponseHeaders().set("Content-Range", "bytes " + from + "-" + (end - 1) + "/" + bytes.length);
-            send(exchange, 206, Arrays.copyOfRange(bytes, from, end));
+        boolean isWhole = LocalServer.range(exchange).isEmpty();
+        if (!isWhole && bytes.length == 0) {
+            LocalServer.send(exchange, 416, "<Error><Code>InvalidRange</Code></Error>");
+            return;
         }
-    }
-
-    private static void send(HttpExchange exchange, int status, String xml) throws IOException {
-        send(exchange, status, xml.getBytes(StandardCharsets.UTF_8));
-    }
-
-    private static void send(HttpExchange exchange, int status, byte[] body) throws IOException {
-        boolean isEmpty = body.length == 0 || exchange.getRequestMethod().equals("HEAD");
-        exchange.getResponseHeaders().set("Content-Length", String.valueOf(body.length));
-        exchange.sendResponseHeaders(status, isEmpty ? -1 : body.length);
-        if (!isEmpty) {
-            exchange.getResponseBody().write(body);
+        if (isWhole && checksummed.contains(request.key) && request.text.contains("x-amz-checksum-mode=[enabled]")) {
+            String checksum =
+                    Base64.getEncoder().encodeToString(Digest.of(bytes).bytes());
+            exchange.getResponseHeaders().set("x-amz-checksum-sha256", checksum);
+        }
+        ByteRange part = LocalServer.beginDownload(exchange, request.range, bytes.length);
+        if (part.length() > 0) {
+            exchange.getResponseBody().write(bytes, (int) part.offset(), (int) part.length());
         }
     }
 
     @Override
     public void close() {
-        server.stop(0);
-        threads.shutdownNow();
+        server.close();
     }
 }

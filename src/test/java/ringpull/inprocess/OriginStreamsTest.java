@@ -4,27 +4,23 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static ringpull.inprocess.LocalRing.MIB;
 
 import com.sun.net.httpserver.HttpExchange;
-import com.sun.net.httpserver.HttpServer;
 import java.io.IOException;
-import java.net.InetAddress;
-import java.net.InetSocketAddress;
 import java.net.URI;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import ringpull.Slow;
+import ringpull.core.blob.ByteRange;
+import ringpull.demo.LocalServer;
 
 /** One node downloads a blob from a registry that limits each connection. */
 @Slow
@@ -36,7 +32,6 @@ class OriginStreamsTest {
 
     /** Sends slowly until it has a certain number of streams, and then as fast as it can. */
     private final class SlowRegistry implements AutoCloseable {
-        private static final Pattern RANGE = Pattern.compile("bytes=(\\d+)-(\\d*)");
         private static final int PIECE_BYTES = 64 << 10;
 
         final AtomicInteger openMost = new AtomicInteger();
@@ -46,53 +41,41 @@ class OriginStreamsTest {
         private final AtomicInteger open = new AtomicInteger();
         private final CountDownLatch hasEnough = new CountDownLatch(1);
         private final int enough;
-        private final HttpServer server;
+        private final LocalServer server;
 
-        SlowRegistry(int enough) throws IOException {
+        SlowRegistry(int enough) {
             this.enough = enough;
-            server = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 64);
-            server.setExecutor(Executors.newVirtualThreadPerTaskExecutor());
-            server.createContext(blob.path(LocalRing.REPOSITORY), this::serve);
-            server.start();
+            server = LocalServer.start(blob.path(LocalRing.REPOSITORY), this::serve);
         }
 
         URI url() {
-            return URI.create("http://127.0.0.1:" + server.getAddress().getPort());
+            return server.url();
         }
 
-        private void serve(HttpExchange exchange) throws IOException {
-            Matcher range =
-                    RANGE.matcher(String.valueOf(exchange.getRequestHeaders().getFirst("Range")));
-            Integer fault = range.matches() ? faults.poll() : null;
+        private void serve(HttpExchange exchange) throws IOException, InterruptedException {
+            String range = LocalServer.range(exchange);
+            Integer fault = range.isEmpty() ? null : faults.poll();
             if (fault != null) {
                 hasEnough.countDown();
                 if (fault != 200) {
-                    try (exchange) {
-                        exchange.sendResponseHeaders(fault, -1);
-                        return;
-                    }
+                    exchange.sendResponseHeaders(fault, -1);
+                    return;
                 }
             }
-            boolean isPart = range.matches() && fault == null;
-            int first = isPart ? Integer.parseInt(range.group(1)) : 0;
-            int end = isPart && !range.group(2).isEmpty() ? Integer.parseInt(range.group(2)) + 1 : blob.sizeBytes();
+            boolean isPart = !range.isEmpty() && fault == null;
             exchange.getResponseHeaders().set("Accept-Ranges", "bytes");
+            ByteRange part = LocalServer.beginDownload(exchange, isPart ? range : "", blob.sizeBytes());
+            if (part.length() == 0) {
+                return;
+            }
+            int last = (int) part.end() - 1;
             if (isPart) {
-                exchange.getResponseHeaders()
-                        .set("Content-Range", "bytes " + first + "-" + (end - 1) + "/" + blob.sizeBytes());
+                sendCounted(exchange, (int) part.offset(), last);
+            } else {
+                send(exchange, 0, last);
             }
-            try (exchange) {
-                exchange.sendResponseHeaders(isPart ? 206 : 200, end - first);
-                if (isPart) {
-                    sendCounted(exchange, first, end - 1);
-                } else {
-                    send(exchange, first, end - 1);
-                }
-                // The node may send its next request as soon as it has the last byte.
-                exchange.getResponseBody().write(blob.bytes(), end - 1, 1);
-            } catch (InterruptedException e) {
-                Thread.currentThread().interrupt();
-            }
+            // The node may send its next request as soon as it has the last byte.
+            exchange.getResponseBody().write(blob.bytes(), last, 1);
         }
 
         private void sendCounted(HttpExchange exchange, int first, int end) throws IOException, InterruptedException {
@@ -116,7 +99,7 @@ class OriginStreamsTest {
         @Override
         public void close() {
             hasEnough.countDown();
-            server.stop(0);
+            server.close();
         }
     }
 

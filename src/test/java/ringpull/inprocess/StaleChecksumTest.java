@@ -2,47 +2,30 @@ package ringpull.inprocess;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.sun.net.httpserver.HttpServer;
+import com.sun.net.httpserver.HttpExchange;
 import java.io.IOException;
-import java.net.InetAddress;
-import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import ringpull.cli.Ran;
 import ringpull.core.blob.Digest;
+import ringpull.demo.LocalServer;
 
 /** A file is replaced on its server, and the {@code .sha256} file next to it is not. */
 class StaleChecksumTest extends LocalRingFixture {
     private volatile String content = "first";
     private volatile String checksumOf = "first";
-    private HttpServer server;
 
-    private static byte[] utf8(String text) {
-        return text.getBytes(StandardCharsets.UTF_8);
-    }
+    @AutoClose
+    private final LocalServer server = LocalServer.start("/", this::answer);
 
-    @BeforeEach
-    void serve() throws IOException {
-        server = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
-        server.createContext("/", exchange -> {
-            try (exchange) {
-                boolean isChecksum = exchange.getRequestURI().getPath().endsWith(".sha256");
-                byte[] body = utf8(isChecksum ? Digest.of(utf8(checksumOf)).hex() + "  data\n" : content);
-                exchange.getResponseHeaders().set("ETag", "\"" + content + "\"");
-                exchange.sendResponseHeaders(200, body.length);
-                exchange.getResponseBody().write(body);
-            }
-        });
-        server.start();
-    }
-
-    @AfterEach
-    void stopServing() {
-        server.stop(0);
+    private void answer(HttpExchange exchange) throws IOException {
+        boolean isChecksum = exchange.getRequestURI().getPath().endsWith(".sha256");
+        String checksum = Digest.of(checksumOf.getBytes(StandardCharsets.UTF_8)).hex();
+        exchange.getResponseHeaders().set("ETag", "\"" + content + "\"");
+        LocalServer.send(exchange, 200, isChecksum ? checksum + "  data\n" : content);
     }
 
     private void assertPull(LocalNode node, String url, boolean succeeds) throws Exception {
@@ -60,9 +43,8 @@ class StaleChecksumTest extends LocalRingFixture {
 
     @Test
     void theCachedFileIsNotMistakenForTheNewOne() throws Exception {
-        String host = "127.0.0.1:" + server.getAddress().getPort();
-        String url = "http://" + host + "/data";
-        LocalNode node = ring.start(ring.config("n1").more("[[registry]]\nname = \"" + host + "\"\n"));
+        String url = server.url() + "/data";
+        LocalNode node = ring.start(ring.config("n1").more("[[registry]]\nname = \"" + server.host() + "\"\n"));
         assertPull(node, url, true);
 
         content = "a-longer-one";

@@ -1,22 +1,14 @@
 package ringpull.inprocess;
 
 import com.sun.net.httpserver.HttpExchange;
-import com.sun.net.httpserver.HttpServer;
 import java.io.IOException;
-import java.net.InetAddress;
-import java.net.InetSocketAddress;
-import java.nio.charset.StandardCharsets;
-import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.UnaryOperator;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
+import ringpull.core.blob.ByteRange;
+import ringpull.demo.LocalServer;
 
 /** Has one file, under every name that ends with .bin, and does not say its digest. */
 final class WebServer implements AutoCloseable {
-    private static final Pattern RANGE = Pattern.compile("bytes=(\\d+)-(\\d*)");
-
     final AtomicLong sentBytes = new AtomicLong();
     volatile byte[] file = new byte[0];
     volatile boolean knowsRanges = true;
@@ -26,8 +18,7 @@ final class WebServer implements AutoCloseable {
     /** Returns the status and the error code with which a request for this Range header is refused, as in "403 AccessDenied", or "". */
     volatile UnaryOperator<String> refusal = _ -> "";
 
-    private final ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor();
-    private final HttpServer server;
+    private final LocalServer server = LocalServer.start("/", exchange -> answer(exchange, file));
 
     /** Is passed in the middle of each body of more than one byte. */
     interface Gate {
@@ -35,21 +26,8 @@ final class WebServer implements AutoCloseable {
         boolean pass(int firstByte) throws InterruptedException;
     }
 
-    WebServer() throws IOException {
-        server = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
-        server.setExecutor(threads);
-        server.createContext("/", exchange -> {
-            try (exchange) {
-                answer(exchange, file);
-            } catch (InterruptedException e) {
-                Thread.currentThread().interrupt();
-            }
-        });
-        server.start();
-    }
-
     String host() {
-        return "127.0.0.1:" + server.getAddress().getPort();
+        return server.host();
     }
 
     private void answer(HttpExchange exchange, byte[] bytes) throws IOException, InterruptedException {
@@ -58,28 +36,17 @@ final class WebServer implements AutoCloseable {
             exchange.sendResponseHeaders(expired ? 403 : 404, -1);
             return;
         }
-        String[] error = refusal.apply(
-                        String.valueOf(exchange.getRequestHeaders().getFirst("Range")))
-                .split(" ", -1);
+        String range = String.valueOf(exchange.getRequestHeaders().getFirst("Range"));
+        String[] error = refusal.apply(range).split(" ", -1);
         if (error.length == 2) {
-            byte[] xml = ("<Error><Code>" + error[1] + "</Code></Error>").getBytes(StandardCharsets.UTF_8);
-            exchange.sendResponseHeaders(Integer.parseInt(error[0]), xml.length);
-            exchange.getResponseBody().write(xml);
+            LocalServer.send(exchange, Integer.parseInt(error[0]), "<Error><Code>" + error[1] + "</Code></Error>");
             return;
         }
-        Matcher range =
-                RANGE.matcher(String.valueOf(exchange.getRequestHeaders().getFirst("Range")));
-        boolean isPart = knowsRanges && range.matches();
-        int from = isPart ? Integer.parseInt(range.group(1)) : 0;
-        int end = isPart && !range.group(2).isEmpty()
-                ? Math.min(bytes.length, Integer.parseInt(range.group(2)) + 1)
-                : bytes.length;
         exchange.getResponseHeaders()
                 .set("ETag", (hasWeakTags ? "W/\"" : "\"") + System.identityHashCode(bytes) + "\"");
-        if (isPart) {
-            exchange.getResponseHeaders().set("Content-Range", "bytes " + from + "-" + (end - 1) + "/" + bytes.length);
-        }
-        exchange.sendResponseHeaders(isPart ? 206 : 200, end - from);
+        ByteRange part = LocalServer.beginDownload(exchange, knowsRanges ? range : "", bytes.length);
+        int from = (int) part.offset();
+        int end = (int) part.end();
         int half = (end - from) / 2;
         sentBytes.addAndGet(end - from);
         exchange.getResponseBody().write(bytes, from, half);
@@ -91,7 +58,6 @@ final class WebServer implements AutoCloseable {
 
     @Override
     public void close() {
-        server.stop(0);
-        threads.shutdownNow();
+        server.close();
     }
 }

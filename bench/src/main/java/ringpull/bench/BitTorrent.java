@@ -1,7 +1,6 @@
 package ringpull.bench;
 
 import com.sun.net.httpserver.HttpExchange;
-import com.sun.net.httpserver.HttpServer;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -15,10 +14,12 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.function.BooleanSupplier;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import ringpull.demo.LocalServer;
 
 /**
  * Distributes a file with aria2, a BitTorrent client. Some hosts seed it, and the others download and share it. A tracker in this
@@ -33,7 +34,7 @@ final class BitTorrent implements AutoCloseable {
 
     private final Run run;
     private final Path directory;
-    private final HttpServer tracker;
+    private final LocalServer tracker;
     private final Set<InetSocketAddress> peers = Collections.synchronizedSet(new LinkedHashSet<>());
     private final List<Process> clients = new ArrayList<>();
 
@@ -49,9 +50,8 @@ final class BitTorrent implements AutoCloseable {
     private BitTorrent(Run run) throws IOException {
         this.run = run;
         this.directory = Files.createTempDirectory(run.directory(), "torrent");
-        tracker = HttpServer.create(new InetSocketAddress(Lab.OWN_ADDRESS, 0), 0);
-        tracker.createContext("/announce", this::announce);
-        tracker.start();
+        tracker = LocalServer.start(
+                new InetSocketAddress(Lab.OWN_ADDRESS, 0), Optional.empty(), "/announce", this::announce);
     }
 
     static boolean isInstalled() throws IOException, InterruptedException {
@@ -147,32 +147,27 @@ final class BitTorrent implements AutoCloseable {
 
     /** Answers a tracker request with the compact peer list, which has six bytes per peer. */
     private void announce(HttpExchange exchange) throws IOException {
-        try (exchange) {
-            Matcher port = ANNOUNCED.matcher(exchange.getRequestURI().getRawQuery());
-            if (port.find()) {
-                peers.add(new InetSocketAddress(
-                        exchange.getRemoteAddress().getAddress(), Integer.parseInt(port.group(1))));
-            }
-            ByteArrayOutputStream compact = new ByteArrayOutputStream();
-            for (InetSocketAddress peer : List.copyOf(peers)) {
-                compact.writeBytes(peer.getAddress().getAddress());
-                compact.write(peer.getPort() >> 8);
-                compact.write(peer.getPort());
-            }
-            ByteArrayOutputStream response = new ByteArrayOutputStream();
-            text(response, "d8:intervali1e5:peers" + compact.size() + ":");
-            response.writeBytes(compact.toByteArray());
-            text(response, "e");
-            exchange.sendResponseHeaders(200, response.size());
-            exchange.getResponseBody().write(response.toByteArray());
+        Matcher port = ANNOUNCED.matcher(exchange.getRequestURI().getRawQuery());
+        if (port.find()) {
+            peers.add(new InetSocketAddress(exchange.getRemoteAddress().getAddress(), Integer.parseInt(port.group(1))));
         }
+        ByteArrayOutputStream compact = new ByteArrayOutputStream();
+        for (InetSocketAddress peer : List.copyOf(peers)) {
+            compact.writeBytes(peer.getAddress().getAddress());
+            compact.write(peer.getPort() >> 8);
+            compact.write(peer.getPort());
+        }
+        ByteArrayOutputStream response = new ByteArrayOutputStream();
+        text(response, "d8:intervali1e5:peers" + compact.size() + ":");
+        response.writeBytes(compact.toByteArray());
+        text(response, "e");
+        LocalServer.send(exchange, 200, response.toByteArray());
     }
 
     /** Returns the torrent file. Bencoding requires sorted dictionary keys. */
     private byte[] torrent(Path file) throws IOException {
         byte[] pieces = pieces(file);
-        String announce =
-                "http://" + Lab.OWN_ADDRESS + ":" + tracker.getAddress().getPort() + "/announce";
+        String announce = tracker.url() + "/announce";
         String name = file.getFileName().toString();
         ByteArrayOutputStream out = new ByteArrayOutputStream();
         text(out, "d8:announce" + announce.length() + ":" + announce + "4:infod");
@@ -206,6 +201,6 @@ final class BitTorrent implements AutoCloseable {
             client.destroyForcibly();
             client.onExit().join();
         }
-        tracker.stop(0);
+        tracker.close();
     }
 }

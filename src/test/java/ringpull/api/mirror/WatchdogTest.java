@@ -2,28 +2,24 @@ package ringpull.api.mirror;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.sun.net.httpserver.HttpServer;
-import java.io.IOException;
-import java.net.InetAddress;
-import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
+import ringpull.demo.LocalServer;
 import ringpull.transport.Await;
 
 class WatchdogTest {
     private static final Duration WITHIN = Duration.ofMillis(300);
 
     @Test
-    void pingsOnlyAfterASuccessfulResponse() throws IOException, InterruptedException {
+    void pingsOnlyAfterASuccessfulResponse() throws InterruptedException {
         AtomicInteger status = new AtomicInteger(200);
         AtomicInteger answered = new AtomicInteger();
         CountDownLatch asked = new CountDownLatch(3);
         CountDownLatch askedWhileBroken = new CountDownLatch(3);
-        HttpServer mirror = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
-        mirror.createContext("/v2/", exchange -> {
+        LocalServer mirror = LocalServer.start("/v2/", exchange -> {
             assertThat(exchange.getRequestHeaders().getFirst("User-Agent")).isEqualTo("ringpull-watchdog");
             int now = status.get();
             if (now == 200) {
@@ -31,11 +27,10 @@ class WatchdogTest {
             }
             (now == 200 ? asked : askedWhileBroken).countDown();
             exchange.sendResponseHeaders(now, -1);
-            exchange.close();
         });
-        mirror.start();
         AtomicInteger pings = new AtomicInteger();
-        try (Watchdog watchdog = new Watchdog(mirror.getAddress(), port -> {}, WITHIN, pings::incrementAndGet)) {
+        try (mirror;
+                Watchdog watchdog = new Watchdog(mirror.address(), port -> {}, WITHIN, pings::incrementAndGet)) {
             assertThat(watchdog).isNotNull();
             assertThat(asked.await(30, TimeUnit.SECONDS)).isTrue();
             Await.until("a ping", () -> pings.get() > 0); // a late response does not count
@@ -43,8 +38,6 @@ class WatchdogTest {
             status.set(503);
             assertThat(askedWhileBroken.await(30, TimeUnit.SECONDS)).isTrue();
             assertThat(pings).hasValueLessThanOrEqualTo(answered.get());
-        } finally {
-            mirror.stop(0);
         }
     }
 }

@@ -2,10 +2,7 @@ package ringpull.cli.pull;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.sun.net.httpserver.HttpServer;
 import java.io.IOException;
-import java.net.InetAddress;
-import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -30,6 +27,7 @@ import ringpull.cli.Ran;
 import ringpull.core.blob.ContentKind;
 import ringpull.core.blob.Digest;
 import ringpull.core.config.TestConfig;
+import ringpull.demo.LocalServer;
 import ringpull.e2e.NeedsRoot;
 import ringpull.host.os.TestMount;
 import ringpull.store.memory.MemoryBlobStore;
@@ -47,7 +45,7 @@ class PullToTest {
     Path temp;
 
     private TestDaemon daemon;
-    private HttpServer mirror;
+    private LocalServer mirror;
     private Path to;
 
     @BeforeEach
@@ -55,20 +53,14 @@ class PullToTest {
         to = temp.resolve("to");
         daemon = new TestDaemon(temp, MemoryBlobStore.create(TestConfig.quota(3 * MIB), InstantSource.system()));
         // Serves only what the store has at that moment, so an eviction cannot go unnoticed.
-        mirror = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
-        mirror.createContext("/", exchange -> {
-            try (exchange) {
-                String path = exchange.getRequestURI().getPath();
-                byte[] bytes = Files.readAllBytes(
-                        daemon.store.fileOf(Digest.parse(path.substring(path.lastIndexOf('/') + 1))));
-                exchange.getResponseHeaders().set("Connection", "close");
-                exchange.sendResponseHeaders(200, bytes.length == 0 ? -1 : bytes.length);
-                exchange.getResponseBody().write(bytes);
-            }
+        mirror = LocalServer.start("/", exchange -> {
+            String path = exchange.getRequestURI().getPath();
+            byte[] bytes =
+                    Files.readAllBytes(daemon.store.fileOf(Digest.parse(path.substring(path.lastIndexOf('/') + 1))));
+            exchange.getResponseHeaders().set("Connection", "close");
+            LocalServer.send(exchange, 200, bytes);
         });
-        mirror.start();
-        DaemonStatus.Port port = new DaemonStatus.Port(
-                "mirror", "127.0.0.1:" + mirror.getAddress().getPort());
+        DaemonStatus.Port port = new DaemonStatus.Port("mirror", mirror.host());
         daemon.status = new DaemonStatus(
                 "1",
                 Instant.EPOCH,
@@ -86,7 +78,7 @@ class PullToTest {
 
     @AfterEach
     void stop() {
-        mirror.stop(0);
+        mirror.close();
         daemon.close();
     }
 

@@ -8,10 +8,7 @@ import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpsConfigurator;
-import com.sun.net.httpserver.HttpsServer;
 import java.io.IOException;
-import java.net.InetAddress;
-import java.net.InetSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -19,12 +16,12 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.TreeMap;
-import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
 import java.util.function.Consumer;
 import ringpull.core.files.WholeFile;
 import ringpull.core.tls.TestCertificates;
+import ringpull.demo.LocalServer;
 import ringpull.inprocess.BlobRegistry;
 
 /** Lists, watches and patches Nodes and Pods over TLS on loopback. {@code packaging/test-cluster} uses a real API server. */
@@ -32,8 +29,7 @@ public final class TestApiServer implements AutoCloseable {
     private static final ObjectMapper JSON = new ObjectMapper();
 
     private final Path account;
-    private final HttpsServer server;
-    private final ExecutorService threads = Executors.newCachedThreadPool();
+    private final LocalServer server;
 
     /** By kind and name, as in {@code nodes/a}. This and the following fields are guarded by the monitor. */
     private final Map<String, ObjectNode> objects = new TreeMap<>();
@@ -55,18 +51,8 @@ public final class TestApiServer implements AutoCloseable {
         TestCertificates certificates = TestCertificates.in(directory);
         Files.copy(certificates.ca(), account.resolve("ca.crt"));
         rotateToken("first");
-        server = HttpsServer.create(new InetSocketAddress(InetAddress.ofLiteral("127.0.0.1"), 0), 0);
-        server.setHttpsConfigurator(
-                new HttpsConfigurator(BlobRegistry.context(certificates.issue("api", "127.0.0.1"))));
-        server.setExecutor(threads);
-        server.createContext("/", exchange -> {
-            try (exchange) {
-                answer(exchange);
-            } catch (InterruptedException e) {
-                Thread.currentThread().interrupt();
-            }
-        });
-        server.start();
+        HttpsConfigurator tls = new HttpsConfigurator(BlobRegistry.context(certificates.issue("api", "127.0.0.1")));
+        server = LocalServer.start(LocalServer.LOOPBACK, Optional.of(tls), "/", this::answer);
     }
 
     /** The variables of a Pod on that node. */
@@ -75,7 +61,7 @@ public final class TestApiServer implements AutoCloseable {
                 "KUBERNETES_SERVICE_HOST",
                 "127.0.0.1",
                 "KUBERNETES_SERVICE_PORT",
-                String.valueOf(server.getAddress().getPort()),
+                String.valueOf(server.address().getPort()),
                 "RINGPULL_KUBERNETES_ACCOUNT",
                 account.toString(),
                 CordonWatch.VARIABLE,
@@ -300,14 +286,11 @@ public final class TestApiServer implements AutoCloseable {
     }
 
     private static void send(HttpExchange exchange, int status, JsonNode body) throws IOException {
-        byte[] bytes = JSON.writeValueAsBytes(body);
-        exchange.sendResponseHeaders(status, bytes.length);
-        exchange.getResponseBody().write(bytes);
+        LocalServer.send(exchange, status, JSON.writeValueAsBytes(body));
     }
 
     @Override
     public void close() {
-        threads.shutdownNow();
-        server.stop(0);
+        server.close();
     }
 }

@@ -2,10 +2,8 @@ package ringpull.host.setup;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.sun.net.httpserver.HttpServer;
 import java.io.IOException;
 import java.net.URI;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -21,6 +19,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import ringpull.BesideOthers;
 import ringpull.EndToEnd;
 import ringpull.core.text.Problem;
+import ringpull.demo.LocalServer;
 import ringpull.demo.Programs;
 import ringpull.transport.Await;
 import ringpull.transport.ReservedPort;
@@ -71,25 +70,17 @@ class ImageVerifierTest {
     @CsvSource({"ALLOW, 0", "REFUSE, 1"})
     void onlyTheDaemonsConsentOrItsAbsenceLetsAPullPass(ImageVerifier.WhenDown whenDown, int exitWhenDown)
             throws Exception {
-        HttpServer daemon = HttpServer.create(port.address(), 0);
-        daemon.createContext("/verify", exchange -> {
-            try (exchange) {
-                String[] answer = String.valueOf(exchange.getRequestHeaders().getFirst("Ringpull-Image"))
-                        .split("/", 2);
-                exchange.sendResponseHeaders(Integer.parseInt(answer[0]), answer[1].length());
-                exchange.getResponseBody().write(answer[1].getBytes(StandardCharsets.UTF_8));
-            }
-        });
-        daemon.start();
-        try {
-            install(URI.create("http://127.0.0.1:" + daemon.getAddress().getPort()), whenDown);
+        try (LocalServer daemon = LocalServer.start(port.address(), Optional.empty(), "/verify", exchange -> {
+            String[] answer = String.valueOf(exchange.getRequestHeaders().getFirst("Ringpull-Image"))
+                    .split("/", 2);
+            LocalServer.send(exchange, Integer.parseInt(answer[0]), answer[1]);
+        })) {
+            install(daemon.url(), whenDown);
             assertThat(run("200/$(signed)%s")).isEqualTo(new Programs.Outcome(0, "$(signed)%s"));
             assertThat(run("403/unsigned")).isEqualTo(new Programs.Outcome(1, "unsigned"));
             assertThat(run("404/busy").exit()).isOne();
             assertThat(run("200/a\r\nb").exit()).isOne();
             assertThat(run("404/\"reason\":\"unsupported\"").exit()).isEqualTo(exitWhenDown);
-        } finally {
-            daemon.stop(0);
         }
         Programs.Outcome down = run("200/a");
         assertThat(down.exit()).isEqualTo(exitWhenDown);

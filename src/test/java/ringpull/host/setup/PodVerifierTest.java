@@ -2,10 +2,8 @@ package ringpull.host.setup;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.sun.net.httpserver.HttpServer;
 import java.io.IOException;
 import java.net.InetAddress;
-import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
 import java.net.URI;
@@ -28,6 +26,7 @@ import ringpull.core.blob.Digest;
 import ringpull.core.blob.ImageName;
 import ringpull.core.blob.Repository;
 import ringpull.core.config.Policy;
+import ringpull.demo.LocalServer;
 import ringpull.demo.Programs;
 import ringpull.host.setup.ImageVerifier.WhenDown;
 import ringpull.transport.Await;
@@ -281,23 +280,16 @@ class PodVerifierTest {
 
     @Test
     void aWrongKubeletDirectoryIsAProblem() throws Exception {
-        HttpServer daemon = HttpServer.create(new InetSocketAddress(InetAddress.ofLiteral("127.0.0.1"), 0), 0);
-        daemon.createContext("/verify", exchange -> {
-            try (exchange) {
-                exchange.sendResponseHeaders(403, -1);
-            }
-        });
-        daemon.start();
-        mirror = URI.create("http://127.0.0.1:" + daemon.getAddress().getPort());
+        LocalServer daemon = LocalServer.start("/verify", exchange -> exchange.sendResponseHeaders(403, -1));
+        mirror = daemon.url();
         Files.delete(volume);
-        try (PodVerifier verifier = start(Optional.of(WhenDown.ALLOW), "1")) {
+        try (daemon;
+                PodVerifier verifier = start(Optional.of(WhenDown.ALLOW), "1")) {
             Await.until(
                     "the problem",
                     () -> Files.exists(sideFile("seen"))
                             && !passes(APP)
                             && verifier.problems().toString().contains("csi.kubeletDir"));
-        } finally {
-            daemon.stop(0);
         }
     }
 

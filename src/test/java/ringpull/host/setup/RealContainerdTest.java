@@ -3,12 +3,9 @@ package ringpull.host.setup;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.sun.net.httpserver.HttpExchange;
-import com.sun.net.httpserver.HttpServer;
 import java.io.IOException;
-import java.net.Inet6Address;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
-import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -21,11 +18,13 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import ringpull.BesideOthers;
 import ringpull.core.blob.Digest;
+import ringpull.demo.LocalServer;
 import ringpull.demo.Programs;
 import ringpull.e2e.NeedsPrograms;
 import ringpull.e2e.NeedsRoot;
@@ -49,16 +48,16 @@ class RealContainerdTest {
     private final Map<String, byte[]> contents = new ConcurrentHashMap<>();
     private final Map<String, String> types = new ConcurrentHashMap<>();
     private final ConcurrentLinkedQueue<String> requests = new ConcurrentLinkedQueue<>();
-    private HttpServer mirror;
+
+    @AutoClose
+    private LocalServer mirror = LocalServer.start("/v2/", this::answer);
+
     private Process containerd;
     private Path hosts;
 
     @BeforeEach
     void start() throws IOException, InterruptedException {
         image();
-        mirror = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
-        mirror.createContext("/v2/", this::answer);
-        mirror.start();
         hosts = directory.resolve("certs.d");
         Path config = Files.writeString(directory.resolve("config.toml"), """
             version = 2
@@ -83,9 +82,6 @@ class RealContainerdTest {
 
     @AfterEach
     void stop() throws InterruptedException {
-        if (mirror != null) {
-            mirror.stop(0);
-        }
         if (containerd != null) {
             containerd.destroy();
             containerd.waitFor();
@@ -100,10 +96,9 @@ class RealContainerdTest {
 
     @Test
     void pullsThroughAMirrorOnIpv6() throws IOException, InterruptedException, SetupFailed {
-        mirror.stop(0);
-        mirror = HttpServer.create(new InetSocketAddress(InetAddress.ofLiteral("::1"), 0), 0);
-        mirror.createContext("/v2/", this::answer);
-        mirror.start();
+        mirror.close();
+        mirror = LocalServer.start(
+                new InetSocketAddress(InetAddress.ofLiteral("::1"), 0), Optional.empty(), "/v2/", this::answer);
 
         pull("any.invalid", Optional.empty());
     }
@@ -122,10 +117,8 @@ class RealContainerdTest {
     }
 
     private SetupOutcome setup(Optional<String> registry) throws SetupFailed {
-        InetSocketAddress address = mirror.getAddress();
-        String host = address.getAddress() instanceof Inet6Address ? "[::1]" : "127.0.0.1";
-        URI url = URI.create("http://" + host + ":" + address.getPort());
-        return new Setup(hosts, directory.resolve("config.toml"), CONTAINERD, registry, url, false, false).apply();
+        return new Setup(hosts, directory.resolve("config.toml"), CONTAINERD, registry, mirror.url(), false, false)
+                .apply();
     }
 
     @Test
@@ -222,24 +215,16 @@ class RealContainerdTest {
     }
 
     private void answer(HttpExchange exchange) throws IOException {
-        try (exchange) {
-            requests.add(exchange.getRequestMethod() + " " + exchange.getRequestURI());
-            String path = exchange.getRequestURI().getPath();
-            byte[] content = contents.get(path);
-            if (content == null) {
-                exchange.sendResponseHeaders(404, -1);
-                return;
-            }
-            String[] about = types.getOrDefault(path, "").split(" ", 2);
-            exchange.getResponseHeaders().set("Content-Type", about[0]);
-            exchange.getResponseHeaders().set("Docker-Content-Digest", about[1]);
-            if (exchange.getRequestMethod().equals("HEAD")) {
-                exchange.getResponseHeaders().set("Content-Length", Integer.toString(content.length));
-                exchange.sendResponseHeaders(200, -1);
-            } else {
-                exchange.sendResponseHeaders(200, content.length);
-                exchange.getResponseBody().write(content);
-            }
+        requests.add(exchange.getRequestMethod() + " " + exchange.getRequestURI());
+        String path = exchange.getRequestURI().getPath();
+        byte[] content = contents.get(path);
+        if (content == null) {
+            exchange.sendResponseHeaders(404, -1);
+            return;
         }
+        String[] about = types.getOrDefault(path, "").split(" ", 2);
+        exchange.getResponseHeaders().set("Content-Type", about[0]);
+        exchange.getResponseHeaders().set("Docker-Content-Digest", about[1]);
+        LocalServer.send(exchange, 200, content);
     }
 }

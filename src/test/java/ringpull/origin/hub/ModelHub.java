@@ -5,11 +5,8 @@ import com.google.common.collect.MapMaker;
 import com.sun.net.httpserver.Filter;
 import com.sun.net.httpserver.HttpContext;
 import com.sun.net.httpserver.HttpExchange;
-import com.sun.net.httpserver.HttpHandler;
-import com.sun.net.httpserver.HttpServer;
 import com.sun.net.httpserver.HttpsConfigurator;
 import com.sun.net.httpserver.HttpsExchange;
-import com.sun.net.httpserver.HttpsServer;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
@@ -26,15 +23,15 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import javax.net.ssl.SSLContext;
+import ringpull.core.blob.ByteRange;
 import ringpull.core.blob.Digest;
+import ringpull.demo.LocalServer;
 import ringpull.transport.ReservedPort;
 
 /**
@@ -54,21 +51,18 @@ public final class ModelHub implements AutoCloseable {
     /** Files from here on lie in the storage. */
     static final int LARGE_BYTES = 100_000;
 
-    private static final Pattern RANGE = Pattern.compile("bytes=(\\d+)-(\\d*)");
-
     /** By the array's identity. Hashing a large file for each request would make the hub seem unresponsive. */
     private static final Map<byte[], String> HASHES = new MapMaker().weakKeys().makeMap();
 
-    private final ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor();
     private final List<ReservedPort> ports = new ArrayList<>();
     private final List<HttpContext> contexts = new ArrayList<>();
     private final String model;
-    private final HttpServer hub;
-    private final HttpServer storage;
+    private final LocalServer hub;
+    private final LocalServer storage;
     private final Optional<SSLContext> tls;
 
     /** The server with TLS for each one without. */
-    private final Map<HttpServer, HttpServer> twins;
+    private final Map<LocalServer, LocalServer> twins;
 
     private final Map<String, byte[]> files = new ConcurrentSkipListMap<>();
 
@@ -121,56 +115,37 @@ public final class ModelHub implements AutoCloseable {
         tls = other.tls;
         twins = other.twins;
         hub = other.hub;
-        storage = serve(hub.getAddress().getHostString(), this::store);
+        storage = serve(hub.address().getHostString(), this::store);
         Stream.of("/", "/datasets/", "/api/models/", "/api/datasets/")
-                .forEach(prefix -> route(prefix + model, closing(this::answer)));
+                .forEach(prefix -> route(prefix + model, this::answer));
     }
 
-    private interface Answer {
-        void to(HttpExchange exchange) throws IOException;
-    }
-
-    private HttpServer serve(String address, Answer answer) throws IOException {
-        ports.add(new ReservedPort(address));
-        HttpServer server = HttpServer.create(ports.getLast().address(), 0);
+    private LocalServer serve(String address, LocalServer.Handler handler) {
+        LocalServer server = listen(address, Optional.empty(), handler);
         if (tls.isPresent()) {
-            ports.add(new ReservedPort(address));
-            HttpsServer twin = HttpsServer.create(ports.getLast().address(), 0);
-            twin.setHttpsConfigurator(new HttpsConfigurator(tls.get()));
-            twins.put(server, twin);
+            twins.put(server, listen(address, tls, handler));
         }
-        withTwin(server).forEach(one -> {
-            one.setExecutor(threads);
-            contexts.add(one.createContext("/", closing(answer)));
-            one.start();
-        });
         return server;
     }
 
-    private Stream<HttpServer> withTwin(HttpServer server) {
+    private LocalServer listen(String address, Optional<SSLContext> secure, LocalServer.Handler handler) {
+        ports.add(new ReservedPort(address));
+        LocalServer server =
+                LocalServer.start(ports.getLast().address(), secure.map(HttpsConfigurator::new), "/", handler);
+        contexts.add(server.context());
+        return server;
+    }
+
+    private Stream<LocalServer> withTwin(LocalServer server) {
         return Stream.concat(Stream.of(server), Stream.ofNullable(twins.get(server)));
     }
 
     public URI tlsUrl() {
-        return url(Objects.requireNonNull(twins.get(hub)));
-    }
-
-    private static HttpHandler closing(Answer answer) {
-        return exchange -> {
-            try (exchange) {
-                answer.to(exchange);
-            }
-        };
-    }
-
-    private static URI url(HttpServer server) {
-        return URI.create((server instanceof HttpsServer ? "https://" : "http://")
-                + server.getAddress().getHostString() + ":"
-                + server.getAddress().getPort());
+        return Objects.requireNonNull(twins.get(hub)).url();
     }
 
     public URI url() {
-        return url(hub);
+        return hub.url();
     }
 
     public ModelHub with(String path, byte[] file) {
@@ -179,8 +154,8 @@ public final class ModelHub implements AutoCloseable {
     }
 
     /** Lets a test answer the paths that begin with a prefix. */
-    public void route(String prefix, HttpHandler handler) {
-        withTwin(hub).forEach(server -> contexts.add(server.createContext(prefix, handler)));
+    public void route(String prefix, LocalServer.Handler handler) {
+        withTwin(hub).forEach(server -> contexts.add(server.route(prefix, handler)));
     }
 
     /** Puts a filter in front of the model, its storage and its current routes. */
@@ -193,8 +168,8 @@ public final class ModelHub implements AutoCloseable {
         return storageUrl(storage, commit, name);
     }
 
-    private String storageUrl(HttpServer server, String revision, String name) {
-        return url(server) + "/" + revision + "/" + name + "?signature=secret" + signature;
+    private String storageUrl(LocalServer server, String revision, String name) {
+        return server.url() + "/" + revision + "/" + name + "?signature=secret" + signature;
     }
 
     public Map<String, byte[]> files() {
@@ -320,7 +295,7 @@ public final class ModelHub implements AutoCloseable {
         } else if (!mayRead && !(listsArePublic && api.matches())) {
             error(exchange, 401, "GatedRepo", "Access to this model is restricted");
         } else if (path.equals("/api/whoami-v2")) {
-            send(exchange, 200, "{\"name\":\"team\"}".getBytes(StandardCharsets.UTF_8));
+            LocalServer.send(exchange, 200, "{\"name\":\"team\"}");
         } else if (api.matches()) {
             api(exchange, api.group(1), new String(body, StandardCharsets.UTF_8), !mayRead);
         } else {
@@ -339,19 +314,12 @@ public final class ModelHub implements AutoCloseable {
     private static void error(HttpExchange exchange, int status, String code, String message) throws IOException {
         exchange.getResponseHeaders().set("X-Error-Code", code);
         exchange.getResponseHeaders().set("X-Error-Message", message);
-        send(exchange, status, ("{\"error\":\"" + message + "\"}").getBytes(StandardCharsets.UTF_8));
+        LocalServer.send(exchange, status, "{\"error\":\"" + message + "\"}");
     }
 
     /** Sends a whole response, or its headers for a HEAD. */
     public static void send(HttpExchange exchange, int status, byte[] body) throws IOException {
-        boolean head = exchange.getRequestMethod().equals("HEAD");
-        if (head) {
-            exchange.getResponseHeaders().set("Content-Length", String.valueOf(body.length));
-        }
-        exchange.sendResponseHeaders(status, head || body.length == 0 ? -1 : body.length);
-        if (!head) {
-            exchange.getResponseBody().write(body);
-        }
+        LocalServer.send(exchange, status, body);
     }
 
     private void api(HttpExchange exchange, String question, String body, boolean masked) throws IOException {
@@ -387,19 +355,15 @@ public final class ModelHub implements AutoCloseable {
         exchange.getResponseHeaders().set("X-Linked-Etag", "\"" + digest + "\"");
         exchange.getResponseHeaders().set("X-Linked-Size", String.valueOf(file.length));
         exchange.getResponseHeaders().set("X-Xet-Hash", xetHash(file));
-        exchange.getResponseHeaders().set("Link", "<" + url(hub) + "/xet>; rel=\"xet-auth\"");
-        HttpServer server = exchange instanceof HttpsExchange ? twins.getOrDefault(storage, storage) : storage;
+        exchange.getResponseHeaders().set("Link", "<" + url() + "/xet>; rel=\"xet-auth\"");
+        LocalServer server = exchange instanceof HttpsExchange ? twins.getOrDefault(storage, storage) : storage;
         exchange.getResponseHeaders().set("Location", storageUrl(server, revision, name));
         exchange.sendResponseHeaders(302, -1);
     }
 
-    private void store(HttpExchange exchange) throws IOException {
+    private void store(HttpExchange exchange) throws IOException, InterruptedException {
         if (isSilent) {
-            try {
-                new CountDownLatch(1).await();
-            } catch (InterruptedException e) {
-                return; // the hub is closed
-            }
+            new CountDownLatch(1).await(); // until the hub is closed
         }
         if (storageRefusal != 0) {
             exchange.sendResponseHeaders(storageRefusal, -1);
@@ -418,16 +382,9 @@ public final class ModelHub implements AutoCloseable {
             send(exchange, 200, file);
             return;
         }
-        String range = exchange.getRequestHeaders().getFirst("Range");
-        Matcher asked = RANGE.matcher(range == null ? "" : range);
-        int from = 0;
-        int end = file.length;
-        if (asked.matches()) {
-            from = Integer.parseInt(asked.group(1));
-            end = asked.group(2).isEmpty() ? end : Math.min(end, Integer.parseInt(asked.group(2)) + 1);
-            exchange.getResponseHeaders().set("Content-Range", "bytes " + from + "-" + (end - 1) + "/" + file.length);
-        }
-        exchange.sendResponseHeaders(asked.matches() ? 206 : 200, end - from);
+        ByteRange part = LocalServer.beginDownload(exchange, LocalServer.range(exchange), file.length);
+        int from = (int) part.offset();
+        int end = (int) part.end();
         if (cut) {
             cut = false;
             end = (from + end) / 2;
@@ -466,13 +423,12 @@ public final class ModelHub implements AutoCloseable {
 
     /** Closes all connections, and refuses new ones. */
     public void stop() {
-        Stream.of(hub, storage).flatMap(this::withTwin).forEach(server -> server.stop(0));
+        Stream.of(hub, storage).flatMap(this::withTwin).forEach(LocalServer::close);
     }
 
     @Override
     public void close() {
         stop();
         ports.forEach(ReservedPort::close);
-        threads.shutdownNow();
     }
 }

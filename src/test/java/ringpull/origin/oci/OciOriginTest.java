@@ -3,10 +3,7 @@ package ringpull.origin.oci;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import com.sun.net.httpserver.HttpServer;
 import java.io.IOException;
-import java.net.InetAddress;
-import java.net.InetSocketAddress;
 import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -21,6 +18,7 @@ import ringpull.core.blob.ContentKind;
 import ringpull.core.config.Config;
 import ringpull.core.config.TestConfig;
 import ringpull.core.tls.TestCertificates;
+import ringpull.demo.LocalServer;
 import ringpull.origin.OriginContract;
 import ringpull.origin.OriginException;
 import ringpull.origin.OriginStream;
@@ -95,28 +93,21 @@ class OciOriginTest extends HostileFixture {
     @Test
     void oneConnectionServesOneRequestAfterTheOther() throws Exception {
         Set<Integer> ports = ConcurrentHashMap.newKeySet();
-        HttpServer server = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
-        server.createContext("/", exchange -> {
+        LocalServer server = closing(LocalServer.start("/", exchange -> {
             ports.add(exchange.getRemoteAddress().getPort());
-            boolean blob = exchange.getRequestURI().getPath().contains("/blobs/");
-            exchange.sendResponseHeaders(blob ? 200 : 404, blob ? BYTES.length : 9);
-            exchange.getResponseBody()
-                    .write(blob ? BYTES : "not found".getBytes(java.nio.charset.StandardCharsets.UTF_8));
-            exchange.close();
-        });
-        server.start();
-        try {
-            OciOrigin origin = origin(registry(
-                    NAME, URI.create("http://127.0.0.1:" + server.getAddress().getPort())));
-            for (int i = 0; i < 3; i++) {
-                try (OriginStream stream = origin.open(repository(NAME), ContentKind.BLOB, DIGEST, 0)) {
-                    assertThat(OriginContract.readAll(stream)).isEqualTo(BYTES);
-                }
-                assertThatThrownBy(() -> origin.open(repository(NAME), ContentKind.MANIFEST, DIGEST, 0))
-                        .isInstanceOf(OriginException.NotFound.class);
+            if (exchange.getRequestURI().getPath().contains("/blobs/")) {
+                LocalServer.send(exchange, 200, BYTES);
+            } else {
+                LocalServer.send(exchange, 404, "not found");
             }
-        } finally {
-            server.stop(0);
+        }));
+        OciOrigin origin = origin(registry(NAME, server.url()));
+        for (int i = 0; i < 3; i++) {
+            try (OriginStream stream = origin.open(repository(NAME), ContentKind.BLOB, DIGEST, 0)) {
+                assertThat(OriginContract.readAll(stream)).isEqualTo(BYTES);
+            }
+            assertThatThrownBy(() -> origin.open(repository(NAME), ContentKind.MANIFEST, DIGEST, 0))
+                    .isInstanceOf(OriginException.NotFound.class);
         }
         assertThat(ports).hasSize(1);
     }

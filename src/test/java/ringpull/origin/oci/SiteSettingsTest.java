@@ -5,10 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.sun.net.httpserver.HttpsConfigurator;
 import com.sun.net.httpserver.HttpsParameters;
-import com.sun.net.httpserver.HttpsServer;
 import java.io.IOException;
-import java.net.InetAddress;
-import java.net.InetSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Optional;
@@ -23,6 +20,7 @@ import ringpull.core.config.Config;
 import ringpull.core.config.TestConfig;
 import ringpull.core.tls.Pem;
 import ringpull.core.tls.TestCertificates;
+import ringpull.demo.LocalServer;
 import ringpull.host.setup.CertsDirectories;
 import ringpull.origin.OriginContract;
 import ringpull.origin.OriginException;
@@ -166,27 +164,19 @@ class SiteSettingsTest extends HostileFixture {
     @Test
     void aClientCertificateIsUsedOnlyByOptIn() throws Exception {
         Config.Tls member = site.member("node");
-        HttpsServer server = HttpsServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
         Trust.ClientCertificate own =
                 RegistryPools.Tls.read(new Config.ClientCertificate(issued.certificate(), issued.key()));
-        server.setHttpsConfigurator(
-                new HttpsConfigurator(Trust.context(Pem.certificates(site.ca()), Optional.of(own))) {
-                    @Override
-                    public void configure(HttpsParameters parameters) {
-                        SSLParameters required = getSSLContext().getDefaultSSLParameters();
-                        required.setNeedClientAuth(true);
-                        parameters.setSSLParameters(required);
-                    }
-                });
-        server.createContext("/", exchange -> {
-            try (exchange) {
-                exchange.sendResponseHeaders(200, BYTES.length);
-                exchange.getResponseBody().write(BYTES);
+        HttpsConfigurator tls = new HttpsConfigurator(Trust.context(Pem.certificates(site.ca()), Optional.of(own))) {
+            @Override
+            public void configure(HttpsParameters parameters) {
+                SSLParameters required = getSSLContext().getDefaultSSLParameters();
+                required.setNeedClientAuth(true);
+                parameters.setSSLParameters(required);
             }
-        });
-        server.start();
-        closing(() -> server.stop(0));
-        String name = NAME + ":" + server.getAddress().getPort();
+        };
+        LocalServer server = closing(LocalServer.start(
+                LocalServer.LOOPBACK, Optional.of(tls), "/", exchange -> LocalServer.send(exchange, 200, BYTES)));
+        String name = NAME + ":" + server.address().getPort();
         write(name, "ca.crt", Files.readString(site.ca()));
         write(name, "client.cert", Files.readString(member.cert()));
         write(name, "client.key", Files.readString(member.key()));

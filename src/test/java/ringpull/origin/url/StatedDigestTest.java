@@ -4,10 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.sun.net.httpserver.HttpExchange;
-import com.sun.net.httpserver.HttpServer;
 import java.io.IOException;
-import java.net.InetAddress;
-import java.net.InetSocketAddress;
 import java.nio.charset.Charset;
 import java.nio.charset.StandardCharsets;
 import java.util.Base64;
@@ -17,11 +14,11 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import ringpull.core.blob.Digest;
 import ringpull.core.limits.Timeouts;
+import ringpull.demo.LocalServer;
 import ringpull.origin.OriginException;
 import ringpull.origin.http.HttpEnvironment;
 import ringpull.origin.http.HttpPools;
@@ -36,45 +33,30 @@ class StatedDigestTest {
     private static final String CHECKSUM = "/my data.tar.sha256";
     private static final Page HTML = new Page(200, "\n<!DOCTYPE html><script src=\"/" + OTHER + ".js\">");
 
+    @AutoClose
     private final HttpPools pools =
             new HttpPools("[[registry]]", HttpEnvironment.real().with(Timeouts.STRETCHED));
+
     private final Map<String, Page> pages = new ConcurrentHashMap<>(Map.of("/my data.tar", new Page(200, "x")));
     private volatile Page missing = new Page(404, "");
     private volatile Map<String, String> headers = Map.of();
     private volatile Charset charset = StandardCharsets.UTF_8;
-    private HttpServer server;
+
+    @AutoClose
+    private final LocalServer server = LocalServer.start("/", this::answer);
 
     private record Page(int status, String text) {}
 
-    @BeforeEach
-    void start() throws IOException {
-        server = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0, "/", this::answer);
-        server.start();
-    }
-
-    @AfterEach
-    void stop() {
-        pools.close();
-        server.stop(0);
-    }
-
     private void answer(HttpExchange exchange) throws IOException {
-        try (exchange) {
-            Page page = pages.getOrDefault(exchange.getRequestURI().getPath(), missing);
-            byte[] body = page.text.getBytes(charset);
-            headers.forEach(exchange.getResponseHeaders()::add);
-            exchange.sendResponseHeaders(page.status, body.length == 0 ? -1 : body.length);
-            exchange.getResponseBody().write(body);
-        }
+        Page page = pages.getOrDefault(exchange.getRequestURI().getPath(), missing);
+        headers.forEach(exchange.getResponseHeaders()::add);
+        LocalServer.send(exchange, page.status, page.text.getBytes(charset));
     }
 
     private Optional<Digest> digest() throws OriginException, InterruptedException {
         UrlOrigin origin =
                 new UrlOrigin((_, _) -> pools.named(), HttpEnvironment.real().with(Timeouts.STRETCHED));
-        return origin.file(
-                        new FileLink("http://127.0.0.1:" + server.getAddress().getPort() + "/my%20data.tar"),
-                        Reach.PUBLIC,
-                        Optional.empty())
+        return origin.file(new FileLink(server.url() + "/my%20data.tar"), Reach.PUBLIC, Optional.empty())
                 .digest();
     }
 
