@@ -25,6 +25,7 @@ import ringpull.core.layer.TestLayers;
 import ringpull.core.tar.TestTar;
 import ringpull.e2e.NeedsRoot;
 import ringpull.host.os.Descriptor;
+import ringpull.host.os.Libc;
 import ringpull.transport.Await;
 
 @NeedsRoot
@@ -142,7 +143,7 @@ class ExtractorTest {
         try (Extractor extractor = Extractor.start(staging(), 0);
                 Descriptor blob = Descriptor.open(Files.write(directory.resolve("blob"), TestLayers.gzip(tar)))) {
             int pid = (int) process().pid();
-            Kernel.LIBC.kill(pid, SIGSTOP);
+            Libc.LIBC.kill(pid, SIGSTOP);
             assertThat(extractor.isHealthy()).isTrue();
             FutureTask<ExtractedLayer> job = new FutureTask<>(() -> extractor.extract(blob, diffId, true));
             Thread thread = Thread.ofPlatform().start(job);
@@ -150,7 +151,7 @@ class ExtractorTest {
 
             job.cancel(true);
             thread.join();
-            Kernel.LIBC.kill(pid, SIGCONT);
+            Libc.LIBC.kill(pid, SIGCONT);
 
             extractor.extract(blob, diffId, true);
             assertThat(staging().resolve("root/1/fs/large").toFile().length()).isLessThan(32 << 20);
@@ -298,8 +299,8 @@ class ExtractorTest {
     /** Enters the sandbox, and prints the calls that succeed. */
     static final class Probe {
         public static void main(String[] arguments) throws IOException {
-            var libc = Kernel.LIBC;
-            int here = Kernel.CURRENT_FOLDER;
+            var libc = Libc.LIBC;
+            int here = Libc.AT_FDCWD;
             byte[] file = Kernel.c(arguments[0] + "/f");
             int openFile = libc.openat(here, file, 0, 0);
             int openFolder = libc.openat(here, Kernel.c(arguments[0]), 0, 0);

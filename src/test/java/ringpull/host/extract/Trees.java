@@ -1,7 +1,7 @@
 package ringpull.host.extract;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
-import static ringpull.host.extract.Kernel.LIBC;
+import static ringpull.host.os.Libc.LIBC;
 
 import java.io.IOException;
 import java.net.URLDecoder;

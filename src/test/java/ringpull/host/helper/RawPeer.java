@@ -1,5 +1,8 @@
 package ringpull.host.helper;
 
+import static ringpull.host.os.Libc.LIBC;
+import static ringpull.host.os.Libc.O_CLOEXEC;
+
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -10,9 +13,8 @@ import ringpull.host.os.UnixSocket;
 
 /** A peer that sends any bytes, and any number of files, as {@link UnixSocket} never would. */
 final class RawPeer implements AutoCloseable {
-    private static final UnixSocket.Libc LIBC = UnixSocket.Libc.INSTANCE;
-    private static final int SEQPACKET_CLOSE_ON_EXEC = 5 | 02000000;
-    private static final int NO_SIGNAL = 0x4000;
+    private static final int SOCK_SEQPACKET = 5;
+    private static final int MSG_NOSIGNAL = 0x4000;
     private static final int BYTES_MAX = 16 << 10;
     private static final int ADDRESS_BYTES = 110;
 
@@ -24,7 +26,7 @@ final class RawPeer implements AutoCloseable {
 
     /** @param seconds to wait for an answer, and until a message goes */
     RawPeer(Path path, int seconds) throws IOException {
-        number = LIBC.socket(1, SEQPACKET_CLOSE_ON_EXEC, 0);
+        number = LIBC.socket(1, SOCK_SEQPACKET | O_CLOEXEC, 0);
         byte[] name = path.toString().getBytes(StandardCharsets.UTF_8);
         Pointer address = memory(ADDRESS_BYTES);
         address.putShort(0, (short) 1);
@@ -57,7 +59,7 @@ final class RawPeer implements AutoCloseable {
             control.putInt(16 + 4L * file, 2); // standard error, which every process has
         }
         prepare(bytes.length, controlBytes);
-        return LIBC.sendmsg(number, header, NO_SIGNAL) >= 0;
+        return LIBC.sendmsg(number, header, MSG_NOSIGNAL) >= 0;
     }
 
     /** The next answer; empty if the other end closed. */

@@ -12,17 +12,17 @@ import jnr.ffi.annotations.Out;
 
 /** Finds out with inotify(7) which files any process reads. It does not see reads through a memory mapping. */
 public final class FileReads implements AutoCloseable {
-    private static final int NO_WAIT_CLOSE_ON_EXEC = 04000 | 02000000;
-    private static final int ACCESS = 1;
-    private static final int ONCE = 1 << 31;
+    private static final int IN_NONBLOCK = 04000;
+    private static final int IN_ACCESS = 1;
+    private static final int IN_ONESHOT = 1 << 31;
     private static final int EVENT_INTS = 4;
 
-    private final Descriptor events = new Descriptor(Libc.INSTANCE.inotify_init1(NO_WAIT_CLOSE_ON_EXEC));
+    private final Descriptor events = new Descriptor(Inotify.INSTANCE.inotify_init1(IN_NONBLOCK | Libc.O_CLOEXEC));
     private final Map<Integer, Path> watched = new HashMap<>();
 
     public FileReads(List<Path> files) throws IOException {
         for (Path file : files) {
-            int watch = Libc.INSTANCE.inotify_add_watch(events.number(), file.toString(), ACCESS | ONCE);
+            int watch = Inotify.INSTANCE.inotify_add_watch(events.number(), file.toString(), IN_ACCESS | IN_ONESHOT);
             if (watch < 0) {
                 throw Errno.failure("cannot watch " + file);
             }
@@ -34,8 +34,8 @@ public final class FileReads implements AutoCloseable {
     public List<Path> files() {
         List<Path> read = new ArrayList<>();
         int[] event = new int[EVENT_INTS];
-        while (Libc.INSTANCE.read(events.number(), event, EVENT_INTS * Integer.BYTES) > 0) {
-            if ((event[1] & ACCESS) != 0) {
+        while (Inotify.INSTANCE.read(events.number(), event, EVENT_INTS * Integer.BYTES) > 0) {
+            if ((event[1] & IN_ACCESS) != 0) {
                 read.add(Objects.requireNonNull(watched.get(event[0])));
             }
         }
@@ -47,9 +47,9 @@ public final class FileReads implements AutoCloseable {
         events.close();
     }
 
-    /** The libc functions that jnr-ffi binds. */
-    public interface Libc {
-        Libc INSTANCE = LibraryLoader.create(Libc.class).load("c");
+    /** The functions of libc that only tests need. */
+    public interface Inotify {
+        Inotify INSTANCE = LibraryLoader.create(Inotify.class).load("c");
 
         int inotify_init1(int flags);
 

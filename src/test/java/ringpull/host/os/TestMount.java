@@ -83,8 +83,7 @@ public final class TestMount implements AutoCloseable {
         Pointer how = Memory.allocateDirect(Runtime.getSystemRuntime(), Integer.BYTES);
         how.putInt(0, WITHOUT_LOG_FLUSH);
         try (Descriptor root = Descriptor.openFolder(mountPoint)) {
-            assertThat(Descriptor.Libc.INSTANCE.ioctl(root.number(), FS_IOC_SHUTDOWN, how))
-                    .isZero();
+            assertThat(Libc.LIBC.ioctl(root.number(), FS_IOC_SHUTDOWN, how)).isZero();
         }
     }
 

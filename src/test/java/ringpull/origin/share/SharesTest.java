@@ -84,7 +84,7 @@ class SharesTest {
     @Test
     void aDescriptorThatIsNotForReadingIsRefused() throws IOException {
         Path path = file();
-        for (int flags : List.of(RawDescriptors.PATH_ONLY, RawDescriptors.WRITE_ONLY, RawDescriptors.NO_ACCESS)) {
+        for (int flags : List.of(RawDescriptors.O_PATH, RawDescriptors.O_WRONLY, RawDescriptors.NO_ACCESS)) {
             try (Descriptor file = RawDescriptors.open(path, flags)) {
                 assertThatThrownBy(() -> shares(root, LATER).admit(file, 0)).hasMessageContaining("for reading");
             }

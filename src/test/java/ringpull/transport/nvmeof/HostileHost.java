@@ -7,7 +7,7 @@ import java.nio.file.Path;
 import jnr.ffi.Memory;
 import jnr.ffi.Pointer;
 import jnr.ffi.Runtime;
-import ringpull.host.os.Descriptor;
+import ringpull.host.os.Libc;
 
 /** What a reader's root can try at a disk that is shown to it. */
 final class HostileHost {
@@ -65,12 +65,12 @@ final class HostileHost {
     }
 
     private static Pointer memory(int bytes) {
-        return Memory.allocateDirect(Runtime.getRuntime(Descriptor.Libc.INSTANCE), bytes, true);
+        return Memory.allocateDirect(Runtime.getRuntime(Libc.LIBC), bytes, true);
     }
 
     private static void call(Path disk, long request, Pointer argument) throws IOException {
-        Descriptor.Libc libc = Descriptor.Libc.INSTANCE;
-        int device = libc.open((disk + "\0").getBytes(StandardCharsets.UTF_8), READ_ONLY_CLOEXEC, 0);
+        Libc libc = Libc.LIBC;
+        int device = libc.openat(Libc.AT_FDCWD, (disk + "\0").getBytes(StandardCharsets.UTF_8), READ_ONLY_CLOEXEC, 0);
         if (device < 0) {
             throw new IOException("cannot open " + disk);
         }

@@ -1,8 +1,9 @@
 package ringpull.host.extract;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
-import static ringpull.host.extract.Kernel.LIBC;
 import static ringpull.host.extract.Kernel.c;
+import static ringpull.host.os.Libc.AT_FDCWD;
+import static ringpull.host.os.Libc.LIBC;
 
 import java.io.BufferedInputStream;
 import java.io.DataInputStream;
@@ -17,6 +18,8 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import ringpull.core.layer.Declined;
+import ringpull.host.os.Errno;
+import ringpull.host.os.Libc;
 
 /**
  * What the confined process cannot do for a layer: it has no access to the layers below, and lacks CAP_SYS_ADMIN for opaque folders
@@ -25,26 +28,25 @@ import ringpull.core.layer.Declined;
  */
 final class Completion {
     // Offsets in struct statx.
-    private static final int STATUS_BYTES = 256;
-    private static final int UID = 20;
-    private static final int GID = 24;
-    private static final int MODE = 28;
-    private static final int ACCESSED = 64;
-    private static final int MODIFIED = 112;
+    private static final int STATX_BYTES = 256;
+    private static final int STX_UID = 20;
+    private static final int STX_GID = 24;
+    private static final int STX_MODE = 28;
+    private static final int STX_ATIME = 64;
+    private static final int STX_MTIME = 112;
 
-    private static final int BASIC_STATUS = 0x7ff;
-    private static final int TYPE = 0170000;
-    private static final int FOLDER = 0040000;
-    private static final int SYMBOLIC_LINK = 0120000;
-    private static final int SETGID = 02000;
-    private static final int CREATE_ONLY = 1;
+    private static final int STATX_BASIC_STATS = 0x7ff;
+    private static final int S_IFDIR = 0040000;
+    private static final int S_IFLNK = 0120000;
+    private static final int S_ISGID = 02000;
+    private static final int XATTR_CREATE = 1;
 
     /** Linux's limit for the names of a file's attributes, and for one value. */
-    private static final int ATTRIBUTE_BYTES_MAX = 64 << 10;
+    private static final int XATTR_SIZE_MAX = 64 << 10;
 
     private final String root;
     private final List<String> lowers;
-    private final byte[] buffer = new byte[ATTRIBUTE_BYTES_MAX];
+    private final byte[] buffer = new byte[XATTR_SIZE_MAX];
 
     /** The missing parents whose lower folder passes its group on. */
     private final Set<String> setgid = new HashSet<>();
@@ -108,7 +110,8 @@ final class Completion {
                 }
                 Step step = Step.values()[number];
                 ByteBuffer status = find(root, path)
-                        .filter(found -> (mode(found) & TYPE) == (step == Step.MAKE_DEVICE ? Kernel.PIPE : FOLDER))
+                        .filter(found ->
+                                (mode(found) & Libc.S_IFMT) == (step == Step.MAKE_DEVICE ? Libc.S_IFIFO : S_IFDIR))
                         .orElseThrow(Completion::invalid);
                 if (step == Step.MAKE_DEVICE) {
                     makeDevice(
@@ -132,19 +135,18 @@ final class Completion {
     private void makeDevice(String path, ByteBuffer pipe, int number) throws Declined {
         String parentPath = path.substring(0, path.lastIndexOf('/'));
         ByteBuffer parent = find(root, parentPath).orElseThrow(Completion::invalid);
-        Kernel.check(LIBC.unlinkat(Kernel.CURRENT_FOLDER, c(root + path), 0), "replace", path);
-        long result = LIBC.syscall(
-                SystemCall.MKNODAT.number(), Kernel.CURRENT_FOLDER, c(root + path), Kernel.CHARACTER_DEVICE, number);
-        if (result < 0 && Kernel.errno() == Kernel.EPERM) {
+        Kernel.check(LIBC.unlinkat(AT_FDCWD, c(root + path), 0), "replace", path);
+        long result = LIBC.syscall(SystemCall.MKNODAT.number(), AT_FDCWD, c(root + path), Libc.S_IFCHR, number);
+        if (result < 0 && Errno.last() == Errno.EPERM) {
             throw new Declined(
                     Declined.Kind.FAILED,
                     "the unpacker needs CAP_MKNOD, and a device policy that lets it create the standard devices");
         }
         Kernel.check(result, "create", path);
-        Kernel.setOwner(root + path, pipe.getInt(UID), pipe.getInt(GID));
-        Kernel.setMode(root + path, mode(pipe) & ~TYPE);
-        Kernel.setTimes(root + path, time(pipe, ACCESSED), time(pipe, MODIFIED));
-        Kernel.setTimes(root + parentPath, time(parent, ACCESSED), time(parent, MODIFIED));
+        Kernel.setOwner(root + path, pipe.getInt(STX_UID), pipe.getInt(STX_GID));
+        Kernel.setMode(root + path, mode(pipe) & ~Libc.S_IFMT);
+        Kernel.setTimes(root + path, time(pipe, STX_ATIME), time(pipe, STX_MTIME));
+        Kernel.setTimes(root + parentPath, time(parent, STX_ATIME), time(parent, STX_MTIME));
     }
 
     private static boolean isClean(String path) {
@@ -166,15 +168,15 @@ final class Completion {
             if (!isFolder(status)) {
                 break;
             }
-            if ((mode(status) & SETGID) != 0) {
+            if ((mode(status) & S_ISGID) != 0) {
                 setgid.add(path);
             }
             if (step != Step.INHERIT_ATTRIBUTES) {
-                Kernel.setOwner(root + path, status.getInt(UID), status.getInt(GID));
-                Kernel.setMode(root + path, mode(status) & ~TYPE);
+                Kernel.setOwner(root + path, status.getInt(STX_UID), status.getInt(STX_GID));
+                Kernel.setMode(root + path, mode(status) & ~Libc.S_IFMT);
             }
             if (step == Step.INHERIT_WITH_TIMES) {
-                Kernel.setTimes(root + path, time(status, ACCESSED), time(status, MODIFIED));
+                Kernel.setTimes(root + path, time(status, STX_ATIME), time(status, STX_MTIME));
             }
             copyAttributes(lower + path, path);
             return;
@@ -186,7 +188,7 @@ final class Completion {
 
     private void copyAttributes(String from, String path) throws Declined {
         long length = LIBC.llistxattr(c(from), buffer, buffer.length);
-        if (length == 0 || (length < 0 && Kernel.errno() == Kernel.ENOTSUP)) {
+        if (length == 0 || (length < 0 && Errno.last() == Errno.ENOTSUP)) {
             return;
         }
         Kernel.check(length, "list the attributes of", from);
@@ -196,8 +198,8 @@ final class Completion {
             }
             if (!name.startsWith("trusted.")) {
                 long size = Kernel.check(LIBC.lgetxattr(c(from), c(name), buffer, buffer.length), "read", from);
-                int result = LIBC.lsetxattr(c(root + path), c(name), buffer, size, CREATE_ONLY);
-                if (result < 0 && Kernel.errno() != Kernel.EEXIST && Kernel.errno() != Kernel.ENOTSUP) {
+                int result = LIBC.lsetxattr(c(root + path), c(name), buffer, size, XATTR_CREATE);
+                if (result < 0 && Errno.last() != Errno.EEXIST && Errno.last() != Errno.ENOTSUP) {
                     Kernel.check(result, "set " + Kernel.shown(name) + " on", path);
                 }
             }
@@ -206,16 +208,16 @@ final class Completion {
 
     /** Returns the status of a path in a layer, or empty if it is missing. Declines at a link, and at a parent that is no folder. */
     private static Optional<ByteBuffer> find(String layer, String path) throws Declined {
-        ByteBuffer status = ByteBuffer.allocate(STATUS_BYTES).order(ByteOrder.nativeOrder());
+        ByteBuffer status = ByteBuffer.allocate(STATX_BYTES).order(ByteOrder.nativeOrder());
         for (int end = 0; ; ) {
             String part = path.substring(0, end);
-            int result =
-                    LIBC.statx(Kernel.CURRENT_FOLDER, c(layer + part), Kernel.NO_FOLLOW, BASIC_STATUS, status.array());
-            if (result < 0 && end > 0 && Kernel.errno() == Kernel.ENOENT) {
+            int result = LIBC.statx(
+                    AT_FDCWD, c(layer + part), Kernel.AT_SYMLINK_NOFOLLOW, STATX_BASIC_STATS, status.array());
+            if (result < 0 && end > 0 && Errno.last() == Errno.ENOENT) {
                 return Optional.empty();
             }
             Kernel.check(result, "read", layer + part);
-            if (end == path.length() && (mode(status) & TYPE) != SYMBOLIC_LINK) {
+            if (end == path.length() && (mode(status) & Libc.S_IFMT) != S_IFLNK) {
                 return Optional.of(status);
             }
             if (!isFolder(status)) {
@@ -226,11 +228,11 @@ final class Completion {
     }
 
     private static int mode(ByteBuffer status) {
-        return Short.toUnsignedInt(status.getShort(MODE));
+        return Short.toUnsignedInt(status.getShort(STX_MODE));
     }
 
     private static boolean isFolder(ByteBuffer status) {
-        return (mode(status) & TYPE) == FOLDER;
+        return (mode(status) & Libc.S_IFMT) == S_IFDIR;
     }
 
     private static Instant time(ByteBuffer status, int offset) {

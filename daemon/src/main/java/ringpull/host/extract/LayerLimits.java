@@ -3,6 +3,7 @@ package ringpull.host.extract;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
 import ringpull.core.layer.Declined;
+import ringpull.host.os.Libc;
 
 /** Limits the entries, memory and disk space of one layer, and reports its progress. */
 final class LayerLimits implements AutoCloseable {
@@ -22,12 +23,6 @@ final class LayerLimits implements AutoCloseable {
 
     /** kubelet evicts Pods when 5 % of the inodes are left. */
     private static final int FREE_INODES_PERCENT_MIN = 10;
-
-    // Indexes in struct statfs.
-    private static final int BLOCK_SIZE = 1;
-    private static final int AVAILABLE_BLOCKS = 4;
-    private static final int INODES = 5;
-    private static final int FREE_INODES = 6;
 
     private final long freeBytesMin;
     private final Runnable onProgress;
@@ -77,11 +72,11 @@ final class LayerLimits implements AutoCloseable {
             throw new Declined(Declined.Kind.FAILED, "the extraction was cancelled");
         }
         long[] status = new long[16];
-        Kernel.check(Kernel.LIBC.statfs(Kernel.c("."), status), "read the free space of", "the staging folder");
-        if (status[AVAILABLE_BLOCKS] * status[BLOCK_SIZE] - bytes - followingBytes < freeBytesMin) {
+        Kernel.check(Libc.LIBC.statfs(Kernel.c("."), status), "read the free space of", "the staging folder");
+        if (status[Libc.F_BAVAIL] * status[Libc.F_BSIZE] - bytes - followingBytes < freeBytesMin) {
             throw new Declined(Declined.Kind.NO_SPACE, "less than " + freeBytesMin + " bytes would stay free");
         }
-        if (status[FREE_INODES] < status[INODES] / 100 * FREE_INODES_PERCENT_MIN) {
+        if (status[Libc.F_FFREE] < status[Libc.F_FILES] / 100 * FREE_INODES_PERCENT_MIN) {
             throw new Declined(
                     Declined.Kind.NO_SPACE, "less than " + FREE_INODES_PERCENT_MIN + " % of the inodes are free");
         }

@@ -2,7 +2,7 @@ package ringpull.host.extract;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
-import static ringpull.host.extract.Kernel.LIBC;
+import static ringpull.host.os.Libc.LIBC;
 
 import com.google.common.base.CharMatcher;
 import java.io.ByteArrayOutputStream;
@@ -11,6 +11,7 @@ import java.util.HashMap;
 import java.util.Map;
 import ringpull.core.layer.Declined;
 import ringpull.core.tar.TarEntry;
+import ringpull.host.os.Errno;
 
 /** The owner, extended attributes, mode and times of an entry, as containerd sets them. */
 record Metadata(int uid, int gid, Map<String, byte[]> attributes, int mode, Times times) {
@@ -82,7 +83,7 @@ record Metadata(int uid, int gid, Map<String, byte[]> attributes, int mode, Time
         for (Map.Entry<String, byte[]> attribute : attributes.entrySet()) {
             byte[] value = attribute.getValue();
             int result = LIBC.lsetxattr(Kernel.c(path), Kernel.c(attribute.getKey()), value, value.length, 0);
-            if (result < 0 && !isIgnored(Kernel.errno(), attribute.getKey(), type)) {
+            if (result < 0 && !isIgnored(Errno.last(), attribute.getKey(), type)) {
                 Kernel.check(result, "set " + Kernel.shown(attribute.getKey()) + " on", path);
             }
         }
@@ -96,6 +97,6 @@ record Metadata(int uid, int gid, Map<String, byte[]> attributes, int mode, Time
 
     private static boolean isIgnored(int errno, String name, TarEntry.Type type) {
         boolean mayHaveUserAttributes = type == TarEntry.Type.FILE || type == TarEntry.Type.FOLDER;
-        return errno == Kernel.ENOTSUP || (errno == Kernel.EPERM && name.startsWith("user.") && !mayHaveUserAttributes);
+        return errno == Errno.ENOTSUP || (errno == Errno.EPERM && name.startsWith("user.") && !mayHaveUserAttributes);
     }
 }

@@ -1,14 +1,14 @@
 package ringpull.host.extract;
 
-import static ringpull.host.extract.Kernel.LIBC;
+import static ringpull.host.os.Libc.AT_FDCWD;
+import static ringpull.host.os.Libc.LIBC;
 
 import java.nio.ByteBuffer;
 import ringpull.core.layer.Declined;
+import ringpull.host.os.Libc;
 
 /** A file that is created by its first write. It replaces nothing, and no link is followed to it. Not thread-safe. */
 final class NewFile implements AutoCloseable {
-    private static final int WRITE_ONLY_CREATE_NEW = 01 | 0100 | 0200;
-
     private final String path;
     private final int permissions;
     private int descriptor = -1;
@@ -21,7 +21,7 @@ final class NewFile implements AutoCloseable {
     /** Writes and consumes all bytes. */
     void write(ByteBuffer bytes, long offset) throws Declined {
         if (descriptor < 0) {
-            int opened = LIBC.openat(Kernel.CURRENT_FOLDER, Kernel.c(path), WRITE_ONLY_CREATE_NEW, permissions);
+            int opened = LIBC.openat(AT_FDCWD, Kernel.c(path), Libc.O_WRONLY | Libc.O_CREAT | Libc.O_EXCL, permissions);
             descriptor = (int) Kernel.check(opened, "create", path);
         }
         long end = offset + bytes.remaining();

@@ -1,5 +1,7 @@
 package ringpull.host.extract;
 
+import static ringpull.host.os.Libc.AT_FDCWD;
+
 /**
  * The system calls that the confined process may make. Nothing here reaches a socket, another process or a mount. No call accepts a
  * descriptor for a folder, or changes the owner, mode or attributes of a descriptor's file.
@@ -40,20 +42,20 @@ enum SystemCall {
     CLONE(56, 220, 0x3d0f00, 0),
 
     // For layers.
-    PREAD(17, 67),
-    PWRITE(18, 68),
+    PREAD64(17, 67),
+    PWRITE64(18, 68),
     RECVMSG(47, 212),
     STATFS(137, 43),
     LSETXATTR(189, 6),
-    OPENAT(257, 56, Kernel.CURRENT_FOLDER, 0),
-    MKDIRAT(258, 34, Kernel.CURRENT_FOLDER, 0),
-    MKNODAT(259, 33, Kernel.CURRENT_FOLDER, 0),
-    FCHOWNAT(260, 54, Kernel.CURRENT_FOLDER, 0),
-    UNLINKAT(263, 35, Kernel.CURRENT_FOLDER, 0),
-    LINKAT(265, 37, Kernel.CURRENT_FOLDER, 0, 2),
-    SYMLINKAT(266, 36, Kernel.CURRENT_FOLDER, 1),
-    FCHMODAT(268, 53, Kernel.CURRENT_FOLDER, 0),
-    UTIMENSAT(280, 88, Kernel.CURRENT_FOLDER, 0);
+    OPENAT(257, 56, AT_FDCWD, 0),
+    MKDIRAT(258, 34, AT_FDCWD, 0),
+    MKNODAT(259, 33, AT_FDCWD, 0),
+    FCHOWNAT(260, 54, AT_FDCWD, 0),
+    UNLINKAT(263, 35, AT_FDCWD, 0),
+    LINKAT(265, 37, AT_FDCWD, 0, 2),
+    SYMLINKAT(266, 36, AT_FDCWD, 1),
+    FCHMODAT(268, 53, AT_FDCWD, 0),
+    UTIMENSAT(280, 88, AT_FDCWD, 0);
 
     static final boolean IS_AMD64 = System.getProperty("os.arch").equals("amd64");
 

@@ -1,8 +1,8 @@
 package ringpull.host.extract;
 
-import static ringpull.host.extract.Kernel.CURRENT_FOLDER;
-import static ringpull.host.extract.Kernel.LIBC;
 import static ringpull.host.extract.Kernel.c;
+import static ringpull.host.os.Libc.AT_FDCWD;
+import static ringpull.host.os.Libc.LIBC;
 
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -20,6 +20,7 @@ import ringpull.core.layer.LayerStream;
 import ringpull.core.layer.Sink;
 import ringpull.core.tar.TarEntry;
 import ringpull.core.tar.TarReader;
+import ringpull.host.os.Libc;
 
 /**
  * Writes a layer's entries into a new folder, with the result of containerd's {@code pkg/archive} for overlayfs, or declines.
@@ -79,7 +80,7 @@ final class Tree implements AutoCloseable {
 
     /** Returns when all is written and has matched the diffID. Close the stream before this tree. */
     void extract(LayerStream stream, Completion.Notes notes) throws IOException {
-        Kernel.check(LIBC.mkdirat(CURRENT_FOLDER, c(root), PARENT_MODE), "create", root);
+        Kernel.check(LIBC.mkdirat(AT_FDCWD, c(root), PARENT_MODE), "create", root);
         folders.put("", new Folder());
         TarReader tar = TarReader.strict(stream);
         for (Optional<TarEntry> entry = next(tar); entry.isPresent(); entry = next(tar)) {
@@ -140,7 +141,7 @@ final class Tree implements AutoCloseable {
             if (files.remove(path) != null) {
                 devices.remove(path);
                 flush(stream);
-                Kernel.check(LIBC.unlinkat(CURRENT_FOLDER, c(root + path), 0), "replace", path);
+                Kernel.check(LIBC.unlinkat(AT_FDCWD, c(root + path), 0), "replace", path);
             }
             if (entry.type() == TarEntry.Type.FOLDER) {
                 Folder folder = folders.containsKey(path) ? folders.get(path) : createFolder(path);
@@ -170,12 +171,12 @@ final class Tree implements AutoCloseable {
             }
             case SYMBOLIC_LINK -> {
                 byte[] target = c(Metadata.raw(entry.link()));
-                Kernel.check(LIBC.symlinkat(target, CURRENT_FOLDER, c(root + path)), "create", path);
+                Kernel.check(LIBC.symlinkat(target, AT_FDCWD, c(root + path)), "create", path);
                 metadata.apply(root + path, TarEntry.Type.SYMBOLIC_LINK, false);
             }
             case PIPE -> {
                 require(entry.deviceMajor() == 0 && entry.deviceMinor() == 0, "a pipe has a device number:", path);
-                createNode(path, Kernel.PIPE);
+                createNode(path, Libc.S_IFIFO);
                 metadata.apply(root + path, TarEntry.Type.PIPE, false);
             }
             case HARD_LINK -> {
@@ -186,7 +187,7 @@ final class Tree implements AutoCloseable {
                         .orElseThrow(() -> unsupported("the layer has the device", path));
                 require(metadata.attributes().isEmpty(), "a device has extended attributes:", path);
                 bounds.addMemory(FILE_MEMORY_BYTES);
-                createNode(path, Kernel.PIPE);
+                createNode(path, Libc.S_IFIFO);
                 metadata.apply(root + path, TarEntry.Type.PIPE, false);
                 devices.put(path, number);
             }
@@ -216,7 +217,7 @@ final class Tree implements AutoCloseable {
         if (!isBottom) {
             parent.isChanged = true;
             remember(path, TarEntry.Type.CHARACTER_DEVICE);
-            createNode(path, Kernel.CHARACTER_DEVICE);
+            createNode(path, Libc.S_IFCHR);
             Kernel.setOwner(root + path, metadata.uid(), metadata.gid());
         }
     }
@@ -246,7 +247,7 @@ final class Tree implements AutoCloseable {
 
     private Folder createFolder(String path) throws Declined {
         bounds.addMemory(FOLDER_MEMORY_BYTES + path.length());
-        Kernel.check(LIBC.mkdirat(CURRENT_FOLDER, c(root + path), PARENT_MODE), "create", path);
+        Kernel.check(LIBC.mkdirat(AT_FDCWD, c(root + path), PARENT_MODE), "create", path);
         Folder folder = new Folder();
         folders.put(path, folder);
         return folder;
@@ -254,8 +255,7 @@ final class Tree implements AutoCloseable {
 
     /** Since Linux 5.8, the device 0:0 of a whiteout needs no capability. */
     private void createNode(String path, int type) throws Declined {
-        Kernel.check(
-                LIBC.syscall(SystemCall.MKNODAT.number(), CURRENT_FOLDER, c(root + path), type, 0), "create", path);
+        Kernel.check(LIBC.syscall(SystemCall.MKNODAT.number(), AT_FDCWD, c(root + path), type, 0), "create", path);
     }
 
     private void remember(String path, TarEntry.Type type) throws Declined {
@@ -272,7 +272,7 @@ final class Tree implements AutoCloseable {
         stream.flush();
         for (Link link : links) {
             String path = root + link.path;
-            Kernel.check(LIBC.linkat(CURRENT_FOLDER, c(root + link.target), CURRENT_FOLDER, c(path), 0), "link", path);
+            Kernel.check(LIBC.linkat(AT_FDCWD, c(root + link.target), AT_FDCWD, c(path), 0), "link", path);
             link.metadata.apply(path, link.type, false);
         }
         links.clear();

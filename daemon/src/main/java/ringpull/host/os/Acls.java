@@ -11,9 +11,9 @@ import java.util.function.Predicate;
 /** Detects access control lists, with which a file's mode no longer says who can read it. Blocks. */
 final class Acls {
     private static final int BYTES_MAX = 4096;
-    private static final int ALLOW = 0;
-    private static final int READ_DATA = 0x1;
-    private static final int EXECUTE = 0x20;
+    private static final int ACE4_ACCESS_ALLOWED_ACE_TYPE = 0;
+    private static final int ACE4_READ_DATA = 0x1;
+    private static final int ACE4_EXECUTE = 0x20;
     private static final Set<String> CLASSES_OF_MODE = Set.of("OWNER@", "GROUP@", "EVERYONE@");
 
     private Acls() {}
@@ -36,7 +36,7 @@ final class Acls {
     /** An attribute that cannot be read has no bytes. */
     private static Optional<ByteBuffer> read(Descriptor file, String attribute) {
         byte[] value = new byte[BYTES_MAX];
-        long length = Descriptor.Libc.INSTANCE.fgetxattr(file.number(), attribute, value, value.length);
+        long length = Libc.LIBC.fgetxattr(file.number(), attribute, value, value.length);
         return length < 0 && (Errno.last() == Errno.ENODATA || Errno.last() == Errno.ENOTSUP)
                 ? Optional.empty()
                 : Optional.of(ByteBuffer.wrap(value, 0, (int) Math.max(0, length)));
@@ -53,7 +53,7 @@ final class Acls {
                 byte[] who = new byte[Math.clamp(acl.getInt(), 0, BYTES_MAX)];
                 acl.get(who).get(new byte[-who.length & 3]);
                 if (!CLASSES_OF_MODE.contains(new String(who, StandardCharsets.UTF_8))
-                        || (type != ALLOW && (rights & (READ_DATA | EXECUTE)) != 0)) {
+                        || (type != ACE4_ACCESS_ALLOWED_ACE_TYPE && (rights & (ACE4_READ_DATA | ACE4_EXECUTE)) != 0)) {
                     return true;
                 }
             }

@@ -1,5 +1,10 @@
 package ringpull.host.os;
 
+import static ringpull.host.os.Libc.AT_FDCWD;
+import static ringpull.host.os.Libc.LIBC;
+import static ringpull.host.os.Libc.O_RDONLY;
+import static ringpull.host.os.Libc.O_RDWR;
+
 import java.io.EOFException;
 import java.io.IOException;
 import java.lang.foreign.Arena;
@@ -11,12 +16,9 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.stream.Stream;
-import jnr.ffi.LibraryLoader;
 import jnr.ffi.Memory;
 import jnr.ffi.Pointer;
 import jnr.ffi.Runtime;
-import jnr.ffi.annotations.In;
-import jnr.ffi.annotations.Out;
 
 /**
  * A file descriptor that the JDK cannot open itself: an in-memory file, a device with direct I/O, or a descriptor
@@ -24,29 +26,27 @@ import jnr.ffi.annotations.Out;
  * not make them on virtual threads.
  */
 public final class Descriptor implements AutoCloseable {
-    // Linux constants.
-    private static final int READ_ONLY = 0;
-    private static final int ACCESS_MODE = 03;
-    private static final int READ_WRITE = 02;
-    private static final int CREATE_NEW = 0100 | 0200;
-    private static final int NO_WAIT = 04000;
-    private static final int OWNER_ONLY = 0600;
-    private static final int PATH_ONLY = 010000000;
-    private static final int CLOSE_ON_EXEC = 02000000;
-    private static final int UNNAMED = 020000000;
-    private static final int CURRENT_FOLDER = -100;
-    private static final int FOLLOW_LINK = 0x400;
-    private static final int GET_FLAGS = 3;
-    private static final int SET_FLAGS = 4;
-    private static final int DONT_NEED = 4;
-    private static final int FROM_START = 0;
-    private static final int START_WRITEBACK = 2;
-    private static final int DUPLICATE_CLOSE_ON_EXEC = 1030;
-    private static final int ADD_SEALS = 1033;
-    private static final int GET_SEALS = 1034;
-    private static final int SEALED = 01 | 02 | 04 | 010; // seal, shrink, grow, write
-    private static final int MEMORY_FLAGS = 01 | 02; // close on exec, seals allowed
-    private static final long CLONE_RANGE = 0x4020940DL;
+    // Linux constants. The first three differ on ARM.
+    private static final String PROCESSOR = System.getProperty("os.arch");
+    private static final int O_DIRECT = direct(PROCESSOR);
+    private static final int O_DIRECTORY = PROCESSOR.equals("aarch64") ? 040000 : 0200000;
+    private static final int O_NOFOLLOW = PROCESSOR.equals("aarch64") ? 0100000 : 0400000;
+    private static final int O_ACCMODE = 03;
+    private static final int O_NONBLOCK = 04000;
+    private static final int O_PATH = 010000000;
+    private static final int O_TMPFILE = 020000000 | O_DIRECTORY;
+    private static final int AT_SYMLINK_FOLLOW = 0x400;
+    private static final int F_GETFL = 3;
+    private static final int F_SETFL = 4;
+    private static final int F_DUPFD_CLOEXEC = 1030;
+    private static final int F_ADD_SEALS = 1033;
+    private static final int F_GET_SEALS = 1034;
+    private static final int SEALS = 1 | 2 | 4 | 8; // F_SEAL_SEAL, F_SEAL_SHRINK, F_SEAL_GROW, F_SEAL_WRITE
+    private static final int MFD_CLOEXEC = 1;
+    private static final int MFD_ALLOW_SEALING = 2;
+    private static final int POSIX_FADV_DONTNEED = 4;
+    private static final int SEEK_SET = 0;
+    private static final long FICLONERANGE = 0x4020940DL;
 
     /** A multiple of the page size on all processors, and so of the alignment that direct reads need. */
     private static final int ALIGNMENT_BYTES = 64 << 10;
@@ -61,8 +61,7 @@ public final class Descriptor implements AutoCloseable {
 
     /** Opens a device for direct reads. Buffers, offsets and lengths must be multiples of its block size. */
     public static Descriptor openDirect(Path device) throws IOException {
-        int flags = READ_ONLY | direct(System.getProperty("os.arch")) | CLOSE_ON_EXEC;
-        return opened(Libc.INSTANCE.open(encoded(device), flags, 0), "cannot open " + device);
+        return opened(openat(device, O_RDONLY | O_DIRECT, 0), "cannot open " + device);
     }
 
     /** Returns O_DIRECT. Its value on ARM is that of O_DIRECTORY on other processors. */
@@ -72,49 +71,32 @@ public final class Descriptor implements AutoCloseable {
 
     /** Opens a file for reading. */
     public static Descriptor open(Path file) throws IOException {
-        return opened(Libc.INSTANCE.open(encoded(file), READ_ONLY | CLOSE_ON_EXEC, 0), "cannot open " + file);
+        return opened(openat(file, O_RDONLY, 0), "cannot open " + file);
     }
 
     /** Opens a folder. Fails for other file types, because opening a device or a pipe can have side effects. */
     public static Descriptor openFolder(Path folder) throws IOException {
-        int flags = READ_ONLY | folderOnly(System.getProperty("os.arch")) | CLOSE_ON_EXEC;
-        return opened(Libc.INSTANCE.open(encoded(folder), flags, 0), "cannot open the folder " + folder);
-    }
-
-    /** Returns O_DIRECTORY. Its value on ARM is that of O_DIRECT on other processors. */
-    private static int folderOnly(String processor) {
-        return processor.equals("aarch64") ? 040000 : 0200000;
+        return opened(openat(folder, O_RDONLY | O_DIRECTORY, 0), "cannot open the folder " + folder);
     }
 
     /** Opens a folder. Fails if the path is a symbolic link. */
     public static Descriptor openFolderItself(Path folder) throws IOException {
-        String processor = System.getProperty("os.arch");
-        int flags = READ_ONLY | folderOnly(processor) | noLink(processor) | CLOSE_ON_EXEC;
-        return opened(Libc.INSTANCE.open(encoded(folder), flags, 0), "cannot open the folder " + folder);
+        return opened(openat(folder, O_RDONLY | O_DIRECTORY | O_NOFOLLOW, 0), "cannot open the folder " + folder);
     }
 
     /** Opens a file for reading. Fails if the path is a symbolic link, and does not wait if it is a pipe. */
     public static Descriptor openItself(Path file) throws IOException {
-        int flags = READ_ONLY | noLink(System.getProperty("os.arch")) | NO_WAIT | CLOSE_ON_EXEC;
-        return opened(Libc.INSTANCE.open(encoded(file), flags, 0), "cannot open " + file);
+        return opened(openat(file, O_RDONLY | O_NOFOLLOW | O_NONBLOCK, 0), "cannot open " + file);
     }
 
     /** Opens a file for reading and writing. Fails if the path is a symbolic link. */
     public static Descriptor openWritable(Path file) throws IOException {
-        int flags = READ_WRITE | noLink(System.getProperty("os.arch")) | CLOSE_ON_EXEC;
-        return opened(Libc.INSTANCE.open(encoded(file), flags, 0), "cannot open " + file);
-    }
-
-    /** The kernel's O_NOFOLLOW. */
-    private static int noLink(String processor) {
-        return processor.equals("aarch64") ? 0100000 : 0400000;
+        return opened(openat(file, O_RDWR | O_NOFOLLOW, 0), "cannot open " + file);
     }
 
     /** Creates a file with mode 0600. Fails if it exists. */
     public static Descriptor create(Path file) throws IOException {
-        return opened(
-                Libc.INSTANCE.open(encoded(file), READ_WRITE | CREATE_NEW | CLOSE_ON_EXEC, OWNER_ONLY),
-                "cannot create " + file);
+        return opened(openat(file, O_RDWR | Libc.O_CREAT | Libc.O_EXCL, 0600), "cannot create " + file);
     }
 
     /**
@@ -123,13 +105,12 @@ public final class Descriptor implements AutoCloseable {
      * @throws IOException also if the file system does not support this, as NFS
      */
     public static Descriptor createUnnamed(Path folder, int mode) throws IOException {
-        int flags = READ_WRITE | UNNAMED | folderOnly(System.getProperty("os.arch")) | CLOSE_ON_EXEC;
-        return opened(Libc.INSTANCE.open(encoded(folder), flags, mode), "cannot create a file in " + folder);
+        return opened(openat(folder, O_RDWR | O_TMPFILE, mode), "cannot create a file in " + folder);
     }
 
     /** Gives this file a name. Never replaces another file. */
     public void link(Path name) throws IOException {
-        if (Libc.INSTANCE.linkat(CURRENT_FOLDER, encoded(path()), CURRENT_FOLDER, encoded(name), FOLLOW_LINK) != 0) {
+        if (LIBC.linkat(AT_FDCWD, encoded(path()), AT_FDCWD, encoded(name), AT_SYMLINK_FOLLOW) != 0) {
             throw Errno.last() == Errno.EEXIST
                     ? new FileAlreadyExistsException(name.toString())
                     : Errno.failure("cannot create " + name.getFileName());
@@ -138,12 +119,17 @@ public final class Descriptor implements AutoCloseable {
 
     /** Creates an empty, anonymous file in memory. */
     public static Descriptor inMemory(String name) throws IOException {
-        return opened(Libc.INSTANCE.memfd_create(name, MEMORY_FLAGS), "cannot create a file in memory");
+        return opened(LIBC.memfd_create(name, MFD_CLOEXEC | MFD_ALLOW_SEALING), "cannot create a file in memory");
     }
 
     /** Encodes a path as the JDK does, which depends on the locale. */
     static byte[] encoded(Path path) {
         return (path + "\0").getBytes(Charset.forName(System.getProperty("sun.jnu.encoding", "UTF-8")));
+    }
+
+    /** Returns the descriptor's number, or -1. */
+    static int openat(Path path, int flags, int mode) {
+        return LIBC.openat(AT_FDCWD, encoded(path), flags | Libc.O_CLOEXEC, mode);
     }
 
     private static Descriptor opened(int number, String what) throws IOException {
@@ -175,32 +161,32 @@ public final class Descriptor implements AutoCloseable {
     }
 
     Descriptor duplicate() throws IOException {
-        return opened(Libc.INSTANCE.fcntl(number, DUPLICATE_CLOSE_ON_EXEC, 0), "cannot duplicate a file descriptor");
+        return opened(LIBC.fcntl(number, F_DUPFD_CLOEXEC, 0), "cannot duplicate a file descriptor");
     }
 
     /** Makes an in-memory file immutable, even for root. */
     public void seal() throws IOException {
-        if (Libc.INSTANCE.fcntl(number, ADD_SEALS, SEALED) != 0) {
+        if (LIBC.fcntl(number, F_ADD_SEALS, SEALS) != 0) {
             throw Errno.failure("cannot seal a file in memory");
         }
     }
 
     /** Returns whether this is a sealed in-memory file. */
     public boolean isSealed() {
-        int seals = Libc.INSTANCE.fcntl(number, GET_SEALS, 0);
-        return seals >= 0 && (seals & SEALED) == SEALED;
+        int seals = LIBC.fcntl(number, F_GET_SEALS, 0);
+        return seals >= 0 && (seals & SEALS) == SEALS;
     }
 
     /** Returns whether this is a regular file that was opened for writing. */
     public boolean isWritableFile() {
-        int flags = Libc.INSTANCE.fcntl(number, GET_FLAGS, 0);
-        return flags >= 0 && (flags & ACCESS_MODE) == READ_WRITE && (flags & PATH_ONLY) == 0 && isFile();
+        int flags = LIBC.fcntl(number, F_GETFL, 0);
+        return flags >= 0 && (flags & O_ACCMODE) == O_RDWR && (flags & O_PATH) == 0 && isFile();
     }
 
     /** Returns whether this was opened for reading, and not for writing. O_PATH has the same access mode, but cannot read. */
     public boolean isReadOnly() {
-        int flags = Libc.INSTANCE.fcntl(number, GET_FLAGS, 0);
-        return flags >= 0 && (flags & (ACCESS_MODE | PATH_ONLY)) == READ_ONLY;
+        int flags = LIBC.fcntl(number, F_GETFL, 0);
+        return flags >= 0 && (flags & (O_ACCMODE | O_PATH)) == O_RDONLY;
     }
 
     /** Returns whether this is a regular file. */
@@ -214,7 +200,7 @@ public final class Descriptor implements AutoCloseable {
 
     /** Syncs this file or folder. Succeeds on file systems that have no such operation, as some have none for folders. */
     public void sync() throws IOException {
-        while (Libc.INSTANCE.fsync(number) != 0) {
+        while (LIBC.fsync(number) != 0) {
             int errno = Errno.last();
             if (errno == Errno.EINVAL || errno == Errno.ENOSYS || errno == Errno.ENOTSUP) {
                 return;
@@ -227,7 +213,7 @@ public final class Descriptor implements AutoCloseable {
 
     /** Returns whether its file system has extended attributes for users. */
     public boolean supportsAttributes() {
-        return Libc.INSTANCE.fgetxattr(number, "user.ringpull", new byte[1], 0) >= 0 || Errno.last() != Errno.ENOTSUP;
+        return LIBC.fgetxattr(number, "user.ringpull", new byte[1], 0) >= 0 || Errno.last() != Errno.ENOTSUP;
     }
 
     /** Returns whether another descriptor has a lock from flock(2) on it. If not, this one may have a lock until it is closed. */
@@ -237,7 +223,7 @@ public final class Descriptor implements AutoCloseable {
 
     /** Syncs the whole file system that contains this file. Linux 5.8 and later report write errors since the file was opened. */
     public void syncFileSystem() throws IOException {
-        if (Libc.INSTANCE.syncfs(number) != 0) {
+        if (LIBC.syncfs(number) != 0) {
             throw Errno.failure("cannot sync the file system");
         }
     }
@@ -249,12 +235,12 @@ public final class Descriptor implements AutoCloseable {
      * @throws IOException if the file system has no reflinks, or the files are on different file systems
      */
     public void share(Descriptor source, long offset) throws IOException {
-        Pointer range = Memory.allocateDirect(Runtime.getRuntime(Libc.INSTANCE), 32);
+        Pointer range = Memory.allocateDirect(Runtime.getRuntime(LIBC), 32); // struct file_clone_range
         range.putLong(0, source.number);
         range.putLong(8, 0);
         range.putLong(16, 0); // length 0: up to the end of the source
         range.putLong(24, offset);
-        if (Libc.INSTANCE.ioctl(number, CLONE_RANGE, range) != 0) {
+        if (LIBC.ioctl(number, FICLONERANGE, range) != 0) {
             throw Errno.failure("this file system does not share blocks between files (no reflinks)");
         }
     }
@@ -266,7 +252,7 @@ public final class Descriptor implements AutoCloseable {
      */
     public int read(ByteBuffer direct, long offset) throws IOException {
         while (true) {
-            long read = Libc.INSTANCE.pread(number, direct, direct.remaining(), offset);
+            long read = LIBC.pread(number, direct, direct.remaining(), offset);
             if (read >= 0) {
                 direct.position(direct.position() + (int) read);
                 return (int) read;
@@ -299,8 +285,7 @@ public final class Descriptor implements AutoCloseable {
     /** Returns whether O_DIRECT is set. Once it is cleared, it stays so, because other threads may be reading without alignment. */
     private synchronized boolean setDirect(boolean isWanted) {
         mayReadDirectly &= isWanted;
-        return Libc.INSTANCE.fcntl(number, SET_FLAGS, mayReadDirectly ? direct(System.getProperty("os.arch")) : 0) == 0
-                && mayReadDirectly;
+        return LIBC.fcntl(number, F_SETFL, mayReadDirectly ? O_DIRECT : 0) == 0 && mayReadDirectly;
     }
 
     /** False if the read is refused. The CIFS client of older kernels does so, although it accepts the flag. */
@@ -313,7 +298,7 @@ public final class Descriptor implements AutoCloseable {
                     .asByteBuffer();
             long read = -1;
             while (aligned.position() < end && read != 0) {
-                read = Libc.INSTANCE.pread(number, aligned, aligned.remaining(), offset - start + aligned.position());
+                read = LIBC.pread(number, aligned, aligned.remaining(), offset - start + aligned.position());
                 if (read >= 0) {
                     aligned.position(aligned.position() + (int) read);
                 } else if (Errno.last() == Errno.EINVAL) {
@@ -329,7 +314,7 @@ public final class Descriptor implements AutoCloseable {
 
     /** Allocates the blocks of an empty file, and sets its size. Returns false if the file system does not. */
     public boolean allocate(long sizeBytes) {
-        return Libc.INSTANCE.fallocate(number, 0, 0, sizeBytes) == 0;
+        return LIBC.fallocate(number, 0, 0, sizeBytes) == 0;
     }
 
     /**
@@ -338,13 +323,12 @@ public final class Descriptor implements AutoCloseable {
      */
     public void copy(Descriptor source, long offset, long length) throws IOException {
         // Each call needs a file position of its own.
-        try (Descriptor own =
-                opened(Libc.INSTANCE.open(encoded(path()), READ_WRITE | CLOSE_ON_EXEC, 0), "cannot open the copy")) {
-            if (Libc.INSTANCE.lseek(own.number, offset, FROM_START) != offset) {
+        try (Descriptor own = opened(openat(path(), O_RDWR, 0), "cannot open the copy")) {
+            if (LIBC.lseek(own.number, offset, SEEK_SET) != offset) {
                 throw Errno.failure("cannot seek to byte " + offset);
             }
             for (long at = offset; at < offset + length; ) {
-                long sent = Libc.INSTANCE.sendfile(own.number, source.number, new long[] {at}, offset + length - at);
+                long sent = LIBC.sendfile(own.number, source.number, new long[] {at}, offset + length - at);
                 if (sent == 0) {
                     throw new EOFException("the original ends at byte " + at);
                 }
@@ -353,61 +337,26 @@ public final class Descriptor implements AutoCloseable {
                 }
                 at += Math.max(0, sent);
             }
-            Libc.INSTANCE.sync_file_range(own.number, offset, length, START_WRITEBACK); // the sync reports errors
+            LIBC.sync_file_range(own.number, offset, length, Libc.SYNC_FILE_RANGE_WRITE); // the sync reports errors
         }
     }
 
     /** Returns whether new files in this folder may inherit an ACL. */
     public boolean passesOnAcl() {
         return Stream.of("system.posix_acl_default", "system.nfs4_acl")
-                .anyMatch(name -> Libc.INSTANCE.fgetxattr(number, name, new byte[1], 0) >= 0);
+                .anyMatch(name -> LIBC.fgetxattr(number, name, new byte[1], 0) >= 0);
     }
 
     /** Drops the file from the page cache, except for pages that are dirty or mapped. */
     public void dropCache() {
-        Libc.INSTANCE.posix_fadvise(number, 0, 0, DONT_NEED);
+        LIBC.posix_fadvise(number, 0, 0, POSIX_FADV_DONTNEED);
     }
 
     @Override
     public synchronized void close() {
         if (!closed) {
             closed = true;
-            Libc.INSTANCE.close(number);
+            LIBC.close(number);
         }
-    }
-
-    /** The libc functions that jnr-ffi binds. */
-    public interface Libc {
-        Libc INSTANCE = LibraryLoader.create(Libc.class).load("c");
-
-        int open(@In byte[] path, int flags, int mode);
-
-        int linkat(int fromFolder, @In byte[] from, int toFolder, @In byte[] to, int flags);
-
-        int fsync(int descriptor);
-
-        long fgetxattr(int descriptor, String name, @Out byte[] value, long size);
-
-        int syncfs(int descriptor);
-
-        int fallocate(int descriptor, int mode, long offset, long length);
-
-        long lseek(int descriptor, long offset, int whence);
-
-        long sendfile(int to, int from, @In long[] offset, long length);
-
-        int sync_file_range(int descriptor, long offset, long length, int flags);
-
-        int posix_fadvise(int descriptor, long offset, long length, int advice);
-
-        int memfd_create(String name, int flags);
-
-        int fcntl(int descriptor, int command, long argument);
-
-        int ioctl(int descriptor, long request, Pointer argument);
-
-        long pread(int descriptor, @Out ByteBuffer buffer, long length, long offset);
-
-        int close(int descriptor);
     }
 }

@@ -1,10 +1,10 @@
 package ringpull.host.os;
 
+import static ringpull.host.os.Libc.LIBC;
+
 import java.io.IOException;
 import java.nio.file.Path;
-import jnr.ffi.LibraryLoader;
-import jnr.ffi.Runtime;
-import jnr.ffi.annotations.Out;
+import java.util.function.IntSupplier;
 
 /**
  * Creates files and preallocates their disk space, which requires libc. Thread-safe. Calls may block, so do not make
@@ -12,26 +12,14 @@ import jnr.ffi.annotations.Out;
  */
 public final class Disk {
     // Linux constants, the same on x86_64, aarch64 and riscv64.
-    private static final int CREATE_EMPTY_READ_WRITE_CLOEXEC = 02 | 0100 | 01000 | 02000000;
-    private static final int READ_ONLY_CLOEXEC = 02000000;
-    private static final int SYNC_FILE_RANGE_WRITE = 2;
-    private static final int POSIX_FADV_DONTNEED = 4;
+    private static final int O_TRUNC = 01000;
     private static final int SEEK_HOLE = 4;
-    private static final int OWNER_ONLY = 0600;
-    private static final int EINTR = 4;
-    private static final int ENOSPC = 28;
-    private static final int ENOSYS = 38;
-    private static final int EOPNOTSUPP = 95;
-    private static final int EDQUOT = 122;
-    private static final int STATFS_WORDS = 16;
-    private static final int STATFS_FILES = 5;
-    private static final int STATFS_FREE_FILES = 6;
 
     private Disk() {}
 
     /** Loads the libc binding now, so that the first call is not delayed. */
     public static void prepare() {
-        Libc.INSTANCE.strerror(0);
+        LIBC.strerror(0);
     }
 
     /** The result of allocating a file. */
@@ -50,41 +38,44 @@ public final class Disk {
      * @throws IOException for every failure except lack of space
      */
     public static Allocation create(Path file, long bytes) throws IOException {
-        int descriptor = Libc.INSTANCE.open(file.toString(), CREATE_EMPTY_READ_WRITE_CLOEXEC, OWNER_ONLY);
+        int descriptor = Descriptor.openat(file, Libc.O_RDWR | Libc.O_CREAT | O_TRUNC, 0600);
         if (descriptor < 0) {
-            int errno = errno();
-            if (isFull(errno)) {
+            if (Errno.isNoSpace(Errno.last())) {
                 return Allocation.FULL;
             }
-            throw failure("cannot create", file, errno);
+            throw Errno.failure("cannot create " + file);
         }
         try {
             return bytes == 0 ? Allocation.ALLOCATED : allocate(descriptor, file, bytes);
         } finally {
-            Libc.INSTANCE.close(descriptor);
+            LIBC.close(descriptor);
         }
     }
 
     private static Allocation allocate(int descriptor, Path file, long bytes) throws IOException {
         // Not posix_fallocate, which writes to every block if the file system does not support fallocate.
-        if (retried(() -> Libc.INSTANCE.fallocate(descriptor, 0, 0, bytes)) == 0) {
+        if (retried(() -> LIBC.fallocate(descriptor, 0, 0, bytes)) == 0) {
             return Allocation.ALLOCATED;
         }
-        int errno = errno();
-        if (isFull(errno)) {
-            Libc.INSTANCE.unlink(file.toString());
+        int errno = Errno.last();
+        if (Errno.isNoSpace(errno)) {
+            unlink(file);
             return Allocation.FULL;
         }
-        if (errno != EOPNOTSUPP && errno != ENOSYS) {
-            Libc.INSTANCE.unlink(file.toString());
-            throw failure("cannot allocate " + bytes + " bytes for", file, errno);
+        boolean isUnsupported = errno == Errno.ENOTSUP || errno == Errno.ENOSYS;
+        if (isUnsupported && retried(() -> LIBC.ftruncate(descriptor, bytes)) == 0) {
+            return Allocation.SPARSE;
         }
-        if (retried(() -> Libc.INSTANCE.ftruncate(descriptor, bytes)) != 0) {
-            errno = errno();
-            Libc.INSTANCE.unlink(file.toString());
-            throw failure("cannot extend to " + bytes + " bytes", file, errno);
-        }
-        return Allocation.SPARSE;
+        IOException failure = Errno.failure(
+                isUnsupported
+                        ? "cannot extend to " + bytes + " bytes " + file
+                        : "cannot allocate " + bytes + " bytes for " + file);
+        unlink(file);
+        throw failure;
+    }
+
+    private static void unlink(Path file) {
+        LIBC.unlinkat(Libc.AT_FDCWD, Descriptor.encoded(file), 0);
     }
 
     /**
@@ -92,10 +83,10 @@ public final class Disk {
      * share one commit of the file system's journal. Errors are left for the sync to report.
      */
     public static void startWriteback(Path file) {
-        int descriptor = Libc.INSTANCE.open(file.toString(), READ_ONLY_CLOEXEC, 0);
+        int descriptor = Descriptor.openat(file, Libc.O_RDONLY, 0);
         if (descriptor >= 0) {
-            Libc.INSTANCE.sync_file_range(descriptor, 0, 0, SYNC_FILE_RANGE_WRITE);
-            Libc.INSTANCE.close(descriptor);
+            LIBC.sync_file_range(descriptor, 0, 0, Libc.SYNC_FILE_RANGE_WRITE);
+            LIBC.close(descriptor);
         }
     }
 
@@ -104,15 +95,9 @@ public final class Disk {
      * range would count as data.
      */
     public static boolean hasHole(Path file, long sizeBytes) throws IOException {
-        int descriptor = Libc.INSTANCE.open(file.toString(), READ_ONLY_CLOEXEC, 0);
-        if (descriptor < 0) {
-            throw failure("cannot open", file, errno());
-        }
-        try {
-            Libc.INSTANCE.posix_fadvise(descriptor, 0, 0, POSIX_FADV_DONTNEED);
-            return Libc.INSTANCE.lseek(descriptor, 0, SEEK_HOLE) < sizeBytes;
-        } finally {
-            Libc.INSTANCE.close(descriptor);
+        try (Descriptor open = Descriptor.open(file)) {
+            open.dropCache();
+            return LIBC.lseek(open.number(), 0, SEEK_HOLE) < sizeBytes;
         }
     }
 
@@ -121,60 +106,19 @@ public final class Disk {
 
     /** Reads the counters of a file system. On a local one this does not block. */
     public static Inodes inodes(Path path) throws IOException {
-        long[] status = new long[STATFS_WORDS];
-        if (retried(() -> Libc.INSTANCE.statfs(path.toString(), status)) != 0) {
-            throw failure("cannot read the free inodes of", path, errno());
+        long[] status = new long[16];
+        if (retried(() -> LIBC.statfs(Descriptor.encoded(path), status)) != 0) {
+            throw Errno.failure("cannot read the free inodes of " + path);
         }
-        long free = status[STATFS_FREE_FILES];
-        return free < 0 || free > status[STATFS_FILES] ? new Inodes(0, 0) : new Inodes(status[STATFS_FILES], free);
+        long free = status[Libc.F_FFREE];
+        return free < 0 || free > status[Libc.F_FILES] ? new Inodes(0, 0) : new Inodes(status[Libc.F_FILES], free);
     }
 
-    private interface Call {
-        int run();
-    }
-
-    private static int retried(Call call) {
+    private static int retried(IntSupplier call) {
         int result;
         do {
-            result = call.run();
-        } while (result != 0 && errno() == EINTR);
+            result = call.getAsInt();
+        } while (result != 0 && Errno.last() == Errno.EINTR);
         return result;
-    }
-
-    private static boolean isFull(int errno) {
-        return errno == ENOSPC || errno == EDQUOT;
-    }
-
-    private static int errno() {
-        return Runtime.getRuntime(Libc.INSTANCE).getLastError();
-    }
-
-    private static IOException failure(String what, Path file, int errno) {
-        return new IOException(what + " " + file + ": " + Libc.INSTANCE.strerror(errno));
-    }
-
-    /** The libc functions that jnr-ffi binds. Loaded on first use, because that would delay startup by about 100 ms. */
-    public interface Libc {
-        Libc INSTANCE = LibraryLoader.create(Libc.class).load("c");
-
-        int open(String path, int flags, int mode);
-
-        int fallocate(int descriptor, int mode, long offset, long length);
-
-        int ftruncate(int descriptor, long length);
-
-        int sync_file_range(int descriptor, long offset, long length, int flags);
-
-        int posix_fadvise(int descriptor, long offset, long length, int advice);
-
-        long lseek(int descriptor, long offset, int whence);
-
-        int close(int descriptor);
-
-        int unlink(String path);
-
-        int statfs(String path, @Out long[] status);
-
-        String strerror(int errno);
     }
 }

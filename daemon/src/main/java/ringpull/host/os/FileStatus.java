@@ -4,9 +4,6 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.time.Instant;
-import jnr.ffi.LibraryLoader;
-import jnr.ffi.annotations.In;
-import jnr.ffi.annotations.Out;
 
 /**
  * The attributes of an open file, from statx(2). Calls may block, so do not make them on virtual threads.
@@ -18,19 +15,20 @@ import jnr.ffi.annotations.Out;
 public record FileStatus(
         long inode, int owner, int mode, long sizeBytes, Instant modified, Instant changed, boolean isEncrypted) {
     // Linux constants. The structure is the same on all processors.
-    private static final int EMPTY_PATH = 0x1000;
-    private static final int FORCE_SYNC = 0x2000;
-    private static final int DONT_SYNC = 0x4000;
+    private static final int AT_EMPTY_PATH = 0x1000;
+    private static final int AT_STATX_FORCE_SYNC = 0x2000;
+    private static final int AT_STATX_DONT_SYNC = 0x4000;
+    private static final int STATX_ATTR_ENCRYPTED = 0x800;
+    private static final int STATX_BYTES = 256;
+    private static final int S_IFREG = 0100000;
+    private static final int S_IXUSR = 0100;
+
+    /** STATX_TYPE, STATX_MODE, STATX_UID, STATX_MTIME, STATX_CTIME, STATX_INO and STATX_SIZE. */
     private static final int FIELDS = 0x1 | 0x2 | 0x8 | 0x40 | 0x80 | 0x100 | 0x200;
-    private static final int ENCRYPTED = 0x800;
-    private static final int STRUCTURE_BYTES = 256;
-    private static final int TYPE = 0170000;
-    private static final int REGULAR = 0100000;
-    private static final int OWNER_EXECUTES = 0100;
 
     /** Asks the file's server, and so bypasses the attribute cache of NFS. */
     public static FileStatus of(Descriptor file) throws IOException {
-        ByteBuffer status = statx(file, FORCE_SYNC, FIELDS);
+        ByteBuffer status = statx(file, AT_STATX_FORCE_SYNC, FIELDS);
         if ((status.getInt(0) & FIELDS) != FIELDS) {
             throw new IOException(
                     "its file system does not report the inode number, the owner, the size and the times");
@@ -42,18 +40,18 @@ public record FileStatus(
                 status.getLong(40),
                 time(status, 112),
                 time(status, 96),
-                (status.getLong(8) & ENCRYPTED) != 0);
+                (status.getLong(8) & STATX_ATTR_ENCRYPTED) != 0);
     }
 
     /** The device number as {@code major:minor}. No request is sent to the file's server. */
     public static String device(Descriptor file) throws IOException {
-        ByteBuffer status = statx(file, DONT_SYNC, 0);
+        ByteBuffer status = statx(file, AT_STATX_DONT_SYNC, 0);
         return status.getInt(136) + ":" + status.getInt(140);
     }
 
     private static ByteBuffer statx(Descriptor file, int sync, int fields) throws IOException {
-        byte[] status = new byte[STRUCTURE_BYTES];
-        if (Libc.INSTANCE.statx(file.number(), new byte[1], EMPTY_PATH | sync, fields, status) != 0) {
+        byte[] status = new byte[STATX_BYTES];
+        if (Libc.LIBC.statx(file.number(), new byte[1], AT_EMPTY_PATH | sync, fields, status) != 0) {
             throw Errno.failure("cannot read its attributes");
         }
         return ByteBuffer.wrap(status).order(ByteOrder.nativeOrder());
@@ -65,17 +63,10 @@ public record FileStatus(
     }
 
     public boolean isRegular() {
-        return (mode & TYPE) == REGULAR;
+        return (mode & Libc.S_IFMT) == S_IFREG;
     }
 
     public boolean isExecutable() {
-        return (mode & OWNER_EXECUTES) != 0;
-    }
-
-    /** The libc functions that jnr-ffi binds. */
-    public interface Libc {
-        Libc INSTANCE = LibraryLoader.create(Libc.class).load("c");
-
-        int statx(int folder, @In byte[] path, int flags, int fields, @Out byte[] status);
+        return (mode & S_IXUSR) != 0;
     }
 }

@@ -16,8 +16,10 @@ public final class HugePages {
     private static final long PAGE_BYTES = 2 << 20;
 
     // Linux constants, the same on x86_64, aarch64 and riscv64.
-    private static final int PROT_READ_WRITE = 3;
-    private static final int MAP_PRIVATE_ANONYMOUS = 0x22;
+    private static final int PROT_READ = 1;
+    private static final int PROT_WRITE = 2;
+    private static final int MAP_PRIVATE = 0x02;
+    private static final int MAP_ANONYMOUS = 0x20;
     private static final int MADV_HUGEPAGE = 14;
     private static final long MAP_FAILED = -1;
 
@@ -42,7 +44,8 @@ public final class HugePages {
     public static Optional<MemorySegment> allocate(long bytes, Arena arena) {
         long mappedBytes = bytes + PAGE_BYTES; // the padding is never touched, so it takes no memory
         try {
-            long mapped = (long) MMAP.invokeExact(0L, mappedBytes, PROT_READ_WRITE, MAP_PRIVATE_ANONYMOUS, -1, 0L);
+            long mapped = (long)
+                    MMAP.invokeExact(0L, mappedBytes, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0L);
             if (mapped == MAP_FAILED) {
                 return Optional.empty();
             }

@@ -6,8 +6,6 @@ import java.util.Objects;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Future;
 import java.util.concurrent.FutureTask;
-import jnr.ffi.LibraryLoader;
-import jnr.ffi.Runtime;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -18,11 +16,11 @@ public final class IdlePriority {
     // Linux ABI constants.
     private static final int PRIO_PROCESS = 0;
     private static final int IOPRIO_WHO_PROCESS = 1;
-    private static final int IOPRIO_IDLE = 3 << 13;
+    private static final int IOPRIO_CLASS_IDLE = 3;
+    private static final int IOPRIO_CLASS_SHIFT = 13;
     private static final int CALLING_THREAD = 0;
     private static final int NICEST = 19;
-    private static final int IOPRIO_SET_X86_64 = 251;
-    private static final int IOPRIO_SET_OTHERS = 30;
+    private static final int SYS_IOPRIO_SET = "amd64".equals(System.getProperty("os.arch")) ? 251 : 30;
 
     private IdlePriority() {}
 
@@ -42,7 +40,7 @@ public final class IdlePriority {
         CountDownLatch loaded = new CountDownLatch(1);
         FutureTask<T> task = new FutureTask<>(() -> {
             try {
-                Objects.requireNonNull(Libc.INSTANCE);
+                Objects.requireNonNull(Libc.LIBC);
             } finally {
                 loaded.countDown();
             }
@@ -85,25 +83,16 @@ public final class IdlePriority {
         }
     }
 
-    /** If the kernel refuses, the thread continues at normal priority. */
+    /** On Linux, both priorities apply to a single thread. If the kernel refuses, the thread continues at normal priority. */
     private static void take() {
-        int ioprioSet = "amd64".equals(System.getProperty("os.arch")) ? IOPRIO_SET_X86_64 : IOPRIO_SET_OTHERS;
-        if (Libc.INSTANCE.setpriority(PRIO_PROCESS, CALLING_THREAD, NICEST) != 0
-                || Libc.INSTANCE.syscall(ioprioSet, IOPRIO_WHO_PROCESS, CALLING_THREAD, IOPRIO_IDLE) != 0) {
-            int errno = Runtime.getRuntime(Libc.INSTANCE).getLastError();
+        int ioprio = IOPRIO_CLASS_IDLE << IOPRIO_CLASS_SHIFT;
+        if (Libc.LIBC.setpriority(PRIO_PROCESS, CALLING_THREAD, NICEST) != 0
+                || Libc.LIBC.syscall(SYS_IOPRIO_SET, IOPRIO_WHO_PROCESS, CALLING_THREAD, ioprio) != 0) {
+            int errno = Errno.last();
             log.info(
                     "{} runs at normal priority: errno {}",
                     Thread.currentThread().getName(),
                     errno);
         }
-    }
-
-    /** The libc functions bound by jnr-ffi. On Linux, both priorities apply to a single thread. */
-    public interface Libc {
-        Libc INSTANCE = LibraryLoader.create(Libc.class).load("c");
-
-        int setpriority(int which, int who, int priority);
-
-        long syscall(long number, long which, long who, long priority);
     }
 }

@@ -1,24 +1,26 @@
 package ringpull.host.os;
 
+import static ringpull.host.os.Libc.LIBC;
+
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.concurrent.locks.LockSupport;
-import jnr.ffi.LibraryLoader;
-import jnr.ffi.annotations.In;
 
 /** Mounts and locks folders that are open already, so that no path can be replaced in between. Calls may block. */
 public final class Mounts {
     // Linux constants.
-    private static final long READ_ONLY_NO_SUID_NO_DEV = 1 | 2 | 4;
-    private static final long REMOUNT = 32;
-    private static final long BIND = 4096;
-    private static final long PRIVATE = 1 << 18;
-    private static final int DETACH = 2;
-    private static final int NO_FOLLOW = 8;
-    private static final int LOCK_EXCLUSIVE = 2;
-    private static final int LOCK_NO_WAIT = 4;
-    private static final int LOCK_RELEASE = 8;
+    private static final long MS_RDONLY = 1;
+    private static final long MS_NOSUID = 2;
+    private static final long MS_NODEV = 4;
+    private static final long MS_REMOUNT = 32;
+    private static final long MS_BIND = 4096;
+    private static final long MS_PRIVATE = 1 << 18;
+    private static final int MNT_DETACH = 2;
+    private static final int UMOUNT_NOFOLLOW = 8;
+    private static final int LOCK_EX = 2;
+    private static final int LOCK_NB = 4;
+    private static final int LOCK_UN = 8;
 
     private static final int UNMOUNT_ATTEMPTS = 50;
     private static final Duration UNMOUNT_PAUSE = Duration.ofMillis(20);
@@ -32,12 +34,12 @@ public final class Mounts {
     public static void bind(Descriptor parent, String name, Descriptor target) throws IOException {
         Path path = parent.path().resolve(name);
         try (Descriptor folder = Descriptor.openFolderItself(path)) {
-            mount(folder.path(), folder, "none", BIND, "");
+            mount(folder.path(), folder, "none", MS_BIND, "");
         }
         try (Descriptor bound = Descriptor.openFolderItself(path)) {
-            mount(bound.path(), bound, "none", PRIVATE, "");
-            mount(bound.path(), bound, "none", REMOUNT | BIND | READ_ONLY_NO_SUID_NO_DEV, "");
-            mount(bound.path(), target, "none", BIND, "");
+            mount(bound.path(), bound, "none", MS_PRIVATE, "");
+            mount(bound.path(), bound, "none", MS_REMOUNT | MS_BIND | MS_RDONLY | MS_NOSUID | MS_NODEV, "");
+            mount(bound.path(), target, "none", MS_BIND, "");
         } finally {
             detach(path);
         }
@@ -55,14 +57,13 @@ public final class Mounts {
                 Path.of(label),
                 target,
                 "overlay",
-                READ_ONLY_NO_SUID_NO_DEV,
+                MS_RDONLY | MS_NOSUID | MS_NODEV,
                 "lowerdir=" + folder.path() + ":" + empty.path());
     }
 
     private static void mount(Path source, Descriptor target, String type, long flags, String options)
             throws IOException {
-        if (Libc.INSTANCE.mount(Descriptor.encoded(source), Descriptor.encoded(target.path()), type, flags, options)
-                != 0) {
+        if (LIBC.mount(Descriptor.encoded(source), Descriptor.encoded(target.path()), type, flags, options) != 0) {
             throw Errno.failure(
                     type.equals("none")
                             ? "cannot mount"
@@ -75,7 +76,7 @@ public final class Mounts {
      * process between fork and exec.
      */
     public static void unmount(Path point) throws IOException {
-        for (int attempt = 1; Libc.INSTANCE.umount2(Descriptor.encoded(point), NO_FOLLOW) != 0; attempt++) {
+        for (int attempt = 1; LIBC.umount2(Descriptor.encoded(point), UMOUNT_NOFOLLOW) != 0; attempt++) {
             if (Errno.last() != Errno.EBUSY || attempt == UNMOUNT_ATTEMPTS) {
                 throw Errno.failure("cannot unmount " + point);
             }
@@ -85,12 +86,12 @@ public final class Mounts {
 
     /** Removes the mount at this path, if there is one, even if it is in use. */
     public static void detach(Path point) {
-        var _ = Libc.INSTANCE.umount2(Descriptor.encoded(point), NO_FOLLOW | DETACH);
+        var _ = LIBC.umount2(Descriptor.encoded(point), UMOUNT_NOFOLLOW | MNT_DETACH);
     }
 
     /** Waits for an exclusive lock, which ends when the descriptor is closed. It also excludes this process's other descriptors. */
     public static void lock(Descriptor folder) throws IOException {
-        while (Libc.INSTANCE.flock(folder.number(), LOCK_EXCLUSIVE) != 0) {
+        while (LIBC.flock(folder.number(), LOCK_EX) != 0) {
             if (Errno.last() != Errno.EINTR) {
                 throw Errno.failure("cannot lock a folder");
             }
@@ -99,28 +100,15 @@ public final class Mounts {
 
     /** Like {@link #lock}, but returns false instead of waiting. */
     public static boolean tryLock(Descriptor folder) {
-        return Libc.INSTANCE.flock(folder.number(), LOCK_EXCLUSIVE | LOCK_NO_WAIT) == 0;
+        return LIBC.flock(folder.number(), LOCK_EX | LOCK_NB) == 0;
     }
 
     public static void unlock(Descriptor folder) {
-        var _ = Libc.INSTANCE.flock(folder.number(), LOCK_RELEASE);
+        var _ = LIBC.flock(folder.number(), LOCK_UN);
     }
 
     /** The effective user of this process. */
     public static int user() {
-        return Libc.INSTANCE.geteuid();
-    }
-
-    /** The libc functions that jnr-ffi binds. */
-    public interface Libc {
-        Libc INSTANCE = LibraryLoader.create(Libc.class).load("c");
-
-        int mount(@In byte[] source, @In byte[] target, String type, long flags, String options);
-
-        int umount2(@In byte[] target, int flags);
-
-        int flock(int descriptor, int operation);
-
-        int geteuid();
+        return LIBC.geteuid();
     }
 }

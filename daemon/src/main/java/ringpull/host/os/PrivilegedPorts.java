@@ -15,7 +15,7 @@ import java.util.NoSuchElementException;
 public record PrivilegedPorts(int end, boolean allowed) {
     public static final String CAPABILITY = "CAP_NET_BIND_SERVICE";
 
-    private static final int CAPABILITY_BIT = 10;
+    private static final int CAP_NET_BIND_SERVICE = 10;
     private static final int USUAL_END = 1024;
 
     /** Reads the values for this process from {@code /proc}. */
@@ -45,7 +45,7 @@ public record PrivilegedPorts(int end, boolean allowed) {
             return Files.readAllLines(status).stream()
                     .filter(line -> line.startsWith("CapEff:"))
                     .map(line -> line.substring("CapEff:".length()).strip())
-                    .anyMatch(bits -> (Long.parseUnsignedLong(bits, 16) >> CAPABILITY_BIT & 1) == 1);
+                    .anyMatch(bits -> (Long.parseUnsignedLong(bits, 16) >> CAP_NET_BIND_SERVICE & 1) == 1);
         } catch (IOException | NumberFormatException e) {
             return false;
         }

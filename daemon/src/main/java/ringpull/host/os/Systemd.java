@@ -23,7 +23,7 @@ public final class Systemd {
     /** Size of {@code sun_path}. Datagram addresses need no terminating zero byte, so all of it is usable. */
     private static final int ADDRESS_BYTES_MAX = 108;
 
-    private static final int FIRST_STORED = 3;
+    private static final int SD_LISTEN_FDS_START = 3;
     private static final Duration STORE_MAX = Duration.ofSeconds(5);
 
     private final List<String> storedNames;
@@ -56,7 +56,7 @@ public final class Systemd {
     List<Descriptor> stored(String name) {
         return IntStream.range(0, storedNames.size())
                 .filter(index -> storedNames.get(index).equals(name))
-                .mapToObj(index -> new Descriptor(FIRST_STORED + index))
+                .mapToObj(index -> new Descriptor(SD_LISTEN_FDS_START + index))
                 .toList();
     }
 

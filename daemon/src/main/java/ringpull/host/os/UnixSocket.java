@@ -1,5 +1,8 @@
 package ringpull.host.os;
 
+import static ringpull.host.os.Libc.LIBC;
+import static ringpull.host.os.Libc.SOL_SOCKET;
+
 import java.io.EOFException;
 import java.io.IOException;
 import java.net.SocketTimeoutException;
@@ -8,11 +11,9 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Optional;
-import jnr.ffi.LibraryLoader;
 import jnr.ffi.Memory;
 import jnr.ffi.Pointer;
 import jnr.ffi.Runtime;
-import org.jspecify.annotations.Nullable;
 
 /**
  * A Unix socket that preserves message boundaries (SOCK_SEQPACKET) and can pass a file descriptor with a message. The
@@ -24,26 +25,25 @@ public final class UnixSocket implements AutoCloseable {
     public static final int MESSAGE_BYTES_MAX = 4096;
 
     // Linux ABI constants.
-    private static final int UNIX = 1;
-    private static final int DATAGRAM = 2;
-    private static final int SEQPACKET = 5;
-    private static final int CLOSE_ON_EXEC = 02000000;
-    private static final int SOCKET_LEVEL = 1;
-    private static final int RIGHTS = 1;
-    private static final int PEER_CREDENTIALS = 17;
-    private static final int RECEIVE_TIMEOUT = 20;
-    private static final int SEND_TIMEOUT = 21;
-    private static final int NO_SIGNAL = 0x4000;
-    private static final int RECEIVED_CLOSE_ON_EXEC = 0x40000000;
-    private static final int TRUNCATED = 0x20 | 0x8;
-    private static final int BOTH_WAYS = 2;
+    private static final int AF_UNIX = 1;
+    private static final int SOCK_DGRAM = 2;
+    private static final int SOCK_SEQPACKET = 5;
+    private static final int SOCK_CLOEXEC = Libc.O_CLOEXEC;
+    private static final int SCM_RIGHTS = 1;
+    private static final int SO_PEERCRED = 17;
+    private static final int SO_RCVTIMEO = 20;
+    private static final int SO_SNDTIMEO = 21;
+    private static final int MSG_NOSIGNAL = 0x4000;
+    private static final int MSG_CMSG_CLOEXEC = 0x40000000;
+    private static final int MSG_TRUNC = 0x20;
+    private static final int MSG_CTRUNC = 0x8;
+    private static final int SHUT_RDWR = 2;
 
-    private static final int ADDRESS_BYTES = 110;
+    // Sizes on 64-bit Linux.
+    private static final int SOCKADDR_UN_BYTES = 110;
     private static final int PATH_BYTES_MAX = 107;
-    /** Sizes of {@code struct msghdr} and {@code struct cmsghdr} on 64-bit Linux. */
-    private static final int HEADER_BYTES = 56;
-
-    private static final int CONTROL_HEADER_BYTES = 16;
+    private static final int MSGHDR_BYTES = 56;
+    private static final int CMSGHDR_BYTES = 16;
     private static final int CONTROL_BYTES = 64;
 
     private final int number;
@@ -78,8 +78,8 @@ public final class UnixSocket implements AutoCloseable {
 
     private UnixSocket(int number) {
         this.number = number;
-        Runtime runtime = Runtime.getRuntime(Libc.INSTANCE);
-        header = Memory.allocateDirect(runtime, HEADER_BYTES);
+        Runtime runtime = Runtime.getRuntime(LIBC);
+        header = Memory.allocateDirect(runtime, MSGHDR_BYTES);
         vector = Memory.allocateDirect(runtime, 16);
         buffer = Memory.allocateDirect(runtime, MESSAGE_BYTES_MAX);
         control = Memory.allocateDirect(runtime, CONTROL_BYTES);
@@ -91,10 +91,10 @@ public final class UnixSocket implements AutoCloseable {
      * @param wait how long to wait while the listener's backlog is full
      */
     public static UnixSocket connect(Path path, Duration wait) throws IOException {
-        UnixSocket socket = socket(SEQPACKET);
+        UnixSocket socket = socket(SOCK_SEQPACKET);
         try {
             socket.timeout(wait);
-            if (Libc.INSTANCE.connect(socket.number, address(path), ADDRESS_BYTES) != 0) {
+            if (LIBC.connect(socket.number, address(path), SOCKADDR_UN_BYTES) != 0) {
                 throw Errno.last() == Errno.EAGAIN
                         ? new SocketTimeoutException("timeout while connecting to " + path)
                         : Errno.failure("cannot connect to " + path);
@@ -113,9 +113,9 @@ public final class UnixSocket implements AutoCloseable {
      */
     public static UnixSocket listen(Path path, int backlog) throws IOException {
         Files.deleteIfExists(path);
-        UnixSocket socket = socket(SEQPACKET);
-        if (Libc.INSTANCE.bind(socket.number, address(path), ADDRESS_BYTES) != 0
-                || Libc.INSTANCE.listen(socket.number, backlog) != 0) {
+        UnixSocket socket = socket(SOCK_SEQPACKET);
+        if (LIBC.bind(socket.number, address(path), SOCKADDR_UN_BYTES) != 0
+                || LIBC.listen(socket.number, backlog) != 0) {
             IOException failure = Errno.failure("cannot listen on " + path);
             socket.close();
             throw failure;
@@ -125,9 +125,9 @@ public final class UnixSocket implements AutoCloseable {
 
     /** Sends one datagram with a descriptor. The name is a path, or an abstract name that starts with a zero byte. */
     static void sendDatagram(byte[] name, String text, Descriptor file, Duration wait) throws IOException {
-        try (UnixSocket socket = socket(DATAGRAM)) {
+        try (UnixSocket socket = socket(SOCK_DGRAM)) {
             socket.timeout(wait);
-            if (Libc.INSTANCE.connect(socket.number, address(name), Short.BYTES + name.length) != 0) {
+            if (LIBC.connect(socket.number, address(name), Short.BYTES + name.length) != 0) {
                 throw Errno.failure("cannot connect");
             }
             socket.send(text, Optional.of(file));
@@ -135,7 +135,7 @@ public final class UnixSocket implements AutoCloseable {
     }
 
     private static UnixSocket socket(int type) throws IOException {
-        int number = Libc.INSTANCE.socket(UNIX, type | CLOSE_ON_EXEC, 0);
+        int number = LIBC.socket(AF_UNIX, type | SOCK_CLOEXEC, 0);
         if (number < 0) {
             throw Errno.failure("cannot create a Unix socket");
         }
@@ -151,8 +151,8 @@ public final class UnixSocket implements AutoCloseable {
     }
 
     private static Pointer address(byte[] bytes) {
-        Pointer address = Memory.allocateDirect(Runtime.getRuntime(Libc.INSTANCE), ADDRESS_BYTES, true);
-        address.putShort(0, (short) UNIX);
+        Pointer address = Memory.allocateDirect(Runtime.getRuntime(LIBC), SOCKADDR_UN_BYTES, true);
+        address.putShort(0, (short) AF_UNIX);
         address.put(2, bytes, 0, bytes.length);
         return address;
     }
@@ -160,7 +160,7 @@ public final class UnixSocket implements AutoCloseable {
     /** Waits for the next connection. {@link #shutdown} ends the wait with an exception. */
     public UnixSocket accept() throws IOException {
         while (true) {
-            int accepted = Libc.INSTANCE.accept4(number, null, null, CLOSE_ON_EXEC);
+            int accepted = LIBC.accept4(number, null, null, SOCK_CLOEXEC);
             if (accepted >= 0) {
                 return new UnixSocket(accepted);
             }
@@ -171,12 +171,12 @@ public final class UnixSocket implements AutoCloseable {
     }
 
     public Peer peer() throws IOException {
-        Pointer credentials = Memory.allocateDirect(Runtime.getRuntime(Libc.INSTANCE), 12);
+        int[] credentials = new int[3]; // struct ucred
         int[] length = {12};
-        if (Libc.INSTANCE.getsockopt(number, SOCKET_LEVEL, PEER_CREDENTIALS, credentials, length) != 0) {
+        if (LIBC.getsockopt(number, SOL_SOCKET, SO_PEERCRED, credentials, length) != 0) {
             throw Errno.failure("cannot read the credentials of the client");
         }
-        return new Peer(credentials.getInt(0), credentials.getInt(4), credentials.getInt(8));
+        return new Peer(credentials[0], credentials[1], credentials[2]);
     }
 
     /**
@@ -184,11 +184,11 @@ public final class UnixSocket implements AutoCloseable {
      * Zero disables the timeout.
      */
     public void timeout(Duration wait) throws IOException {
-        Pointer time = Memory.allocateDirect(Runtime.getRuntime(Libc.INSTANCE), 16);
+        Pointer time = Memory.allocateDirect(Runtime.getRuntime(LIBC), 16);
         time.putLong(0, wait.toSeconds());
         time.putLong(8, wait.toNanosPart() / 1000);
-        if (Libc.INSTANCE.setsockopt(number, SOCKET_LEVEL, RECEIVE_TIMEOUT, time, 16) != 0
-                || Libc.INSTANCE.setsockopt(number, SOCKET_LEVEL, SEND_TIMEOUT, time, 16) != 0) {
+        if (LIBC.setsockopt(number, SOL_SOCKET, SO_RCVTIMEO, time, 16) != 0
+                || LIBC.setsockopt(number, SOL_SOCKET, SO_SNDTIMEO, time, 16) != 0) {
             throw Errno.failure("cannot set a timeout");
         }
     }
@@ -202,14 +202,14 @@ public final class UnixSocket implements AutoCloseable {
         buffer.put(0, bytes, 0, bytes.length);
         int controlBytes = 0;
         if (file.isPresent()) {
-            controlBytes = CONTROL_HEADER_BYTES + 8;
-            control.putLong(0, CONTROL_HEADER_BYTES + 4);
-            control.putInt(8, SOCKET_LEVEL);
-            control.putInt(12, RIGHTS);
+            controlBytes = CMSGHDR_BYTES + 8;
+            control.putLong(0, CMSGHDR_BYTES + 4);
+            control.putInt(8, SOL_SOCKET);
+            control.putInt(12, SCM_RIGHTS);
             control.putInt(16, file.get().number());
         }
         prepare(bytes.length, controlBytes);
-        while (Libc.INSTANCE.sendmsg(number, header, NO_SIGNAL) < 0) {
+        while (LIBC.sendmsg(number, header, MSG_NOSIGNAL) < 0) {
             if (Errno.last() != Errno.EINTR) {
                 throw Errno.last() == Errno.EAGAIN
                         ? new SocketTimeoutException("no answer")
@@ -228,7 +228,7 @@ public final class UnixSocket implements AutoCloseable {
         long length;
         do {
             prepare(MESSAGE_BYTES_MAX, CONTROL_BYTES);
-            length = Libc.INSTANCE.recvmsg(number, header, RECEIVED_CLOSE_ON_EXEC);
+            length = LIBC.recvmsg(number, header, MSG_CMSG_CLOEXEC);
         } while (length < 0 && Errno.last() == Errno.EINTR);
         if (length < 0) {
             throw Errno.last() == Errno.EAGAIN
@@ -236,7 +236,7 @@ public final class UnixSocket implements AutoCloseable {
                     : Errno.failure("cannot receive");
         }
         int[] files = files();
-        boolean whole = (header.getInt(48) & TRUNCATED) == 0;
+        boolean whole = (header.getInt(48) & (MSG_TRUNC | MSG_CTRUNC)) == 0;
         if (length == 0 || !whole || files.length > 1) {
             for (int file : files) {
                 new Descriptor(file).close();
@@ -252,13 +252,13 @@ public final class UnixSocket implements AutoCloseable {
 
     private int[] files() {
         long controlBytes = header.getLong(40);
-        if (controlBytes < CONTROL_HEADER_BYTES || control.getInt(8) != SOCKET_LEVEL || control.getInt(12) != RIGHTS) {
+        if (controlBytes < CMSGHDR_BYTES || control.getInt(8) != SOL_SOCKET || control.getInt(12) != SCM_RIGHTS) {
             return new int[0];
         }
-        int count = (int) ((Math.min(control.getLong(0), controlBytes) - CONTROL_HEADER_BYTES) / 4);
+        int count = (int) ((Math.min(control.getLong(0), controlBytes) - CMSGHDR_BYTES) / 4);
         int[] files = new int[Math.max(0, count)];
         for (int i = 0; i < files.length; i++) {
-            files[i] = control.getInt(CONTROL_HEADER_BYTES + 4L * i);
+            files[i] = control.getInt(CMSGHDR_BYTES + 4L * i);
         }
         return files;
     }
@@ -278,7 +278,7 @@ public final class UnixSocket implements AutoCloseable {
     /** Shuts down both directions, which wakes any thread that is blocked on this socket. */
     public synchronized void shutdown() {
         if (!closed) {
-            Libc.INSTANCE.shutdown(number, BOTH_WAYS);
+            LIBC.shutdown(number, SHUT_RDWR);
         }
     }
 
@@ -287,34 +287,7 @@ public final class UnixSocket implements AutoCloseable {
     public synchronized void close() {
         if (!closed) {
             closed = true;
-            Libc.INSTANCE.close(number);
+            LIBC.close(number);
         }
-    }
-
-    /** The libc functions bound by jnr-ffi. */
-    public interface Libc {
-        Libc INSTANCE = LibraryLoader.create(Libc.class).load("c");
-
-        int socket(int domain, int type, int protocol);
-
-        int bind(int socket, Pointer address, int length);
-
-        int listen(int socket, int backlog);
-
-        int connect(int socket, Pointer address, int length);
-
-        int accept4(int socket, @Nullable Pointer address, @Nullable Pointer length, int flags);
-
-        int getsockopt(int socket, int level, int name, Pointer value, int[] length);
-
-        int setsockopt(int socket, int level, int name, Pointer value, int length);
-
-        long sendmsg(int socket, Pointer header, int flags);
-
-        long recvmsg(int socket, Pointer header, int flags);
-
-        int shutdown(int socket, int how);
-
-        int close(int socket);
     }
 }

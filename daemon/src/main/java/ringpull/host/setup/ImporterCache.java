@@ -10,7 +10,7 @@ import ringpull.core.files.WholeFile;
 
 /** The two folders of the importer for pyxis. Their names are unusual, because the directory may have other content. */
 public record ImporterCache(Path directory) {
-    private static final int STICKY = 01000;
+    private static final int S_ISVTX = 01000;
 
     /** The cached files. Every user may evict them, so it has no sticky bit. */
     public Path shared() {
@@ -42,7 +42,7 @@ public record ImporterCache(Path directory) {
     static void checkPlace(Path directory) throws SetupFailed, IOException {
         for (Path folder = existing(directory).toRealPath(); folder != null; folder = folder.getParent()) {
             int mode = (int) Files.getAttribute(folder, "unix:mode");
-            if (!isOwnFolder(folder) || ((mode & 022) != 0 && (mode & STICKY) == 0)) {
+            if (!isOwnFolder(folder) || ((mode & 022) != 0 && (mode & S_ISVTX) == 0)) {
                 throw new SetupFailed("users other than root can change " + folder + ", and so could replace what"
                         + " another user's job runs from " + directory + ": let only root write there");
             }
@@ -75,7 +75,7 @@ public record ImporterCache(Path directory) {
             }
         }
         Files.setAttribute(shared(), "unix:mode", 0777);
-        Files.setAttribute(steps(), "unix:mode", STICKY | 0777);
+        Files.setAttribute(steps(), "unix:mode", S_ISVTX | 0777);
     }
 
     /** Creates a directory and its parents with mode 0755, whatever the umask is. */
