@@ -44,8 +44,7 @@ record DockerHosts(Path root, URI mirror, HostsChanges changes, Precedence prece
         }
         List<Path> directories = new ArrayList<>(List.of(hub));
         otherMirrors.forEach(url -> directories.add(root.resolve(authority(url))));
-        Optional<String> why =
-                Optional.of(hub + " has a hosts.toml of the site").filter(_ -> isForeign);
+        Optional<String> why = isForeign ? Optional.of(hub + " has a hosts.toml of the site") : Optional.empty();
         for (Path directory : directories) {
             if (!HostsDirectory.in(directory).clients().isEmpty()) {
                 why = Optional.of(directory + " has a client certificate");

@@ -66,8 +66,8 @@ public record DockerSetup(DockerPaths paths, URI mirror, boolean dryRun) {
             }
             findings.addAll(
                     hosts.writeAll(dryRun ? docker : engine.orElseThrow().info(), others));
-            return Optional.of("Docker " + docker.version() + " uses this node's mirror for all registries")
-                    .filter(_ -> findings.isEmpty());
+            String summary = "Docker " + docker.version() + " uses this node's mirror for all registries";
+            return findings.isEmpty() ? Optional.of(summary) : Optional.empty();
         });
     }
 
@@ -147,7 +147,7 @@ public record DockerSetup(DockerPaths paths, URI mirror, boolean dryRun) {
         }
         Path file = file();
         DockerConfig without = DockerConfig.read(file).replacing(recorded, "");
-        Optional<DockerEngine> engine = DockerEngine.find(paths).filter(_ -> !dryRun);
+        Optional<DockerEngine> engine = dryRun ? Optional.empty() : DockerEngine.find(paths);
         if (engine.isPresent()) {
             // On a reload, Docker keeps its mirrors if the key is missing, so it must first see an empty list.
             new HostsChanges(false).write(file, without.text());
@@ -244,8 +244,7 @@ public record DockerSetup(DockerPaths paths, URI mirror, boolean dryRun) {
         List<SetupFinding> findings = new ArrayList<>();
         try {
             Optional<String> summary = work.run(changes, findings);
-            return new Outcome(changes.outcome(findings), summary.filter(_ -> !dryRun));
-
+            return new Outcome(changes.outcome(findings), dryRun ? Optional.empty() : summary);
         } catch (IOException e) {
             throw new SetupFailed("Docker cannot be configured", e);
         }

@@ -73,13 +73,11 @@ record EffectiveConfig(
      * @param setting the distribution's instructions, if the file must not be edited directly
      */
     List<SetupFinding> findings(Path hostsDirectory, Optional<String> setting) {
-        Optional<String> damage = files.damage()
-                .or(() -> Optional.of(files.file() + " is refused by containerd: " + refusal)
-                        .filter(_ -> !refusal.isEmpty()));
-        if (damage.isPresent()) {
+        Optional<String> damage = files.damage();
+        if (damage.isPresent() || !refusal.isEmpty()) {
             return List.of(new SetupFinding(
                     ProblemType.CONTAINERD_CONFIG_INVALID,
-                    damage.get(),
+                    damage.orElse(files.file() + " is refused by containerd: " + refusal),
                     "correct it: containerd does not start with it"));
         }
         if (files.disablesCri()) {

@@ -155,7 +155,7 @@ final class HostsDirectory {
                 if (invalid.isEmpty()
                         && (Files.exists(directory.resolve(FILE))
                                 || rules.obstacle(directory, registry).isEmpty())) {
-                    write(Optional.of(registry).filter(_ -> isOwn), true, new ArrayList<>());
+                    write(isOwn ? Optional.of(registry) : Optional.empty(), true, new ArrayList<>());
                 }
             }
         }

@@ -56,7 +56,7 @@ enum OldMirror {
             boolean isSpegel = ADDRESS.matcher(name).matches()
                     && (SPEGEL_PORTS.contains(api.getPort())
                             || isFirstInSpegelsFile(api.getRawAuthority(), directory, text));
-            return Optional.of(SPEGEL).filter(_ -> isSpegel);
+            return isSpegel ? Optional.of(SPEGEL) : Optional.empty();
         });
     }
 

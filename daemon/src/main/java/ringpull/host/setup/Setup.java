@@ -272,7 +272,7 @@ public record Setup(
                 changes,
                 isConfigured ? List.of() : List.of(finding),
                 advice,
-                Optional.of(paths.config().socket()).filter(_ -> forAll || registry.isPresent()));
+                forAll || registry.isPresent() ? Optional.of(paths.config().socket()) : Optional.empty());
     }
 
     private static SetupOutcome outcome(

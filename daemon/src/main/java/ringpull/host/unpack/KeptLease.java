@@ -21,9 +21,10 @@ public record KeptLease(Digest key, Optional<Digest> renewer, boolean isComplete
 
     static KeptLease parse(String line) throws IOException {
         String[] fields = line.split(" ", -1);
-        Digest key = Digest.tryParse(fields[0])
-                .filter(_ -> fields.length == 3)
-                .orElseThrow(() -> new IOException("the unpacker is of another version: restart it"));
-        return new KeptLease(key, Digest.tryParse(fields[1]), Boolean.parseBoolean(fields[2]));
+        Optional<Digest> key = Digest.tryParse(fields[0]);
+        if (key.isEmpty() || fields.length != 3) {
+            throw new IOException("the unpacker is of another version: restart it");
+        }
+        return new KeptLease(key.get(), Digest.tryParse(fields[1]), Boolean.parseBoolean(fields[2]));
     }
 }
