@@ -32,7 +32,6 @@ import ringpull.host.containerd.Snapshotter;
 import ringpull.host.extract.ExtractedLayer;
 import ringpull.host.extract.Extractor;
 import ringpull.host.os.Descriptor;
-import ringpull.host.os.UnixSocket.Message;
 import ringpull.host.unpack.UnpackState.Decline;
 
 /**
@@ -317,11 +316,10 @@ final class ImageCommit implements AutoCloseable {
     }
 
     /** Describes a committed layer. */
-    Message extraction(int layer) throws IOException {
+    String extraction(int layer) throws IOException {
         require(layer >= present && layer < snapshots, "this layer was not extracted");
         ExtractedLayer files = extracted.get(layer).resultNow();
-
-        return new Message("ok " + files.tarBytes() + " " + files.wasParallel(), Optional.empty());
+        return files.tarBytes() + " " + files.wasParallel();
     }
 
     /** A commit that has begun ends first: deleting the staging folder under it could commit part of a layer. */

@@ -24,7 +24,7 @@ public final class UnpackerClient implements AutoCloseable {
     /** overlayfs cannot mount many more. */
     public static final int LAYERS_MAX = 500;
 
-    static final String WAIT = "ok wait";
+    static final String WAIT = "wait";
 
     private static final Duration ANSWER_MAX = Duration.ofSeconds(30);
 
@@ -160,7 +160,7 @@ public final class UnpackerClient implements AutoCloseable {
     /** Claims the missing snapshots. Returns empty while another pull is making the lowest of them. */
     public Optional<UnpackState> claim() throws IOException {
         String answer = exchangeIfKnown("claim");
-        return answer.equals(WAIT) ? Optional.empty() : Optional.of(parse(answer));
+        return answer.equals("ok " + WAIT) ? Optional.empty() : Optional.of(parse(answer));
     }
 
     /** Replaces this image's reservation of containerd's disk. Returns false, and changes nothing, if too little would stay free. */

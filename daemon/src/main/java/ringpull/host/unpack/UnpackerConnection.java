@@ -12,25 +12,20 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import ringpull.core.blob.Digest;
 import ringpull.host.containerd.Snapshotter;
 import ringpull.host.containerd.Snapshotter.Lease;
-import ringpull.host.helper.HelperRequest;
 import ringpull.host.os.Descriptor;
 import ringpull.host.os.UnixSocket.Message;
 import ringpull.host.unpack.UnpackState.Decline;
+import ringpull.host.unpack.UnpackerRequest.Word;
 
-/**
- * Answers the requests of one connection, which {@link UnpackerClient} describes. Requests contain no paths: files are passed as open
- * descriptors. Not thread-safe.
- */
+/** Answers the requests of one connection. Not thread-safe. */
 final class UnpackerConnection implements AutoCloseable {
     private static final Logger log = LoggerFactory.getLogger(UnpackerConnection.class);
-    private static final Pattern NAMESPACE = Pattern.compile("[A-Za-z0-9]+(?:[._-][A-Za-z0-9]+)*");
 
     /** Docker and BuildKit need the layers in the content store, to save, push and build. */
     private static final Set<String> LEFT_ALONE = Set.of("moby", "plugins.moby", "buildkit");
@@ -67,33 +62,17 @@ final class UnpackerConnection implements AutoCloseable {
     }
 
     /** Takes ownership of the request's descriptor. A malformed request gets an error, and other failures a decline. */
-    Message answer(Message request) {
-        String[] words = HelperRequest.LINE.matcher(request.text()).matches()
-                ? request.text().split(" ", -1)
-                : new String[1];
+    String answer(Message request) {
         boolean isTaken = false;
         try {
-            String form = words[0] + " " + (words.length - 1) + (request.file().isPresent() ? " file" : "");
-            if (form.equals("extraction 1")) {
-                return image().extraction(Integer.parseInt(words[1]));
-            }
-            Optional<Object> value = value(form, words);
-            if (value.isPresent()) {
-                return new Message("ok " + value.get(), Optional.empty());
-            }
-            if (form.equals("claim 0")) {
-                return image().claim()
-                        .map(UnpackerConnection::reply)
-                        .orElse(new Message(UnpackerClient.WAIT, Optional.empty()));
-            }
-            UnpackState state = answer(form, words, request.file());
+            Object result = run(UnpackerRequest.parse(request.text(), request.file()));
             isTaken = true;
-            return reply(state);
+            return "ok " + (result instanceof UnpackState state ? state.line() : result);
         } catch (IllegalArgumentException e) {
-            return new Message("no " + e.getMessage(), Optional.empty());
+            return "no " + e.getMessage();
         } catch (IOException e) {
             Outcome outcome = e instanceof Snapshotter.Unsupported ? Outcome.OTHER_SETUP : Outcome.UNAVAILABLE;
-            return reply(refuse(outcome, String.valueOf(e.getMessage())));
+            return "ok " + refuse(outcome, String.valueOf(e.getMessage())).line();
         } finally {
             if (!isTaken) {
                 request.close();
@@ -101,37 +80,79 @@ final class UnpackerConnection implements AutoCloseable {
         }
     }
 
-    /** Answers the requests whose result is a value, and not a state. Returns empty for the others. */
-    private Optional<Object> value(String form, String[] words) throws IOException {
-        return Optional.ofNullable(
-                switch (form) {
-                    case "device 0" -> image().device();
-                    case "reserved 0" -> keepsReserve();
-                    case "namespace 0" -> image().namespace();
-                    case "written 0" ->
-                        Optional.ofNullable(write)
-                                .orElseThrow(() -> new IllegalArgumentException("this connection writes no layer"))
-                                .hasEnded();
-                    case "sync 0" -> image().sync();
-                    case "evict 1" ->
-                        eviction.makeSpace(containerd(), image(), Long.parseLong(words[1]), since, kept != null);
-                    case "exists 2" -> containerd().exists(namespace(words[1]), digest(words[2]));
-                    case "unused 0" -> eviction.unusedImageBytes(containerd(), Files.getFileStore(root()));
-                    case "free 0" -> {
-                        FileStore disk = Files.getFileStore(root());
-                        yield 100 * disk.getUsableSpace() / Math.max(1, disk.getTotalSpace());
-                    }
-                    case "leases 1" -> {
-                        listed = Leases.kept(containerd(), namespace(words[1]));
-                        yield listed.size();
-                    }
-                    case "lease 1" -> {
-                        int index = Integer.parseInt(words[1]);
-                        require(index >= 0 && index < listed.size(), "no such lease was listed");
-                        yield listed.get(index).line();
-                    }
-                    default -> null;
-                });
+    /** Returns a state, or the value that was asked for. */
+    private Object run(UnpackerRequest request) throws IOException {
+        return switch (request) {
+            case Word.PROBE -> accept(this::probe);
+            case Word.AMPLE -> accept(() -> image().requireAmpleSpace());
+            case Word.CLAIM -> image().claim().map(UnpackState::line).orElse(UnpackerClient.WAIT);
+            case Word.START -> start();
+            case Word.STATE -> state();
+            case Word.SYNC -> image().sync();
+            case Word.DEVICE -> image().device();
+            case Word.RESERVED -> keepsReserve();
+            case Word.NAMESPACE -> image().namespace();
+            case Word.WRITTEN ->
+                Optional.ofNullable(write)
+                        .orElseThrow(() -> new IllegalArgumentException("this connection writes no layer"))
+                        .hasEnded();
+            case Word.UNUSED -> eviction.unusedImageBytes(containerd(), Files.getFileStore(root()));
+            case Word.FREE -> {
+                FileStore disk = Files.getFileStore(root());
+                yield 100 * disk.getUsableSpace() / Math.max(1, disk.getTotalSpace());
+            }
+            case UnpackerRequest.Diff(Digest diffId) -> {
+                require(lease == null && diffIds.size() < UnpackerClient.LAYERS_MAX, "too many layers, or too late");
+                yield accept(() -> diffIds.add(diffId));
+            }
+            case UnpackerRequest.Renewer(Digest daemon) -> accept(() -> renewer = Optional.of(daemon));
+            case UnpackerRequest.Since(Instant time) -> accept(() -> since = time);
+            case UnpackerRequest.Pull(Digest config) -> pull(config);
+            case UnpackerRequest.Import(String namespace, Digest config) ->
+                containerd().refersToSnapshot(namespace, config).isEmpty()
+                        ? refuse(Outcome.NOT_PULLING, "the unpacker serves another containerd")
+                        : begin(namespace, config);
+            case UnpackerRequest.Keep r -> keep(r.namespace(), r.key(), r.lifetime());
+            case UnpackerRequest.Release r -> accept(() -> leases.release(containerd(), r.namespace(), r.key(), ""));
+            case UnpackerRequest.Reserve(long bytes) ->
+                image().reserve(bytes) ? ACCEPTED : refuse(Outcome.NO_SPACE, "not reserved");
+            case UnpackerRequest.Evict r -> eviction.makeSpace(containerd(), image(), r.bytes(), since, kept != null);
+            case UnpackerRequest.Layer(int index, Descriptor blob) -> accept(() -> image().layer(index, blob));
+            case UnpackerRequest.Points(Descriptor file) -> accept(file::close);
+            case UnpackerRequest.Extraction(int layer) -> image().extraction(layer);
+            case UnpackerRequest.Content r -> content(r.namespace(), r.manifest(), r.layer(), r.blob());
+            case UnpackerRequest.Exists r -> containerd().exists(r.namespace(), r.snapshot());
+            case UnpackerRequest.ListLeases(String namespace) -> {
+                listed = Leases.kept(containerd(), namespace);
+                yield listed.size();
+            }
+            case UnpackerRequest.ListedLease(int index) -> {
+                require(index >= 0 && index < listed.size(), "no such lease was listed");
+                yield listed.get(index).line();
+            }
+        };
+    }
+
+    private interface Action {
+        void run() throws IOException;
+    }
+
+    private static UnpackState accept(Action action) throws IOException {
+        action.run();
+        return ACCEPTED;
+    }
+
+    private UnpackState start() throws IOException {
+        Optional<Decline> starved = starved();
+        return starved.isPresent()
+                ? UnpackState.refused(starved.get())
+                : image().start(!isHeldPull || settings.syncs().getAsBoolean(), keepsReserve());
+    }
+
+    private UnpackState state() throws IOException {
+        UnpackState state = image().awaitChange();
+        return new UnpackState(
+                state.snapshots(), state.progress(), state.declined().or(this::starved));
     }
 
     /** Only a held pull has a faster alternative. After a decline, the daemon closes the connection, which ends the extractor. */
@@ -143,65 +164,8 @@ final class UnpackerConnection implements AutoCloseable {
         return !isHeldPull || settings.reserveBindsPulls();
     }
 
-    private static Message reply(UnpackState state) {
-        return new Message("ok " + state.line(), Optional.empty());
-    }
-
     private static UnpackState refuse(Outcome outcome, String why) {
         return UnpackState.refused(new Decline(outcome, why));
-    }
-
-    private UnpackState answer(String form, String[] words, Optional<Descriptor> file) throws IOException {
-        switch (form) {
-            case "probe 0" -> probe();
-            case "release 2" -> leases.release(containerd(), namespace(words[1]), digest(words[2]), "");
-            case "diff 1" -> {
-                require(lease == null && diffIds.size() < UnpackerClient.LAYERS_MAX, "too many layers, or too late");
-                diffIds.add(digest(words[1]));
-            }
-            case "renewer 1" -> renewer = Optional.of(digest(words[1]));
-            case "since 1" -> since = Instant.ofEpochMilli(Long.parseLong(words[1]));
-            case "ample 0" -> image().requireAmpleSpace();
-            case "pull 1" -> {
-                isHeldPull = true;
-                var _ = starvation.poll(Optional.empty());
-                return pull(digest(words[1]));
-            }
-            case "import 2" -> {
-                String namespace = namespace(words[1]);
-                Digest config = digest(words[2]);
-                return containerd().refersToSnapshot(namespace, config).isEmpty()
-                        ? refuse(Outcome.NOT_PULLING, "the unpacker serves another containerd")
-                        : begin(namespace, config);
-            }
-            case "keep 3" -> {
-                String namespace = namespace(words[1]);
-                Digest key = digest(words[2]);
-                Duration lifetime = Duration.ofSeconds(Integer.toUnsignedLong(Integer.parseInt(words[3])));
-                return keep(namespace, key, lifetime);
-            }
-            case "points 1 file" -> file.orElseThrow().close(); // a daemon of 0.5.0 passes restart points
-            case "layer 1 file" -> image().layer(Integer.parseInt(words[1]), file.orElseThrow());
-            case "content 3 file" -> {
-                return content(namespace(words[1]), digest(words[2]), digest(words[3]), file.orElseThrow());
-            }
-            case "reserve 1" -> {
-                return image().reserve(Long.parseLong(words[1])) ? ACCEPTED : refuse(Outcome.NO_SPACE, "not reserved");
-            }
-            case "start 0" -> {
-                Optional<Decline> starved = starved();
-                return starved.isPresent()
-                        ? UnpackState.refused(starved.get())
-                        : image().start(!isHeldPull || settings.syncs().getAsBoolean(), keepsReserve());
-            }
-            case "state 0" -> {
-                UnpackState state = image().awaitChange();
-                return new UnpackState(
-                        state.snapshots(), state.progress(), state.declined().or(this::starved));
-            }
-            default -> throw new IllegalArgumentException("no such request");
-        }
-        return ACCEPTED;
     }
 
     /**
@@ -209,6 +173,8 @@ final class UnpackerConnection implements AutoCloseable {
      * that one client may read must not end up in the namespace of another.
      */
     private UnpackState pull(Digest config) throws IOException {
+        isHeldPull = true;
+        var _ = starvation.poll(Optional.empty());
         Map<String, Instant> waiting = new HashMap<>();
         for (String namespace : containerd().namespaces()) {
             containerd().ingestStart(namespace, config).ifPresent(start -> waiting.put(namespace, start));
@@ -304,15 +270,6 @@ final class UnpackerConnection implements AutoCloseable {
             throw new IllegalArgumentException("this connection has no image");
         }
         return image;
-    }
-
-    private static Digest digest(String hex) {
-        return Digest.parse("sha256:" + hex);
-    }
-
-    private static String namespace(String name) {
-        require(NAMESPACE.matcher(name).matches(), "not a namespace");
-        return name;
     }
 
     static void require(boolean condition, String otherwise) {

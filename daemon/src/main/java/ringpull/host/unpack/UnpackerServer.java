@@ -108,9 +108,7 @@ public final class UnpackerServer implements AutoCloseable {
         connection.timeout(SILENCE_MAX);
         try (UnpackerConnection conversation = new UnpackerConnection(settings, staging, leases, claims, eviction)) {
             while (true) {
-                try (UnixSocket.Message answer = conversation.answer(connection.receive())) {
-                    connection.send(answer.text(), answer.file());
-                }
+                connection.send(conversation.answer(connection.receive()), Optional.empty());
             }
         }
     }
