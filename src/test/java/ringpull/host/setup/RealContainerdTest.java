@@ -1,17 +1,22 @@
 package ringpull.host.setup;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 
 import com.sun.net.httpserver.HttpExchange;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.net.ServerSocket;
+import java.net.Socket;
+import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
@@ -25,6 +30,7 @@ import org.junit.jupiter.api.io.TempDir;
 import ringpull.BesideOthers;
 import ringpull.core.blob.Digest;
 import ringpull.demo.LocalServer;
+import ringpull.core.blob.Repository;
 import ringpull.demo.Programs;
 import ringpull.e2e.NeedsPrograms;
 import ringpull.e2e.NeedsRoot;
@@ -52,6 +58,8 @@ class RealContainerdTest {
     @AutoClose
     private LocalServer mirror = LocalServer.start("/v2/", this::answer);
 
+    private final ConcurrentLinkedQueue<String> proxied = new ConcurrentLinkedQueue<>();
+    private ServerSocket proxy;
     private Process containerd;
     private Path hosts;
 
@@ -68,11 +76,18 @@ class RealContainerdTest {
             [plugins."io.containerd.grpc.v1.cri".registry]
               config_path = "%1$s/certs.d"
             """.formatted(directory));
-        Process started = new ProcessBuilder(
+        proxy = new ServerSocket(0, 0, InetAddress.ofLiteral("127.0.0.1"));
+        Thread.ofVirtual().start(this::refuseAsProxy);
+        ProcessBuilder command = new ProcessBuilder(
                         CONTAINERD.orElseThrow().toString(), "--config", config.toString(), "--log-level", "error")
                 .redirectErrorStream(true)
-                .redirectOutput(directory.resolve("containerd.log").toFile())
-                .start();
+                .redirectOutput(directory.resolve("containerd.log").toFile());
+        command.environment()
+                .keySet()
+                .removeIf(name -> name.toLowerCase(Locale.ROOT).endsWith("_proxy"));
+        command.environment().put("HTTP_PROXY", "http://127.0.0.1:" + proxy.getLocalPort());
+        command.environment().put("HTTPS_PROXY", "http://127.0.0.1:" + proxy.getLocalPort());
+        Process started = command.start();
         containerd = started;
         Await.until(() -> "containerd to be up: " + log(), () -> {
             assertThat(started.isAlive()).as(() -> "containerd lives: " + log()).isTrue();
@@ -80,8 +95,21 @@ class RealContainerdTest {
         });
     }
 
+    private void refuseAsProxy() {
+        while (!proxy.isClosed()) {
+            try (Socket client = proxy.accept()) {
+                proxied.add(new String(client.getInputStream().readNBytes(24), StandardCharsets.US_ASCII));
+            } catch (IOException e) {
+                // The test has ended.
+            }
+        }
+    }
+
     @AfterEach
-    void stop() throws InterruptedException {
+    void stop() throws IOException, InterruptedException {
+        if (proxy != null) {
+            proxy.close();
+        }
         if (containerd != null) {
             containerd.destroy();
             containerd.waitFor();
@@ -105,7 +133,7 @@ class RealContainerdTest {
 
     /** Its own way: as kubelet asks it, by the configuration that it started with. */
     @Test
-    void asksTheMirrorInATrial() throws IOException, SetupFailed {
+    void asksTheMirrorAndNoProxyInATrial() throws IOException, SetupFailed {
         SetupOutcome outcome = setup(Optional.empty());
         assertThat(outcome.findings()).isEmpty();
 
@@ -113,7 +141,20 @@ class RealContainerdTest {
 
         assertThat(requests)
                 .first()
-                .isEqualTo("HEAD /v2/ringpull-setup/no-such-image/manifests/trial?ns=ringpull-setup.invalid");
+                .isEqualTo("HEAD /v2/ringpull-setup/no-such-image/manifests/trial?ns=127.0.0.1%3A000000");
+        assertThat(proxied).isEmpty();
+        // So the daemon refuses the request, and has no registry to ask.
+        assertThatIllegalArgumentException().isThrownBy(() -> new Repository("127.0.0.1:000000", "image"));
+    }
+
+    @Test
+    void aTrialOfANamedRegistryFallsBackToItThroughTheProxy() throws IOException, SetupFailed {
+        Optional<String> registry = Optional.of("named.invalid");
+
+        TrialPull.run(setup(registry).socket().orElseThrow(), registry);
+
+        assertThat(requests).first().asString().endsWith("ns=named.invalid");
+        assertThat(proxied).first().asString().startsWith("CONNECT named.invalid");
     }
 
     private SetupOutcome setup(Optional<String> registry) throws SetupFailed {

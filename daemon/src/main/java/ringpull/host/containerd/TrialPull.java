@@ -15,9 +15,11 @@ public final class TrialPull {
     private static final long SECONDS_MAX = 60;
 
     /**
-     * An image that does not exist. To test all registries, it is requested from a host in the reserved .invalid
-     * domain.
+     * Stands for all registries. containerd turns to it when the mirror has failed, and uses no proxy for a loopback address. Nothing
+     * can listen on port 0. The daemon refuses a port with six digits as malformed, so it asks neither its own proxy nor another node.
      */
+    private static final String NOWHERE = "127.0.0.1:000000";
+
     private static final String IMAGE = "/ringpull-setup/no-such-image:trial";
 
     private TrialPull() {}
@@ -30,7 +32,7 @@ public final class TrialPull {
      * @throws IOException if containerd has no CRI, or is unreachable
      */
     public static void run(Path socket, Optional<String> registry) throws IOException {
-        String image = registry.orElse("ringpull-setup.invalid") + IMAGE;
+        String image = registry.orElse(NOWHERE) + IMAGE;
         try (ContainerdChannel containerd = new ContainerdChannel(socket)) {
             var _ = ImageServiceGrpc.newBlockingStub(containerd.channel())
                     .withDeadlineAfter(SECONDS_MAX, TimeUnit.SECONDS)
