@@ -10,7 +10,7 @@ import ringpull.core.trace.Journal;
 /**
  * Reports that a client received bytes of a blob that then failed verification, because two members colluded or an
  * origin sent wrong bytes. The response ends before the last chunk, and the listener is notified so that it can make
- * the client discard the bytes. Thread-safe.
+ * the client discard the bytes, or report a problem with the fix. Thread-safe.
  */
 final class WrongBytes {
     private static final Logger log = LoggerFactory.getLogger(WrongBytes.class);
@@ -28,11 +28,7 @@ final class WrongBytes {
     void left(Digest digest, String why) {
         meters.wrongBytesLeft();
         journal.note(digest, "poisoned", "", 0, "a client received corrupt data: " + why);
-        log.error(
-                "{}: a client received corrupt data; the last chunk was withheld. If a pull of this blob now fails,"
-                        + " run \"ringpull repair containerd\" as root on this node. {}",
-                digest,
-                why);
+        log.error("{}: a client received corrupt data; the last chunk was withheld. {}", digest, why);
         listener.accept(digest);
     }
 }

@@ -21,6 +21,23 @@ class WrongHandoffsTest {
     Path directory;
 
     @Test
+    void advisesToRepairContainerdOnlyForALayer() {
+        try (WrongHandoffs handoffs = new WrongHandoffs(
+                directory.resolve("h"),
+                _ -> Optional.empty(),
+                new Journal(InstantSource.system()),
+                InstantSource.system())) {
+            handoffs.add(DIGEST);
+
+            assertThat(handoffs.problems())
+                    .singleElement()
+                    .asString()
+                    .contains("if it is a model's file, delete any partial download of it, and load it again.")
+                    .containsPattern("If it is a layer .*ringpull repair containerd");
+        }
+    }
+
+    @Test
     void aBlobThatIsReportedAgainWhileTheHelperWorksOnItIsGivenToItAgain() throws Exception {
         Path blob = Files.write(directory.resolve("blob"), new byte[] {1});
         AtomicInteger asked = new AtomicInteger();

@@ -93,13 +93,13 @@ public final class WrongHandoffs implements AutoCloseable {
 
     /** Returns one message per affected blob, telling the operator what to do. */
     public List<Problem> problems() {
-
         return List.copyOf(open.keySet()).stream()
                 .map(digest -> new Problem(
                         ProblemType.WRONG_HANDOFF,
                         digest.toString(),
                         "a client was given wrong bytes of " + digest
-                                + ": if pulls of it fail, " + Remedy.REPAIR_CONTAINERD
+                                + ": if it is a model's file, delete any partial download of it, and load it again."
+                                + " If it is a layer whose pulls fail, " + Remedy.REPAIR_CONTAINERD
                                 + " (\"ringpull helper\", if it is running, does that automatically)"))
                 .sorted(Comparator.comparing(Problem::id))
                 .toList();
