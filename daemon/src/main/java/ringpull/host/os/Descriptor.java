@@ -127,7 +127,7 @@ public final class Descriptor implements AutoCloseable {
         return (path + "\0").getBytes(Charset.forName(System.getProperty("sun.jnu.encoding", "UTF-8")));
     }
 
-    /** Returns the descriptor's number, or -1. */
+    /** Adds O_CLOEXEC. Returns the descriptor's number, or -1. */
     static int openat(Path path, int flags, int mode) {
         return LIBC.openat(AT_FDCWD, encoded(path), flags | Libc.O_CLOEXEC, mode);
     }

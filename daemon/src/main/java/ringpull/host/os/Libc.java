@@ -12,8 +12,11 @@ import org.jspecify.annotations.Nullable;
  * are the same on x86_64, aarch64 and riscv64. A path is a C string. {@link Errno} has the cause of a failure.
  */
 public interface Libc {
-    /** The first use links all functions, which takes about 100 ms. The constants below do not cause that. */
-    Libc LIBC = LibraryLoader.create(Libc.class).load("c");
+    /**
+     * The first use links all functions, which takes about 100 ms. The constants below do not cause that. With the name "c", jnr-ffi
+     * would also search all folders of libraries.
+     */
+    Libc LIBC = LibraryLoader.create(Libc.class).load("libc.so.6");
 
     int O_RDONLY = 0;
     int O_WRONLY = 01;
