@@ -109,7 +109,7 @@ class NvmeofSideTest extends DiskLeasesFixture {
 
     @Test
     void fromAHolderThatIsShortOfCpuDisksComeFirst() throws Exception {
-        pressure("61.70");
+        isShortOfCpu = true;
         helper();
         NvmeofSide side = side();
         DiskLeases leases = join("tcp-plain", "rdma", "nvmeof");

@@ -51,7 +51,12 @@ final class JobSide implements AutoCloseable {
         pause = parts.add("pause", new Pause(node.state("paused"), ring, clock));
         throttle = parts.add(
                 "throttle",
-                Throttle.start(() -> live.of(LiveConfig.Part.LIMITS).limits(), members.limiters, ring, clock));
+                Throttle.start(
+                        () -> live.of(LiveConfig.Part.LIMITS).limits(),
+                        members.limiters,
+                        ring,
+                        members.shortages,
+                        clock));
         live.follow(LiveConfig.Part.LIMITS, parts, _ -> throttle::apply);
         for (Restriction restriction : List.of(Restriction.PAUSED, Restriction.PRESSURE, Restriction.CORDONED)) {
             node.meters().gauge("ringpull.restrained", ring, own -> own.has(restriction) ? 1 : 0, restriction.label());

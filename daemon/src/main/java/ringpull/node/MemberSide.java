@@ -3,6 +3,7 @@ package ringpull.node;
 import io.grpc.BindableService;
 import java.io.IOException;
 import java.net.InetSocketAddress;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -59,7 +60,7 @@ import ringpull.fetch.swarm.SwarmClient;
 import ringpull.fetch.swarm.SwarmPulls;
 import ringpull.host.os.HostAddress;
 import ringpull.host.os.Ports;
-import ringpull.host.os.Pressure;
+import ringpull.host.os.Shortages;
 import ringpull.jobs.load.Throttle;
 import ringpull.jobs.pages.ServedPages;
 import ringpull.jobs.prefetch.Place;
@@ -102,6 +103,7 @@ final class MemberSide implements Place {
     private final PeerSessions peers;
     final RingNode ring;
     final Roster roster;
+    final Shortages shortages = new Shortages(Path.of("/proc"));
     final SwarmNode swarm;
     final HomeClient homes;
     private final ChunkStatements statements;
@@ -151,7 +153,7 @@ final class MemberSide implements Place {
         }
         nvmeof = NvmeofSide.start(config, host.address(), unpaced, sessions, tls, meters, parts, timeouts);
         control.add(new BatchService(served, limiters.upload(), bytes -> meters.served("inline", bytes), timeouts));
-        control.add(new DiskLeaseService(nvmeof.exports(), Pressure.ofCpu()));
+        control.add(new DiskLeaseService(nvmeof.exports(), shortages::isShortOfCpu));
 
         ring = parts.add("ring", RingNode.start(control, self(identity), seeded, new StoredBlobs(store), timeouts));
         roster = rememberMembers(node);

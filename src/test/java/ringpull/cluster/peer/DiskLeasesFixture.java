@@ -3,7 +3,6 @@ package ringpull.cluster.peer;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.InstantSource;
 import java.util.ArrayList;
@@ -26,7 +25,6 @@ import ringpull.core.tls.PeerTls;
 import ringpull.core.tls.TestCertificates;
 import ringpull.host.helper.NvmeofEndpoint;
 import ringpull.host.helper.WillingHelper;
-import ringpull.host.os.Pressure;
 import ringpull.transport.Await;
 import ringpull.transport.TestBlobs;
 import ringpull.transport.nvmeof.Exports;
@@ -50,13 +48,13 @@ public abstract class DiskLeasesFixture {
     protected TestBlobs blobs;
     private TestCertificates ring;
     protected Config.Tls reader;
+    protected volatile boolean isShortOfCpu;
 
     @BeforeEach
     void certificates() throws IOException {
         blobs = new TestBlobs(directory);
         ring = new TestCertificates(directory, "ring");
         reader = ring.member("reader");
-        pressure("0.00");
     }
 
     @AfterEach
@@ -64,10 +62,6 @@ public abstract class DiskLeasesFixture {
         for (AutoCloseable part : open.reversed()) {
             part.close();
         }
-    }
-
-    protected void pressure(String percent) throws IOException {
-        Files.writeString(directory.resolve("pressure"), "some avg10=" + percent + " avg60=0.00 avg300=0.00 total=1\n");
     }
 
     /** A ring of a holder, which announces these transports, and a reader: what the reader asks. */
@@ -87,8 +81,7 @@ public abstract class DiskLeasesFixture {
     private Joined node(Config.Tls files, int dataPort, List<String> transports, String... seeds) throws IOException {
         PeerTls tls = PeerTls.of(files, InstantSource.system());
         InetSocketAddress any = new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);
-        ControlPort port = ControlPort.bind(
-                any, Optional.of(tls), new DiskLeaseService(exports, new Pressure(directory.resolve("pressure"))));
+        ControlPort port = ControlPort.bind(any, Optional.of(tls), new DiskLeaseService(exports, () -> isShortOfCpu));
         open.add(port);
         Member self = new Member(
                 new MemberId(tls.identity().memberId()),

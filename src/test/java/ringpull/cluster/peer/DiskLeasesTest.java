@@ -20,13 +20,13 @@ class DiskLeasesTest extends DiskLeasesFixture {
         DiskLeases leases = join("tcp-plain", "rdma", "nvmeof");
 
         assertThat(leases.isShortOfCpu(HOLDER)).isFalse();
-        pressure("61.70");
+        isShortOfCpu = true;
         assertThat(leases.isShortOfCpu(HOLDER)).isTrue();
     }
 
     @Test
     void oneWithoutRdmaIsNotAsked() throws Exception {
-        pressure("99.00");
+        isShortOfCpu = true;
         DiskLeases leases = join("tcp-plain", "nvmeof");
 
         assertThat(leases.isShortOfCpu(HOLDER)).isFalse();
@@ -34,7 +34,7 @@ class DiskLeasesTest extends DiskLeasesFixture {
 
     @Test
     void oneThatShowsNothingRefuses() throws Exception {
-        pressure("99.00");
+        isShortOfCpu = true;
         DiskLeases leases = join("tcp-plain", "rdma", "nvmeof");
 
         assertThatThrownBy(() -> leases.isShortOfCpu(HOLDER))

@@ -12,6 +12,7 @@ import java.time.ZoneId;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -20,6 +21,8 @@ import ringpull.cluster.ring.Restriction;
 import ringpull.cluster.ring.Restrictions;
 import ringpull.core.config.Limits;
 import ringpull.core.config.TestConfig;
+import ringpull.host.os.RecordedProc;
+import ringpull.host.os.Shortages;
 import ringpull.transport.Await;
 
 class ThrottleTest implements Restrictions {
@@ -32,6 +35,16 @@ class ThrottleTest implements Restrictions {
 
     @TempDir
     Path directory;
+
+    private RecordedProc proc;
+    private Shortages shortages;
+
+    @BeforeEach
+    void idleHost() throws IOException {
+        proc = new RecordedProc(directory);
+        proc.pass("cpu", "0.00", 0);
+        shortages = new Shortages(directory);
+    }
 
     @Override
     public void set(Restriction restriction, boolean isOn) {
@@ -51,12 +64,12 @@ class ThrottleTest implements Restrictions {
     }
 
     private Throttle throttle() {
-        return new Throttle(() -> limits, limiters, this, directory, () -> now);
+        return new Throttle(() -> limits, limiters, this, shortages, () -> now);
     }
 
     private void poll(Throttle throttle, int times, String resource, String percent) throws IOException {
-        Files.writeString(directory.resolve(resource), "some avg10=" + percent + " avg60=0.00 avg300=0.00 total=1\n");
         for (int i = 0; i < times; i++) {
+            proc.pass(resource, percent, 100);
             throttle.poll();
         }
     }
@@ -108,6 +121,20 @@ class ThrottleTest implements Restrictions {
         assertThat(announced).isEmpty();
     }
 
+    @ParameterizedTest
+    @CsvSource({"cpu, 79.00", "io, 95.00", "memory, 12.00"})
+    void aJobAtItsOwnLimitDelaysNothing(String resource, String waiting) throws IOException {
+        Throttle throttle = throttle();
+
+        for (int i = 0; i < 6; i++) {
+            proc.pass(resource, waiting, 9);
+            throttle.poll();
+        }
+
+        assertThat(announced).isEmpty();
+        assertThat(throttle.obstacle(Duration.ZERO)).isEmpty();
+    }
+
     @Test
     void backingOffCanBeTurnedOff() throws IOException {
         Throttle throttle = throttle();
@@ -119,6 +146,8 @@ class ThrottleTest implements Restrictions {
         assertThat(announced).isEmpty();
         poll(throttle, 3, "cpu", "99.00");
         assertThat(throttle.obstacle(Duration.ZERO)).isEmpty();
+        poll(throttle, 1, "cpu", "0.00");
+        assertThat(shortages.isShortOfCpu()).as("still sampled").isFalse();
     }
 
     @Test

@@ -17,6 +17,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -64,6 +65,8 @@ class PrefetchTest {
         }
     };
 
+    private Background background = Background.ALWAYS;
+
     @TempDir
     private Path directory;
 
@@ -81,7 +84,7 @@ class PrefetchTest {
         daemon.publish(otherLayer);
         daemon.publish("tag", TestImages.manifest(config, layer));
         prefetch = Prefetch.start(
-                settings, daemon.pulls, daemon.catalog, daemon.store, place, Background.ALWAYS, busy::get, clock);
+                settings, daemon.pulls, daemon.catalog, daemon.store, place, background, busy::get, clock);
     }
 
     private static PrefetchConfig often(List<String> images, List<String> models, Optional<Hours> hours) {
@@ -139,6 +142,33 @@ class PrefetchTest {
 
         daemon.publish("tag", TestImages.manifest(config, otherLayer));
         Await.until("the tag's new layer is here", () -> has(otherLayer));
+    }
+
+    @Test
+    void pressureDelaysEachNameOnceAndNotEachOfItsBlobs() throws Exception {
+        AtomicInteger waits = new AtomicInteger();
+        background = new Background() {
+            @Override
+            public Optional<String> obstacle(Duration waited) {
+                if (waited.toSeconds() > 0) {
+                    return Optional.empty();
+                }
+                waits.incrementAndGet();
+                return Optional.of("this host is under cpu pressure");
+            }
+
+            @Override
+            public Optional<String> obstacle(long bytes, Duration waited) {
+                return obstacle(waited);
+            }
+        };
+        start(64 << 20, often(List.of(IMAGE), List.of(), Optional.empty()), InstantSource.system());
+        awaitStates(Prefetched.State.HERE);
+        assertThat(waits).as("for a config and a layer").hasValue(1);
+
+        daemon.publish("tag", TestImages.manifest(config, otherLayer));
+        Await.until("the next version", () -> has(otherLayer));
+        assertThat(waits).hasValue(2);
     }
 
     private static Hub.Response answer(HubPath path, byte[] weights) {

@@ -198,8 +198,8 @@ final class NvmeofHost {
         String text = waiting.isEmpty()
                 ? "the kernel does not report CPU pressure (boot it with psi=1)"
                 : "programs waited for a CPU in " + Math.round(100 * waiting.getAsDouble()) + " % of the last 10 s";
-        String first = pressure.isHigh() ? "NVMe over Fabrics" : "RDMA";
-        diagnoses.add(Diagnosis.ok("CPUs", text + "; readers that also have RDMA use " + first + " first"));
+        String first = pressure.isHigh() ? "NVMe over Fabrics first, unless cores are idle" : "RDMA first";
+        diagnoses.add(Diagnosis.ok("CPUs", text + "; readers that also have RDMA use " + first));
     }
 
     private static boolean contains(Path file, Pattern what) {

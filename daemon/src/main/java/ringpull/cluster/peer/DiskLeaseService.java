@@ -7,10 +7,10 @@ import java.nio.ByteBuffer;
 import java.util.HexFormat;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 import ringpull.cluster.ring.wire.ControlPort;
 import ringpull.core.blob.Digest;
-import ringpull.host.os.Pressure;
 import ringpull.transport.ChunkSource;
 import ringpull.transport.nvmeof.DiskLease;
 import ringpull.transport.nvmeof.Exports;
@@ -27,15 +27,15 @@ import ringpull.v1.NvmeofReleased;
 public final class DiskLeaseService extends NvmeofGrpc.NvmeofImplBase {
     private static final String NOT_HERE = "this member shows no blobs over NVMe-oF";
 
-    private final Pressure pressure;
+    private final BooleanSupplier isShortOfCpu;
     private final Optional<Exports> exports;
 
     /**
      * @param exports exports the blobs; empty if this node does not serve NVMe-oF
      */
-    public DiskLeaseService(Optional<Exports> exports, Pressure pressure) {
+    public DiskLeaseService(Optional<Exports> exports, BooleanSupplier isShortOfCpu) {
         this.exports = exports;
-        this.pressure = pressure;
+        this.isShortOfCpu = isShortOfCpu;
     }
 
     @Override
@@ -109,7 +109,8 @@ public final class DiskLeaseService extends NvmeofGrpc.NvmeofImplBase {
             refuse(responses, Status.FAILED_PRECONDITION, NOT_HERE);
             return;
         }
-        responses.onNext(NvmeofLoad.newBuilder().setCpuShort(pressure.isHigh()).build());
+        responses.onNext(
+                NvmeofLoad.newBuilder().setCpuShort(isShortOfCpu.getAsBoolean()).build());
         responses.onCompleted();
     }
 

@@ -9,15 +9,14 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Reports contention for a resource of this host, from the kernel's pressure stall information (PSI).
+ * Reports how much tasks wait for a resource, from the kernel's pressure stall information (PSI). {@link Shortages} decides whether the
+ * host is the cause.
  *
  * <p>The load average is unsuitable: it includes waits for disks, and is meaningless without the number of CPUs.
  *
- * @param file {@code cpu}, {@code memory} or {@code io} in {@link #DIRECTORY}
+ * @param file {@code cpu}, {@code memory} or {@code io} in {@code /proc/pressure}
  */
 public record Pressure(Path file) {
-    public static final Path DIRECTORY = Path.of("/proc/pressure");
-
     private static final Pattern SOME = Pattern.compile("(?m)^some avg10=(\\d{1,3}\\.\\d{2}) ");
 
     /**
@@ -25,10 +24,6 @@ public record Pressure(Path file) {
      * not to affect other processes.
      */
     private static final double HIGH_SHARE_MIN = 0.5;
-
-    public static Pressure ofCpu() {
-        return new Pressure(DIRECTORY.resolve("cpu"));
-    }
 
     /**
      * Returns the fraction of the last ten seconds (0 to 1) in which some task waited for the resource. Returns empty if the

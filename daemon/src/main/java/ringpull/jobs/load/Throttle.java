@@ -1,14 +1,11 @@
 package ringpull.jobs.load;
 
-import java.nio.file.Path;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.time.LocalTime;
 import java.time.ZoneId;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
-import java.util.TreeMap;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -19,7 +16,7 @@ import ringpull.core.limits.Background;
 import ringpull.core.limits.Periodic;
 import ringpull.core.limits.RateLimiter;
 import ringpull.core.limits.StreamLimit;
-import ringpull.host.os.Pressure;
+import ringpull.host.os.Shortages;
 
 /** Applies {@code [limits]}: it sets the rates for the time of day, and backs off while the host is under pressure. Thread-safe. */
 public final class Throttle implements Background, AutoCloseable {
@@ -34,7 +31,8 @@ public final class Throttle implements Background, AutoCloseable {
     private final Supplier<Limits> limits;
     private final Limiters limiters;
     private final Restrictions restrictions;
-    private final PressureWatch watch;
+    private final Shortages shortages;
+    private final PressureWatch watch = new PressureWatch();
     private final InstantSource clock;
     private final Periodic timer = Periodic.virtual("throttle");
     private volatile Optional<String> pressure = Optional.empty();
@@ -54,27 +52,35 @@ public final class Throttle implements Background, AutoCloseable {
             Supplier<Limits> limits,
             Limiters limiters,
             Restrictions restrictions,
-            Path pressureFiles,
+            Shortages shortages,
             InstantSource clock) {
         this.limits = limits;
         this.limiters = limiters;
         this.restrictions = restrictions;
-        this.watch = new PressureWatch(pressureFiles);
+        this.shortages = shortages;
         this.clock = clock;
         apply();
     }
 
-    /** @param limits the current settings. Call {@link #apply} when they have changed */
+    /**
+     * @param limits the current settings. Call {@link #apply} when they have changed
+     * @param shortages is sampled even if backing off is turned off, because it has other readers
+     */
     public static Throttle start(
-            Supplier<Limits> limits, Limiters limiters, Restrictions restrictions, InstantSource clock) {
-        Throttle throttle = new Throttle(limits, limiters, restrictions, Pressure.DIRECTORY, clock);
+            Supplier<Limits> limits,
+            Limiters limiters,
+            Restrictions restrictions,
+            Shortages shortages,
+            InstantSource clock) {
+        Throttle throttle = new Throttle(limits, limiters, restrictions, shortages, clock);
         throttle.timer.start(PERIOD, throttle::poll);
         return throttle;
     }
 
     synchronized void poll() {
+        List<String> found = shortages.sample();
         if (limits.get().backOff()) {
-            setPressure(watch.sample());
+            setPressure(watch.add(found));
         }
         apply();
     }
@@ -114,8 +120,10 @@ public final class Throttle implements Background, AutoCloseable {
         if (restrictions.has(Restriction.PAUSED)) {
             return Optional.of("this node is paused");
         }
-        return pressure.filter(_ -> waited.compareTo(PRESSURE_WAIT_MAX) < 0)
-                .map(names -> "this host is under " + names + " pressure");
+        if (waited.compareTo(PRESSURE_WAIT_MAX) >= 0) {
+            return Optional.empty();
+        }
+        return pressure.map(names -> "this host is under " + names + " pressure");
     }
 
     @Override
@@ -125,29 +133,14 @@ public final class Throttle implements Background, AutoCloseable {
 
     /** Decides whether this host is under lasting pressure. A peak, as when an image is unpacked, does not count. Used by one thread. */
     private static final class PressureWatch {
-        /** The share of time in which some task waits for the resource. These are estimates, not measured values. */
-        private static final Map<String, Double> HIGH = new TreeMap<>(Map.of("cpu", 0.5, "io", 0.5, "memory", 0.1));
-
         /** The state changes after this many consecutive samples that contradict it. */
         private static final int SAMPLES = 3;
 
-        private final Path directory;
         private Optional<String> resources = Optional.empty();
         private int contrary;
 
-        PressureWatch(Path directory) {
-            this.directory = directory;
-        }
-
-        /** Takes a sample. Returns the resources that are short, such as "cpu and io". */
-        Optional<String> sample() {
-            List<String> high = HIGH.entrySet().stream()
-                    .filter(limit -> new Pressure(directory.resolve(limit.getKey()))
-                                    .waiting()
-                                    .orElse(0)
-                            >= limit.getValue())
-                    .map(Map.Entry::getKey)
-                    .toList();
+        /** Adds a sample. Returns the resources that are short, such as "cpu and io". */
+        Optional<String> add(List<String> high) {
             contrary = high.isEmpty() == resources.isEmpty() ? 0 : contrary + 1;
             if (contrary == SAMPLES) {
                 contrary = 0;

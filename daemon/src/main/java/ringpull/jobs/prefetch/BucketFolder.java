@@ -73,7 +73,7 @@ final class BucketFolder {
      * @param owner pins the files
      * @param names records the files of a failed download, so that {@code rm} finds them
      */
-    NamedContent download(PinOwner owner, Names names, Pace pace) throws IOException, InterruptedException {
+    NamedContent download(PinOwner owner, Names names, Turn.Pace pace) throws IOException, InterruptedException {
         List<NamedContent.Part> parts = new ArrayList<>();
         try {
             downloadAll(owner, pace, parts);
@@ -87,7 +87,7 @@ final class BucketFolder {
         return new NamedContent(listing.name(), NamedContent.Kind.URL, version(), parts, Instant.now());
     }
 
-    private void downloadAll(PinOwner owner, Pace pace, List<NamedContent.Part> parts)
+    private void downloadAll(PinOwner owner, Turn.Pace pace, List<NamedContent.Part> parts)
             throws IOException, InterruptedException {
         for (BucketObject file : listing.files()) {
             pace.await(file.sizeBytes());
@@ -123,10 +123,5 @@ final class BucketFolder {
             return new NamedContent.Part(
                     end.part().digest(), end.part().sizeBytes(), file.fileName(), Source.RING_ONLY);
         }
-    }
-
-    /** Waits until this many bytes may be downloaded. */
-    interface Pace {
-        void await(long bytes) throws InterruptedException;
     }
 }

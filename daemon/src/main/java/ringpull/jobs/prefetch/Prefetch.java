@@ -244,8 +244,7 @@ public final class Prefetch implements AutoCloseable {
             if (content == null || !content.version().equals(folder.version()) || !isHere(name)) {
                 contents.remove(name);
                 makeSpace(name, Optional.ofNullable(content), folder.pinStored(store, owner), owner);
-                NamedContent named =
-                        folder.download(owner, store.names(), bytes -> turn.await(bytes, why -> waiting = why));
+                NamedContent named = folder.download(owner, store.names(), pace());
                 store.pins().pin(PinOwner.Kind.PREFETCH, name, named);
                 contents.put(name, Content.of(named));
                 log.info("[prefetch] {} is complete", name);
@@ -312,9 +311,10 @@ public final class Prefetch implements AutoCloseable {
     /** Returns false if a retry may help. */
     private boolean download(String name, Content content) throws InterruptedException {
         long missingBytes = missingBytes(content);
+        Turn.Pace pace = pace();
         for (Content.Piece piece : content.pieces()) {
             if (!isStored(piece.digest())) {
-                turn.await(piece.sizeBytes(), why -> waiting = why);
+                pace.await(piece.sizeBytes());
                 PartProgress end;
                 try {
                     end = piece.pull(pulls);
@@ -339,6 +339,10 @@ public final class Prefetch implements AutoCloseable {
             log.info("[prefetch] {} is complete: {} downloaded", name, mib(missingBytes));
         }
         return true;
+    }
+
+    private Turn.Pace pace() {
+        return turn.new Pace(why -> waiting = why);
     }
 
     /** Asks for the snapshots of a complete version, in place of the previous one's. Returns false if a retry may help. */

@@ -47,23 +47,35 @@ final class Turn {
         await(place::notJoined, why);
     }
 
-    /**
-     * Waits until this many bytes may be downloaded.
-     *
-     * @param why receives the reason for waiting, and an empty string when the wait ends
-     */
-    void await(long bytes, Consumer<String> why) throws InterruptedException {
-        if (limiter.isLimited()) {
-            why.accept("it waits because of [prefetch] rate");
-            limiter.take(bytes, () -> {});
+    /** Spaces out the downloads of one image, model or folder. */
+    final class Pace {
+        private final Consumer<String> why;
+
+        /** The time that pressure or a pause has delayed any of the files, so that the limit on it applies to all together. */
+        private Duration delayed = Duration.ZERO;
+
+        /** @param why receives the reason for waiting, and an empty string when the wait ends */
+        Pace(Consumer<String> why) {
+            this.why = why;
         }
-        long sinceNanos = System.nanoTime();
-        await(
-                () -> background
-                        .obstacle(bytes, Duration.ofNanos(System.nanoTime() - sinceNanos))
-                        .map(clause -> "it waits while " + clause)
-                        .or(this::obstacle),
-                why);
+
+        /** Waits until this many bytes may be downloaded. */
+        void await(long bytes) throws InterruptedException {
+            if (limiter.isLimited()) {
+                why.accept("it waits because of [prefetch] rate");
+                limiter.take(bytes, () -> {});
+            }
+            Turn.await(() -> poll(bytes), why);
+        }
+
+        private Optional<String> poll(long bytes) {
+            Optional<String> clause = background.obstacle(bytes, delayed);
+            if (clause.isEmpty()) {
+                return obstacle();
+            }
+            delayed = delayed.plusSeconds(POLL_SECONDS);
+            return Optional.of("it waits while " + clause.get());
+        }
     }
 
     private static void await(Supplier<Optional<String>> obstacle, Consumer<String> why) throws InterruptedException {
