@@ -122,7 +122,7 @@ final class MemberSide implements Place {
         Config.Ring seeded = config.ring()
                 .withSeeds(node.live().of(LiveConfig.Part.SEEDS).ring().seeds());
         this.pulls = new SwarmPulls(store);
-        ServedPages pages = new ServedPages(pulls, store, meters.deliveries());
+        ServedPages pages = new ServedPages(pulls, store, meters.deliveries()::wasUsedRecently, System::nanoTime);
         parts.add("served pages", Periodic.platform("served-pages")).start(ServedPages.PERIOD, pages::sweep);
         this.guarded = new GuardedSource(pages, timeouts);
         this.served = new GeneratedData(PrivateReads.holder(guarded));

@@ -21,6 +21,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Consumer;
 import ringpull.core.blob.BlobFile;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.FileVersion;
@@ -74,6 +75,9 @@ final class CompleteBlobs {
 
     /** The versions that new files had when they were verified. */
     private final Map<Digest, FileVersion> justVerified;
+
+    /** See {@link FileBlobStore#onUse}. */
+    volatile Consumer<Digest> onUse = _ -> {};
 
     private Iterator<Digest> uncheckedLinks = Collections.emptyIterator();
 
@@ -150,6 +154,7 @@ final class CompleteBlobs {
     }
 
     void noteUse(Digest digest) {
+        onUse.accept(digest);
         if (blobs.use(digest, clock.instant())) {
             unsaved.add(digest);
         }
@@ -235,6 +240,7 @@ final class CompleteBlobs {
     synchronized void add(StoredBlob blob, Ladder ladder) {
         unrecorded.add(blob.digest(), ladder);
         details.add(blob, 0);
+        onUse.accept(blob.digest());
         changes.added(blob);
     }
 

@@ -12,6 +12,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
@@ -248,6 +249,16 @@ public abstract class FileBlobStore implements BlobStore {
      */
     public final void sync(Collection<Digest> digests) throws IOException {
         sync.sync(digests);
+    }
+
+    /** Whether the blob is new, and its file has not been synced yet. */
+    public final boolean awaitsSync(Digest digest) {
+        return complete.unrecorded().has(digest);
+    }
+
+    /** Sets the listener that receives each blob that is stored, opened or unmounted. It must return quickly, and not call the store. */
+    public final void onUse(Consumer<Digest> listener) {
+        complete.onUse = listener;
     }
 
     /** Returns when no power cut can bring back the blobs and names that have been removed. */
