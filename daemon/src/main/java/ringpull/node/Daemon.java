@@ -67,6 +67,7 @@ import ringpull.host.os.Systemd;
 import ringpull.jobs.local.AddPort;
 import ringpull.origin.share.SharePort;
 import ringpull.store.BlobStore;
+import ringpull.store.StartReserve;
 import ringpull.store.rocksdb.RocksBlobStore;
 
 /**
@@ -133,7 +134,8 @@ final class Daemon implements AutoCloseable {
         this.clock = clock;
         this.config = live.started();
         this.parts = parts;
-        NativeCode nativeCode = NativeCode.ofStore(state());
+        StartReserve reserve = parts.add("reserve", StartReserve.release(state()));
+        NativeCode nativeCode = NativeCode.ofStore(config.node().state());
         tls = certificates();
         NativeCode netty = NativeCode.ofNetty(config.node().state());
         PrivateNames privateNames = FetchSide.privateNames(config);
@@ -205,6 +207,7 @@ final class Daemon implements AutoCloseable {
         metrics.notReady(members::notReady);
         started.complete(null);
         systemd.ready("serving at " + Ports.text(mirror.address()));
+        reserve.keep();
         // The first pull needs these, but the start does not.
         tls.ifPresent(_ -> NativeCrypto.prepare());
         var _ = fetching.authorities.prepare();

@@ -207,6 +207,17 @@ class FullDiskTest extends MountedStore {
         }
     }
 
+    @Test
+    void anotherVersionOfTheLibraryTakesTheSpaceOfTheOldOne() throws IOException {
+        NativeLibrary library = new NativeLibrary(mountPoint.resolve("native"));
+        Path file = library.unpack();
+        long sizeBytes = Files.size(file);
+        Files.write(file, new byte[1], StandardOpenOption.APPEND);
+        assertThat(Disk.create(mountPoint.resolve("filler"), free())).isEqualTo(Disk.Allocation.ALLOCATED);
+
+        assertThat(library.unpack()).hasSize(sizeBytes);
+    }
+
     /** One that the index knows, so that each reset is a write to the index. */
     private static PartialBlob recordedPartial(RocksBlobStore store) throws IOException, StoreFull {
         TestBlob blob = TestBlob.of(23, 2 * CHUNK);

@@ -62,7 +62,7 @@ class NativeLibraryTest {
     @Test
     void whatIsDamagedIsReplacedAndNotWrittenInto() throws IOException {
         Path file = library.unpack();
-        Object before = key(file);
+        Object before = key(Files.createLink(state.resolve("in use"), file));
         try (FileChannel channel = FileChannel.open(file, StandardOpenOption.WRITE, StandardOpenOption.READ)) {
             ByteBuffer one = ByteBuffer.allocate(1);
             channel.read(one, 5_000_000);

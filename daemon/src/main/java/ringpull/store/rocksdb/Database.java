@@ -23,6 +23,7 @@ import org.rocksdb.WriteOptions;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import ringpull.core.files.WholeFile;
+import ringpull.store.StartReserve;
 
 /** The directory of the RocksDB database: opening it, its version, and what is done when it is damaged. */
 record Database(Path directory) {
@@ -218,7 +219,8 @@ record Database(Path directory) {
                             + " this one another [node] state directory (" + message + ")",
                     e);
         }
-        return new IOException("cannot " + verb + " the index in " + directory + ": " + message, e);
+        String fix = message.contains("No space left") ? ": free " + StartReserve.MIB + " MiB on that disk" : "";
+        return new IOException("cannot " + verb + " the index in " + directory + ": " + message + fix, e);
     }
 
     /** Moves a damaged database aside, replacing any that was moved there before. Returns its new path. */

@@ -71,10 +71,11 @@ record NativeLibrary(Path directory) {
         }
         Files.createDirectories(
                 directory, PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------")));
+        // A full disk has no space for two versions. A running daemon keeps using the old inode.
+        Files.deleteIfExists(file);
         Path unpacked = Files.createTempFile(directory, "unpacking-", "");
         try (InputStream in = resource().openStream()) {
             Files.copy(in, unpacked, StandardCopyOption.REPLACE_EXISTING);
-            // A running daemon keeps using the old inode.
             return Files.move(unpacked, file, StandardCopyOption.ATOMIC_MOVE);
         } finally {
             Files.deleteIfExists(unpacked);
