@@ -30,6 +30,22 @@ class DriverHealthTest {
     }
 
     @Test
+    void aSlowRegistrationInKubeletsDirectoryIsNotBlamedOnTheDirectory() throws Exception {
+        Files.createDirectories(kubelet.resolve("pods/own"));
+        DriverHealth health = new DriverHealth(kubelet, () -> now);
+
+        now = now.plus(DriverHealth.SLOW_REGISTRATION_MAX);
+        assertThat(health.report().getProblemsList()).isEmpty();
+
+        now = now.plusSeconds(1);
+        assertThat(health.report().getProblemsList())
+                .singleElement()
+                .asString()
+                .contains("kubelet's log")
+                .doesNotContain("csi.kubeletDir");
+    }
+
+    @Test
     void aReportFitsIntoARequestAndForgetsOldFailures() throws Exception {
         DriverHealth health = new DriverHealth(kubelet, () -> now);
         Files.createDirectories(kubelet.resolve("pods/a"));

@@ -1,6 +1,7 @@
 package ringpull.volume.csi;
 
 import io.grpc.Status;
+import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -10,6 +11,7 @@ import java.util.LinkedHashMap;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
+import java.util.stream.Stream;
 import ringpull.core.limits.FailingJobs;
 import ringpull.core.text.ProblemType;
 import ringpull.core.text.SafeText;
@@ -19,6 +21,9 @@ import ringpull.v1.kubelet.NodePublishVolumeRequest;
 /** The failing volumes and the driver's own problems, for its report to the daemon. Thread-safe. */
 final class DriverHealth {
     static final Duration REGISTRATION_MAX = Duration.ofMinutes(1);
+
+    /** On a busy node kubelet's first attempts time out, and it pauses for up to two minutes between them. */
+    static final Duration SLOW_REGISTRATION_MAX = Duration.ofMinutes(5);
 
     private static final int FAILURES_MAX = 1_024;
 
@@ -71,8 +76,9 @@ final class DriverHealth {
                 .setCode(status.getCode().name().toLowerCase(Locale.ROOT))
                 .setSinceMs(earlier == null ? clock.millis() : earlier.failure.getSinceMs())
                 .build();
-        Optional<Path> pod =
-                root.filter(_ -> other.isEmpty()).map(_ -> Volume.podFolder(kubelet.resolve("pods"), Path.of(target)));
+        Optional<Path> pod = root.isPresent() && other.isEmpty()
+                ? Optional.of(Volume.podFolder(kubelet.resolve("pods"), Path.of(target)))
+                : Optional.empty();
         failures.put(target, new Failing(failure, status.getCode(), pod, clock.instant()));
     }
 
@@ -91,13 +97,11 @@ final class DriverHealth {
         failures.values().stream().limit(LISTED_MAX).forEach(failing -> report.addFailures(failing.failure));
         realKubelet.ifPresent(real -> report.addProblemIds(ProblemType.CSI_KUBELET_DIRECTORY.id())
                 .addProblems(Volume.wrongKubelet(kubelet, real)));
-        if (!isRegistered
-                && realKubelet.isEmpty()
-                && started.plus(REGISTRATION_MAX).isBefore(now)) {
-            report.addProblemIds(ProblemType.CSI_UNREGISTERED.id())
-                    .addProblems("kubelet has not registered the CSI driver (its socket is in " + kubelet
-                            + "/plugins_registry): set csi.kubeletDir in Ringpull's Helm values to kubelet's"
-                            + " --root-dir");
+        if (!isRegistered && realKubelet.isEmpty()) {
+            registrationAdvice(Duration.between(started, now))
+                    .ifPresent(advice -> report.addProblemIds(ProblemType.CSI_UNREGISTERED.id())
+                            .addProblems("kubelet has not registered the CSI driver (its socket is in " + kubelet
+                                    + "/plugins_registry): " + advice));
         }
         // Other failures are for the Pod's author to fix.
         failures.values().stream()
@@ -111,5 +115,27 @@ final class DriverHealth {
                 .problems()
                 .forEach(problem -> report.addProblemIds(problem.id()).addProblems(problem.text()));
         return report;
+    }
+
+    /** Empty while kubelet may still register the driver. */
+    private Optional<String> registrationAdvice(Duration waited) {
+        if (waited.compareTo(REGISTRATION_MAX) <= 0) {
+            return Optional.empty();
+        }
+        if (!hasPods()) {
+            return Optional.of("set csi.kubeletDir in Ringpull's Helm values to kubelet's --root-dir");
+        }
+        return waited.compareTo(SLOW_REGISTRATION_MAX) <= 0
+                ? Optional.empty()
+                : Optional.of("read kubelet's log, and check that its --root-dir is " + kubelet);
+    }
+
+    /** kubelet's real directory has at least the driver's own Pod. */
+    private boolean hasPods() {
+        try (Stream<Path> pods = Files.list(kubelet.resolve("pods"))) {
+            return pods.findAny().isPresent();
+        } catch (IOException e) {
+            return false;
+        }
     }
 }

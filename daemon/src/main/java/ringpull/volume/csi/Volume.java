@@ -150,9 +150,8 @@ public record Volume(
     static Path target(String volumeId, String text, Path pods) throws StatusException {
         Path target = text.contains("\0") ? pods : Path.of(text).normalize();
         if (volumeId.isEmpty() || !target.startsWith(pods) || target.getNameCount() < pods.getNameCount() + 2) {
-            throw invalid(kubeletOf(text)
-                    .filter(_ -> !target.startsWith(pods))
-                    .map(real -> wrongKubelet(pods.resolveSibling(""), real))
+            Optional<String> other = target.startsWith(pods) ? Optional.empty() : kubeletOf(text);
+            throw invalid(other.map(real -> wrongKubelet(pods.resolveSibling(""), real))
                     .orElse("the call needs a volume ID, and a target in a Pod's folder below " + pods));
         }
         return target;
