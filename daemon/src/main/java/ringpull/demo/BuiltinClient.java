@@ -1,7 +1,6 @@
 package ringpull.demo;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.URI;
@@ -22,6 +21,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.ImageName;
+import ringpull.core.text.Mapper;
 
 /**
  * Pulls an image from a mirror with the same requests as containerd: a HEAD for the tag, then manifests by digest, then
@@ -29,7 +29,6 @@ import ringpull.core.blob.ImageName;
  * Thread-safe.
  */
 public final class BuiltinClient implements AutoCloseable {
-    private static final ObjectMapper JSON = new ObjectMapper();
     private static final int PARALLEL_BLOBS = 3;
     private static final int MANIFEST_MAX = 4 << 20;
     private static final int BLOBS_MAX = 1024;
@@ -117,7 +116,7 @@ public final class BuiltinClient implements AutoCloseable {
             byte[] bytes = body.readNBytes(MANIFEST_MAX);
             verify(digest, Digest.hasher().digest(bytes), bytes.length);
             pulled.put(digest, (long) bytes.length);
-            return JSON.readTree(bytes);
+            return Mapper.JSON.readTree(bytes);
         }
     }
 

@@ -1,7 +1,6 @@
 package ringpull.demo;
 
 import com.fasterxml.jackson.core.JsonProcessingException;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -9,6 +8,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
+import ringpull.core.text.Mapper;
 
 /**
  * The results of the demo.
@@ -27,7 +27,6 @@ record DemoReport(
         Duration took,
         Optional<Direct> direct,
         List<String> problems) {
-    private static final ObjectMapper JSON = new ObjectMapper();
     private static final String SUMMARY_ROW = "%-20s %9s %24s";
 
     DemoReport {
@@ -102,7 +101,7 @@ record DemoReport(
             fields.put("origin_limit_bytes_per_second", without.limitBytesPerSecond);
         });
         try {
-            return JSON.writeValueAsString(fields);
+            return Mapper.JSON.writeValueAsString(fields);
         } catch (JsonProcessingException e) {
             throw new IllegalStateException("numbers and words are always JSON", e);
         }

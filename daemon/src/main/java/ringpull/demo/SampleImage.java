@@ -1,6 +1,5 @@
 package ringpull.demo;
 
-import com.fasterxml.jackson.databind.ObjectMapper;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -11,13 +10,13 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
 import ringpull.core.blob.Digest;
+import ringpull.core.text.Mapper;
 
 /**
  * An OCI image of pseudo-random files, stored as an OCI layout on disk. The same layers and seed produce the same
  * digests on every machine, and containerd can unpack the image. Immutable once written.
  */
 public final class SampleImage {
-    private static final ObjectMapper JSON = new ObjectMapper();
     private static final String INDEX = "application/vnd.oci.image.index.v1+json";
     private static final String MANIFEST = "application/vnd.oci.image.manifest.v1+json";
     private static final String CONFIG = "application/vnd.oci.image.config.v1+json";
@@ -103,7 +102,7 @@ public final class SampleImage {
         Blob index = json(layout, INDEX, document("mediaType", INDEX, "manifests", manifests));
         Files.writeString(layout.resolve("oci-layout"), "{\"imageLayoutVersion\":\"1.0.0\"}");
         Map<String, Object> entry = descriptor(index, "annotations", Map.of("org.opencontainers.image.ref.name", tag));
-        JSON.writeValue(layout.resolve("index.json").toFile(), document("manifests", List.of(entry)));
+        Mapper.JSON.writeValue(layout.resolve("index.json").toFile(), document("manifests", List.of(entry)));
         return new SampleImage(layout, index, platforms);
     }
 
@@ -146,7 +145,7 @@ public final class SampleImage {
     }
 
     private static Blob json(Path layout, String mediaType, Map<String, Object> content) throws IOException {
-        byte[] bytes = JSON.writeValueAsBytes(content);
+        byte[] bytes = Mapper.JSON.writeValueAsBytes(content);
         Digest digest = Digest.ofBytes(Digest.hasher().digest(bytes));
         Path file = Files.write(layout.resolve("blobs/sha256/unfinished"), bytes);
         return new Blob(digest, bytes.length, mediaType, moveToDigest(file, digest));

@@ -1,7 +1,6 @@
 package ringpull.api.client;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.io.IOException;
@@ -11,6 +10,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import ringpull.core.limits.Subprocess;
+import ringpull.core.text.Mapper;
 import ringpull.core.text.SafeText;
 
 /**
@@ -68,7 +68,7 @@ record CredentialHelper(String name, String server) {
     private static Optional<ObjectNode> parse(String output) throws IOException {
         JsonNode reply;
         try {
-            reply = new ObjectMapper().readTree(output);
+            reply = Mapper.JSON.readTree(output);
         } catch (IOException e) { // its message may quote a password
             throw new IOException("its output is not JSON", e);
         }

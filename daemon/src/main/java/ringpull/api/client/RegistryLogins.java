@@ -2,7 +2,6 @@ package ringpull.api.client;
 
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.io.IOException;
@@ -23,6 +22,7 @@ import ringpull.core.blob.Repository;
 import ringpull.core.files.TextFile;
 import ringpull.core.limits.Timeouts;
 import ringpull.core.limits.Wait;
+import ringpull.core.text.Mapper;
 
 /**
  * This user's logins from {@code docker login} or {@code podman login}. A credential helper runs only after a refusal, so it neither
@@ -141,7 +141,7 @@ public final class RegistryLogins {
         List<CredentialHelper> helpers = new ArrayList<>();
         for (Path file : files()) {
             try {
-                JsonNode config = new ObjectMapper().readTree(TextFile.read(file, FILE_BYTES_MAX));
+                JsonNode config = Mapper.JSON.readTree(TextFile.read(file, FILE_BYTES_MAX));
                 helper(config, registry)
                         .filter(found -> !helpers.contains(found))
                         .ifPresent(helpers::add);

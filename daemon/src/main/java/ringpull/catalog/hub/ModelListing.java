@@ -4,7 +4,6 @@ import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.core.JsonToken;
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -20,6 +19,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.Reason;
+import ringpull.core.text.Mapper;
 import ringpull.origin.hub.CommitFiles;
 import ringpull.origin.hub.HubAnswer;
 import ringpull.origin.hub.HubPath;
@@ -33,7 +33,6 @@ public final class ModelListing {
     /** A page has 1,000 entries on Hugging Face. Mirrors may use smaller ones. */
     static final int PAGES_MAX = 10_000;
 
-    private static final ObjectMapper JSON = new ObjectMapper();
     private static final Pattern NEXT = Pattern.compile("<([^<>]+)>.*");
 
     /** A list needs twice its size in memory while it is put together, so only one at a time may exceed this many entries. */
@@ -123,7 +122,7 @@ public final class ModelListing {
             throws HubFailed, InterruptedException {
         ModelListing listing = new ModelListing(repository, repository.name(), pages(hub, authorization, _ -> {}));
         try (HubReply info = listing.open(repository.info(revision));
-                JsonParser json = JSON.createParser(info.body())) {
+                JsonParser json = Mapper.JSON.createParser(info.body())) {
             json.nextToken();
             while (json.nextToken() == JsonToken.FIELD_NAME) {
                 if (json.nextToken() == JsonToken.VALUE_STRING
@@ -188,12 +187,12 @@ public final class ModelListing {
     }
 
     private void read(HubReply list, Reader reader) throws HubFailed {
-        try (JsonParser json = JSON.createParser(list.body())) {
+        try (JsonParser json = Mapper.JSON.createParser(list.body())) {
             if (json.nextToken() != JsonToken.START_ARRAY) {
                 throw new HubFailed(Reason.MALFORMED, "the hub's file list of " + name + " is not a JSON array");
             }
             while (json.nextToken() != JsonToken.END_ARRAY) {
-                JsonNode entry = JSON.readTree(json);
+                JsonNode entry = Mapper.JSON.readTree(json);
                 String type = entry.path("type").asText();
                 JsonNode lfs = entry.path("lfs");
                 if (type.equals("file") || type.equals("directory")) {

@@ -2,7 +2,6 @@ package ringpull.cli.common;
 
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
@@ -14,11 +13,11 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Locale;
 import java.util.Set;
+import ringpull.core.text.Mapper;
 import ringpull.core.text.SafeText;
 
 /** Prints one JSON object per line. The keys are a stable interface, listed in each command's help. */
 public final class Json {
-    private static final ObjectMapper MAPPER = new ObjectMapper();
     private static final JsonNodeFactory NODES = JsonNodeFactory.instance;
 
     private static final String AGE = "_age_ms";
@@ -99,7 +98,7 @@ public final class Json {
     /** Prints the object with URLs redacted. Control characters become JSON escapes, so a parser gets the original text. */
     public static void print(PrintWriter out, ObjectNode object) {
         try {
-            CommandOutput.unfiltered(out).println(SafeText.escape(MAPPER.writeValueAsString(redacted(object))));
+            CommandOutput.unfiltered(out).println(SafeText.escape(Mapper.JSON.writeValueAsString(redacted(object))));
             out.flush();
         } catch (JsonProcessingException e) {
             throw new IllegalStateException("a tree of plain values is always JSON", e);

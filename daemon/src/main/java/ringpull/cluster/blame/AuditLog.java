@@ -1,6 +1,5 @@
 package ringpull.cluster.blame;
 
-import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.io.IOException;
@@ -18,6 +17,7 @@ import ringpull.cluster.swarm.OriginReading;
 import ringpull.cluster.swarm.Statement;
 import ringpull.core.blob.Digest;
 import ringpull.core.files.RotatedFile;
+import ringpull.core.text.Mapper;
 
 /**
  * Logs every fault with its evidence and the resulting rulings, as one line of JSON each. A full file is rotated to
@@ -28,7 +28,6 @@ final class AuditLog {
     static final long FILE_BYTES_MAX = 8L << 20;
 
     private static final Logger log = LoggerFactory.getLogger(AuditLog.class);
-    private static final ObjectMapper JSON = new ObjectMapper();
 
     private final Optional<RotatedFile> file;
     private final InstantSource clock;
@@ -50,12 +49,13 @@ final class AuditLog {
         if (file.isEmpty()) {
             return;
         }
-        ObjectNode entry = JSON.createObjectNode().put("at", clock.instant().toString());
+        ObjectNode entry =
+                Mapper.JSON.createObjectNode().put("at", clock.instant().toString());
         evidence(entry, fault);
         ArrayNode list = entry.putArray("rulings");
         rulings.forEach(ruling -> ruling(list.addObject(), ruling));
         try {
-            file.get().append(JSON.writeValueAsString(entry));
+            file.get().append(Mapper.JSON.writeValueAsString(entry));
         } catch (IOException e) {
             log.warn("cannot write to the audit log {}: {}", file.get().path(), e.toString());
         }

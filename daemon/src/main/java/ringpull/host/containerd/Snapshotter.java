@@ -1,7 +1,6 @@
 package ringpull.host.containerd;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import com.google.common.collect.Streams;
 import containerd.runtime.v1.ImageFsInfoRequest;
 import containerd.runtime.v1.ImageServiceGrpc;
@@ -52,10 +51,10 @@ import java.util.function.Supplier;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import ringpull.core.blob.Digest;
+import ringpull.core.text.Mapper;
 
 /** A client for containerd's overlayfs snapshotter, and for the leases that keep its snapshots. Requires root. Thread-safe. */
 public final class Snapshotter implements AutoCloseable {
-    private static final ObjectMapper JSON = new ObjectMapper();
     private static final String OVERLAY = "overlayfs";
     private static final String PLUGIN = "io.containerd.snapshotter.v1";
 
@@ -172,7 +171,7 @@ public final class Snapshotter implements AutoCloseable {
                 .map(status -> status.getInfoMap().get("config"))
                 .orElse("{}");
         for (Map.Entry<String, JsonNode> runtime :
-                JSON.readTree(config).at("/containerd/runtimes").properties()) {
+                Mapper.JSON.readTree(config).at("/containerd/runtimes").properties()) {
             String snapshotter = runtime.getValue().path("snapshotter").asText();
             if (!snapshotter.isEmpty() && !snapshotter.equals(OVERLAY)) {
                 throw new Unsupported("only the overlayfs snapshotter is supported, and the runtime " + runtime.getKey()

@@ -4,7 +4,6 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.fasterxml.jackson.core.JacksonException;
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import java.io.BufferedInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -29,6 +28,7 @@ import javax.net.ssl.SSLContext;
 import javax.net.ssl.TrustManagerFactory;
 import org.jspecify.annotations.Nullable;
 import ringpull.core.limits.Tasks;
+import ringpull.core.text.Mapper;
 import ringpull.core.text.SafeText;
 import ringpull.core.tls.Pem;
 
@@ -48,7 +48,6 @@ public final class ApiServer implements AutoCloseable {
 
     private static final int REPLY_BYTES_MAX = 16 << 20;
     private static final int MESSAGE_CHARS_MAX = 400;
-    private static final ObjectMapper JSON = new ObjectMapper();
 
     private final URI base;
     private final Path account;
@@ -113,14 +112,14 @@ public final class ApiServer implements AutoCloseable {
     void create(String path, Map<String, ?> object) throws IOException, InterruptedException {
         var _ = send(request(path)
                 .header("Content-Type", "application/json")
-                .POST(HttpRequest.BodyPublishers.ofByteArray(JSON.writeValueAsBytes(object))));
+                .POST(HttpRequest.BodyPublishers.ofByteArray(Mapper.JSON.writeValueAsBytes(object))));
     }
 
     /** Applies a JSON patch (RFC 6902). The server applies all of its operations, or none. */
     void patch(String path, List<Map<String, String>> operations) throws IOException, InterruptedException {
         HttpRequest.Builder request = request(path)
                 .header("Content-Type", "application/json-patch+json")
-                .method("PATCH", HttpRequest.BodyPublishers.ofByteArray(JSON.writeValueAsBytes(operations)));
+                .method("PATCH", HttpRequest.BodyPublishers.ofByteArray(Mapper.JSON.writeValueAsBytes(operations)));
         var _ = send(request);
     }
 
@@ -241,7 +240,7 @@ public final class ApiServer implements AutoCloseable {
         try {
             return document(body);
         } catch (IOException e) {
-            return JSON.missingNode();
+            return Mapper.JSON.missingNode();
         }
     }
 
@@ -253,7 +252,7 @@ public final class ApiServer implements AutoCloseable {
 
     private static JsonNode parse(byte[] bytes) throws IOException {
         try {
-            return JSON.readTree(bytes);
+            return Mapper.JSON.readTree(bytes);
         } catch (JacksonException e) {
             throw new Unusable("is not JSON");
         }

@@ -1,7 +1,6 @@
 package ringpull.host.setup;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import java.io.IOException;
 import java.net.UnixDomainSocketAddress;
 import java.nio.channels.Channels;
@@ -20,6 +19,7 @@ import java.util.function.Predicate;
 import ringpull.core.files.TextFile;
 import ringpull.core.limits.Subprocess;
 import ringpull.core.limits.Tasks;
+import ringpull.core.text.Mapper;
 
 /** A running dockerd. */
 record DockerEngine(long pid, Path socket) {
@@ -103,7 +103,7 @@ record DockerEngine(long pid, Path socket) {
                 throw new IOException(
                         socket + " answered: " + response[0].lines().findFirst().orElse("nothing"));
             }
-            return Info.of(new ObjectMapper().readTree(response[1]));
+            return Info.of(Mapper.JSON.readTree(response[1]));
         } finally {
             request.cancel(true);
         }

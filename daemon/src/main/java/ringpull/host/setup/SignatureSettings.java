@@ -2,7 +2,6 @@ package ringpull.host.setup;
 
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -16,6 +15,7 @@ import java.util.TreeMap;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
+import ringpull.core.text.Mapper;
 
 /**
  * Where podman and CRI-O look for signatures, according to {@code registries.d}. They look up the name of the host that served the
@@ -100,7 +100,7 @@ record SignatureSettings(
     private static Map<String, JsonNode> requirements(Path file) throws IOException {
         JsonNode policy;
         try {
-            policy = new ObjectMapper().readTree(HostsDirectory.read(file).orElse("{}"));
+            policy = Mapper.JSON.readTree(HostsDirectory.read(file).orElse("{}"));
         } catch (JsonProcessingException e) {
             throw new IOException(file + " is not valid JSON", e);
         }

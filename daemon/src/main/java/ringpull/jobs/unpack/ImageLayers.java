@@ -1,7 +1,6 @@
 package ringpull.jobs.unpack;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
@@ -15,6 +14,7 @@ import ringpull.core.blob.Repository;
 import ringpull.core.manifest.ContentPart;
 import ringpull.core.manifest.ManifestJson;
 import ringpull.core.manifest.Platform;
+import ringpull.core.text.Mapper;
 import ringpull.host.os.Descriptor;
 import ringpull.host.unpack.UnpackerClient;
 
@@ -31,7 +31,6 @@ record ImageLayers(
         ContentPart config,
         List<ContentPart> layers,
         Set<Digest> granted) {
-    private static final ObjectMapper JSON = new ObjectMapper();
     private static final int CONFIG_BYTES_MAX = 1 << 20;
     private static final int GZIP = 0x088b1f;
     private static final int ZSTD = 0xfd2fb528;
@@ -84,7 +83,7 @@ record ImageLayers(
         }
         try {
             List<Digest> diffIds = new ArrayList<>();
-            for (JsonNode diffId : JSON.readTree(config).path("rootfs").path("diff_ids")) {
+            for (JsonNode diffId : Mapper.JSON.readTree(config).path("rootfs").path("diff_ids")) {
                 diffIds.add(Digest.parse(diffId.asText()));
             }
             return diffIds.size() == layers.size() ? Optional.of(diffIds) : Optional.empty();

@@ -2,10 +2,10 @@ package ringpull.origin.bucket;
 
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.MissingNode;
 import java.io.IOException;
 import java.util.Optional;
+import ringpull.core.text.Mapper;
 import ringpull.origin.url.StoreError;
 
 /** The JSON that a token server has sent. No message quotes a token. */
@@ -40,7 +40,7 @@ public final class TokenReply {
 
     static JsonNode parse(String text) {
         try {
-            return new ObjectMapper().readTree(text);
+            return Mapper.JSON.readTree(text);
         } catch (JsonProcessingException e) {
             return MissingNode.getInstance(); // the parser's message would quote the text
         }

@@ -2,7 +2,6 @@ package ringpull.origin.hub;
 
 import com.fasterxml.jackson.core.JsonGenerator;
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -17,6 +16,7 @@ import java.util.TreeMap;
 import java.util.WeakHashMap;
 import java.util.regex.Pattern;
 import ringpull.core.blob.Digest;
+import ringpull.core.text.Mapper;
 import ringpull.origin.hub.CommitFiles.Entry;
 
 /** Answers requests from the file list of a commit, as the hub does. The caller decides who may read the answer. */
@@ -27,7 +27,6 @@ public final class CommitAnswers {
     private static final String CURSOR = "ringpull-";
 
     private static final Pattern OWN_CURSOR = Pattern.compile(CURSOR + "[0-9]{1,9}");
-    private static final ObjectMapper JSON = new ObjectMapper();
 
     /** The metadata names every file, and can have many megabytes. Concurrent requests for it share one copy. */
     private static final Map<CommitFiles, Map<InfoKey, WeakReference<byte[]>>> INFOS = new WeakHashMap<>();
@@ -164,7 +163,8 @@ public final class CommitAnswers {
 
     private void info(JsonGenerator out) throws IOException {
         // Older versions of huggingface_hub require these keys.
-        ObjectNode info = JSON.createObjectNode()
+        ObjectNode info = Mapper.JSON
+                .createObjectNode()
                 .put("id", question.repository().name())
                 .put("private", false)
                 .put("downloads", 0)
@@ -196,15 +196,17 @@ public final class CommitAnswers {
 
     private ObjectNode metadata() {
         try {
-            return JSON.readTree(files.info()) instanceof ObjectNode object ? object : JSON.createObjectNode();
+            return Mapper.JSON.readTree(files.info()) instanceof ObjectNode object
+                    ? object
+                    : Mapper.JSON.createObjectNode();
         } catch (IOException e) {
-            return JSON.createObjectNode();
+            return Mapper.JSON.createObjectNode();
         }
     }
 
     /** llama.cpp finds the commit of the default branch this way. */
     private void refs(JsonGenerator out) throws IOException {
-        ObjectNode refs = JSON.createObjectNode();
+        ObjectNode refs = Mapper.JSON.createObjectNode();
         refs.putArray("branches")
                 .addObject()
                 .put("name", question.revision())
@@ -230,7 +232,7 @@ public final class CommitAnswers {
 
     private static byte[] bytes(Body body) {
         ByteArrayOutputStream bytes = new ByteArrayOutputStream();
-        try (JsonGenerator out = JSON.createGenerator(bytes)) {
+        try (JsonGenerator out = Mapper.JSON.createGenerator(bytes)) {
             body.write(out);
         } catch (IOException e) {
             throw new UncheckedIOException("writing to memory failed", e);

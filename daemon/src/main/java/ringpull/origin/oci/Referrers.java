@@ -1,7 +1,6 @@
 package ringpull.origin.oci;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -11,6 +10,7 @@ import java.util.function.Function;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import ringpull.core.blob.Digest;
+import ringpull.core.text.Mapper;
 import ringpull.origin.Origin.TagAnswer;
 import ringpull.origin.OriginException;
 import ringpull.origin.SignatureTags;
@@ -22,7 +22,6 @@ import ringpull.origin.http.HttpEndpoint.Purpose;
 
 /** Resolves a {@link SignatureTags#bundle} tag with the referrers API, or with the tag that replaces it in older registries. */
 final class Referrers {
-    private static final ObjectMapper JSON = new ObjectMapper();
     private static final int PAGES_MAX = 8;
     private static final int PAGE_BYTES_MAX = 1 << 20;
 
@@ -72,7 +71,7 @@ final class Referrers {
     private static JsonNode entries(HttpAnswer answer) throws OriginException, InterruptedException {
         byte[] body = answer.body(PAGE_BYTES_MAX);
         try {
-            return JSON.readTree(ContentEncoding.undo(body, PAGE_BYTES_MAX).orElse(body))
+            return Mapper.JSON.readTree(ContentEncoding.undo(body, PAGE_BYTES_MAX).orElse(body))
                     .path("manifests");
         } catch (IOException e) {
             throw answer.malformed("a list of referrers that is not JSON");

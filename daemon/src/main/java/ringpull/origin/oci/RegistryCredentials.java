@@ -2,7 +2,6 @@ package ringpull.origin.oci;
 
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -19,6 +18,7 @@ import ringpull.core.blob.Repository;
 import ringpull.core.config.Config;
 import ringpull.core.config.RegistryPattern;
 import ringpull.core.files.TextFile;
+import ringpull.core.text.Mapper;
 import ringpull.origin.OriginException;
 import ringpull.origin.http.HttpUrl;
 
@@ -31,7 +31,6 @@ final class RegistryCredentials {
 
     private static final Logger log = LoggerFactory.getLogger(RegistryCredentials.class);
     private static final int DOCKER_CONFIG_BYTES_MAX = 1 << 20;
-    private static final ObjectMapper JSON = new ObjectMapper();
 
     private final String registry;
     private final Optional<Config.Credential> configured;
@@ -70,7 +69,7 @@ final class RegistryCredentials {
     static RegistrySecret inPullSecret(String text, String registry, HttpUrl endpoint, RepositoryScope scope)
             throws OriginException.Denied {
         try {
-            return find(JSON.readTree(text), registry, endpoint, scope, Path.of(".dockerconfigjson"))
+            return find(Mapper.JSON.readTree(text), registry, endpoint, scope, Path.of(".dockerconfigjson"))
                     .orElseThrow(() -> new OriginException.Denied("the pull secret has no entry for " + registry));
         } catch (JsonProcessingException e) { // its message may quote a password
             throw new OriginException.Denied("the pull secret is not JSON");
@@ -102,7 +101,7 @@ final class RegistryCredentials {
 
     private static JsonNode read(Path file) throws OriginException.Denied {
         try {
-            return JSON.readTree(TextFile.read(file, DOCKER_CONFIG_BYTES_MAX));
+            return Mapper.JSON.readTree(TextFile.read(file, DOCKER_CONFIG_BYTES_MAX));
         } catch (JsonProcessingException e) { // its message may quote a password
             throw unusable(file + " is not JSON");
         } catch (IOException e) {

@@ -1,7 +1,6 @@
 package ringpull.origin.oci;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import java.io.IOException;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
@@ -11,6 +10,7 @@ import java.time.InstantSource;
 import java.util.Map;
 import java.util.Optional;
 import java.util.regex.Pattern;
+import ringpull.core.text.Mapper;
 import ringpull.origin.OriginException;
 import ringpull.origin.http.ContentEncoding;
 import ringpull.origin.http.HttpAnswer;
@@ -31,8 +31,6 @@ final class TokenClient {
 
     /** The tokens that are valid in a header. */
     private static final Pattern TOKEN = Pattern.compile("[!-~]{1,16384}");
-
-    private static final ObjectMapper JSON = new ObjectMapper();
 
     private final HttpPool pool;
     private final InstantSource clock;
@@ -116,7 +114,7 @@ final class TokenClient {
     static TokenCache.Token parse(byte[] body, Instant now) {
         JsonNode json;
         try {
-            json = JSON.readTree(body);
+            json = Mapper.JSON.readTree(body);
         } catch (IOException e) { // its message may quote a token; also for bytes that are no text
             throw new IllegalArgumentException("a token response that is not JSON", e);
         }

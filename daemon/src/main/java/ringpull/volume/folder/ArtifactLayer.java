@@ -1,7 +1,6 @@
 package ringpull.volume.folder;
 
 import com.fasterxml.jackson.core.JsonProcessingException;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -12,6 +11,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import ringpull.core.blob.Digest;
 import ringpull.core.manifest.ContentPart;
+import ringpull.core.text.Mapper;
 
 /**
  * How a layer of an artifact becomes files.
@@ -68,7 +68,6 @@ record ArtifactLayer(
     private static final int PERMISSIONS = 0777;
     private static final int EXECUTE_BITS = 0111;
     private static final int FOR_OWNER = 0600;
-    private static final ObjectMapper JSON = new ObjectMapper();
 
     enum Form {
         FILE,
@@ -193,7 +192,8 @@ record ArtifactLayer(
         int mode = "true".equals(annotations.get(EXECUTABLE)) ? PERMISSIONS : 0;
         for (String key : METADATA) {
             try {
-                mode |= JSON.readTree(annotations.getOrDefault(key, "{}"))
+                mode |= Mapper.JSON
+                        .readTree(annotations.getOrDefault(key, "{}"))
                         .path("mode")
                         .asInt();
             } catch (JsonProcessingException e) {

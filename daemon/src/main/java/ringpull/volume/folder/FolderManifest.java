@@ -1,7 +1,6 @@
 package ringpull.volume.folder;
 
 import com.fasterxml.jackson.core.JsonProcessingException;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
@@ -12,6 +11,7 @@ import java.util.ArrayList;
 import java.util.List;
 import ringpull.core.blob.Digest;
 import ringpull.core.manifest.ManifestJson;
+import ringpull.core.text.Mapper;
 
 /** Builds an ORAS-style artifact manifest of named files, or an index of pages if they are too many for one. Its digest identifies all of them. */
 public final class FolderManifest {
@@ -27,8 +27,6 @@ public final class FolderManifest {
 
     /** Leaves space for the other fields of a page. */
     private static final int PAGE_BYTES_MAX = ManifestJson.BYTES_MAX - 1_024;
-
-    private static final ObjectMapper JSON = new ObjectMapper();
 
     /** Each is serialized already, which needs a fifth of the memory. */
     private final List<byte[]> layers = new ArrayList<>();
@@ -105,7 +103,7 @@ public final class FolderManifest {
     }
 
     private static ObjectNode document(String mediaType) {
-        return JSON.createObjectNode().put("schemaVersion", 2).put("mediaType", mediaType);
+        return Mapper.JSON.createObjectNode().put("schemaVersion", 2).put("mediaType", mediaType);
     }
 
     private static byte[] bytes(ObjectNode document, String field, List<byte[]> elements) {
@@ -116,7 +114,7 @@ public final class FolderManifest {
 
     private static byte[] bytes(ObjectNode node) {
         try {
-            return JSON.writeValueAsBytes(node);
+            return Mapper.JSON.writeValueAsBytes(node);
         } catch (JsonProcessingException e) {
             throw new IllegalStateException("a tree of plain values is always JSON", e);
         }

@@ -1,7 +1,6 @@
 package ringpull.volume.folder;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -13,6 +12,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import ringpull.core.blob.Repository;
 import ringpull.core.manifest.ContentPart;
+import ringpull.core.text.Mapper;
 
 /** The Kitfile of a KitOps ModelKit. It may refer to content outside the kit, and in older kits it names the layers' folders. */
 final class Kitfile {
@@ -20,8 +20,6 @@ final class Kitfile {
 
     /** A kit in ModelPack format has a ModelPack config, and its Kitfile as JSON in this annotation of the manifest. */
     private static final String ANNOTATION = "ml.kitops.modelkit.kitfile";
-
-    private static final ObjectMapper JSON = new ObjectMapper();
 
     private static final Pattern LAYER = Pattern.compile("application/vnd\\.kitops\\.modelkit\\.([a-z]+)\\..*");
 
@@ -35,7 +33,7 @@ final class Kitfile {
     Kitfile(ContentPart config, byte[] bytes) throws IOException {
         this.config = config;
         try {
-            this.json = JSON.readTree(bytes);
+            this.json = Mapper.JSON.readTree(bytes);
         } catch (IOException e) {
             throw new IOException("the ModelKit's Kitfile is not valid JSON", e);
         }
@@ -43,8 +41,11 @@ final class Kitfile {
 
     /** The Kitfile in a manifest's annotations, if there is one. */
     static Optional<Kitfile> inManifest(ContentPart config, byte[] manifest) throws IOException {
-        String text =
-                JSON.readTree(manifest).path("annotations").path(ANNOTATION).asText("");
+        String text = Mapper.JSON
+                .readTree(manifest)
+                .path("annotations")
+                .path(ANNOTATION)
+                .asText("");
         return text.isEmpty()
                 ? Optional.empty()
                 : Optional.of(new Kitfile(config, text.getBytes(StandardCharsets.UTF_8)));

@@ -1,7 +1,6 @@
 package ringpull.volume.squashfs;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -19,6 +18,7 @@ import ringpull.core.layer.Declined;
 import ringpull.core.squashfs.LayerTree;
 import ringpull.core.squashfs.Tables;
 import ringpull.core.squashfs.TreeBudget;
+import ringpull.core.text.Mapper;
 
 /** An image's config, and the files from which enroot and Apptainer take it when a container starts. */
 final class ImageConfig {
@@ -33,7 +33,7 @@ final class ImageConfig {
     ImageConfig(byte[] bytes, boolean isForApptainer) throws Declined {
         this.isForApptainer = isForApptainer;
         try {
-            json = new ObjectMapper().readTree(bytes);
+            json = Mapper.JSON.readTree(bytes);
         } catch (IOException e) {
             throw new Declined(Declined.Kind.MALFORMED, "its config is not JSON");
         }

@@ -1,7 +1,6 @@
 package ringpull.api.mirror.hub;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
@@ -25,6 +24,7 @@ import ringpull.core.limits.FoldedLog;
 import ringpull.core.limits.MemoryBudget;
 import ringpull.core.limits.Timeouts;
 import ringpull.core.limits.Wait;
+import ringpull.core.text.Mapper;
 import ringpull.origin.http.HttpBody;
 import ringpull.origin.hub.CommitFiles;
 import ringpull.origin.hub.HubReply;
@@ -39,7 +39,6 @@ record LfsBatch(HubRepository repository, String endpoint, Optional<String> auth
     private static final FoldedLog log = FoldedLog.of(LfsBatch.class);
     private static final Pattern PATH =
             Pattern.compile("(?:(datasets|spaces|kernels)/)?([^/?]+?(?:/[^/?]+?)?)(?:\\.git)?/info/lfs/objects/batch");
-    private static final ObjectMapper JSON = new ObjectMapper();
 
     /** The limit for a request and for a response. A batch has 100 objects. */
     private static final int BYTES_MAX = 512 << 10;
@@ -75,7 +74,7 @@ record LfsBatch(HubRepository repository, String endpoint, Optional<String> auth
             }
             String endpoint =
                     hubRequest.endpoint().orElseThrow(() -> new HubFailed(Reason.UNSIGNED, HubRequest.NO_ENDPOINT));
-            ObjectNode batch = JSON.createObjectNode().put("transfer", "basic");
+            ObjectNode batch = Mapper.JSON.createObjectNode().put("transfer", "basic");
             Map<String, ObjectNode> objects = new HashMap<>();
             for (JsonNode wanted : request.path("objects")) {
                 objects.computeIfAbsent(
@@ -93,7 +92,7 @@ record LfsBatch(HubRepository repository, String endpoint, Optional<String> auth
                             .put(
                                     "message",
                                     "Ringpull: the signature policy refuses a file that model.sig does not list"));
-            byte[] json = JSON.writeValueAsBytes(batch);
+            byte[] json = Mapper.JSON.writeValueAsBytes(batch);
             return new HubReply(
                     200,
                     Map.of(
@@ -188,7 +187,7 @@ record LfsBatch(HubRepository repository, String endpoint, Optional<String> auth
                     objects.size(),
                     repository.name());
         }
-        byte[] changed = JSON.writeValueAsBytes(batch);
+        byte[] changed = Mapper.JSON.writeValueAsBytes(batch);
         Map<String, String> headers = new HashMap<>(reply.headers());
         headers.put("content-length", Integer.toString(changed.length));
         headers.remove("etag");
@@ -212,9 +211,9 @@ record LfsBatch(HubRepository repository, String endpoint, Optional<String> auth
 
     private static JsonNode parse(byte[] json) {
         try {
-            return JSON.readTree(json);
+            return Mapper.JSON.readTree(json);
         } catch (IOException e) {
-            return JSON.missingNode();
+            return Mapper.JSON.missingNode();
         }
     }
 }
