@@ -53,7 +53,7 @@ class DockerRulesTest extends ClusterFixture {
                 List.of(new Rule("docker.io", CACHE, expected)),
                 (name, _) -> {
                     Programs.Outcome pull = site.run(List.of("docker", "pull", name.toString()));
-                    return Optional.of(pull.output()).filter(_ -> pull.exit() != 0);
+                    return pull.exit() != 0 ? Optional.of(pull.output()) : Optional.empty();
                 },
                 () -> {
                     Programs.Outcome setup = site.ringpull(List.of("setup", "docker"));

@@ -296,7 +296,7 @@ final class LyingMember {
         @Override
         public void resolve(SwarmTag question, StreamObserver<SwarmTagAnswer> responses) {
             Optional<Subject> asked =
-                    Optional.ofNullable(subject).filter(of -> question.getTag().contains(":" + name() + "-"));
+                    question.getTag().contains(":" + name() + "-") ? Optional.ofNullable(subject) : Optional.empty();
             answer(
                     lie.meaning.flatMap(meaning ->
                             asked.map(of -> meaning.apply(of.blob.clone()).build())),

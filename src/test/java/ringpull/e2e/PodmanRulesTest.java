@@ -204,13 +204,14 @@ class PodmanRulesTest extends ClusterFixture {
         }
         Path copy = Files.createTempDirectory(temp, "copy");
         return pull(List.of("skopeo", "copy", "docker://" + name, "dir:" + copy))
-                .or(() -> Optional.of("no signature was found")
-                        .filter(_ -> isSigned && Files.notExists(copy.resolve("signature-1"))));
+                .or(() -> isSigned && Files.notExists(copy.resolve("signature-1"))
+                        ? Optional.of("no signature was found")
+                        : Optional.empty());
     }
 
     private Optional<String> pull(List<String> command) throws IOException, InterruptedException {
         Programs.Outcome outcome = site.run(command);
-        return Optional.of(outcome.output()).filter(_ -> outcome.exit() != 0);
+        return outcome.exit() != 0 ? Optional.of(outcome.output()) : Optional.empty();
     }
 
     private void sign(String registry, Digest manifest) throws IOException {

@@ -146,7 +146,7 @@ final class History {
                                 ? row.version()
                                         .equals(site.versions.get(PUBLISHED).getLast())
                                 : target.version.isPresent() || keepsName(row)));
-        return Optional.of(target).filter(_ -> isPinned || (!isPublished && outageSteps == 0));
+        return isPinned || (!isPublished && outageSteps == 0) ? Optional.of(target) : Optional.empty();
     }
 
     private boolean keepsName(Row row) {

@@ -89,7 +89,7 @@ class SquashfsTreeTest extends SquashfsFixture {
                 "-o",
                 image,
                 "docker://" + ring.registry().url().getAuthority() + "#" + LocalRing.REPOSITORY + ":" + tag);
-        return Optional.of(image).filter(_ -> outcome.exit() == 0);
+        return outcome.exit() == 0 ? Optional.of(image) : Optional.empty();
     }
 
     /** The scripts have another text, and enroot gives its four files the time of the import. */

@@ -48,7 +48,7 @@ class WatchedOriginTest {
 
         @Override
         public Optional<String> unused(String registry) {
-            return Optional.of("ca.crt cannot be read").filter(_ -> registry.equals("closed.example"));
+            return registry.equals("closed.example") ? Optional.of("ca.crt cannot be read") : Optional.empty();
         }
     }
 

@@ -78,8 +78,10 @@ final class BlobFetch implements Fetch, VerificationListener {
     }
 
     Optional<Thread> cancelIfUnused() {
-        Optional<Thread> unused = Optional.ofNullable(thread).filter(_ -> listeners.isEmpty());
-        unused.filter(_ -> !isVerified()).ifPresent(Thread::interrupt);
+        Optional<Thread> unused = listeners.isEmpty() ? Optional.ofNullable(thread) : Optional.empty();
+        if (unused.isPresent() && !isVerified()) {
+            unused.get().interrupt();
+        }
         return unused;
     }
 

@@ -237,7 +237,8 @@ public final class Fetcher implements Blobs, AutoCloseable {
 
     /** Says why a file is not downloaded now. A holder has the right bytes, so it ends the pause. */
     private Optional<String> pause(BlobRequest request) {
-        return refuted.pause(request).filter(_ -> !isKnownAsHeld(request.digest()));
+        Optional<String> pause = refuted.pause(request);
+        return pause.isEmpty() || isKnownAsHeld(request.digest()) ? Optional.empty() : pause;
     }
 
     /** Returns the download that runs now, or null if the client has no slot left for another one. */

@@ -3,6 +3,7 @@ package ringpull.node;
 import java.io.IOException;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Optional;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.function.ToDoubleFunction;
@@ -71,7 +72,10 @@ final class AdminSide {
                 ring,
                 ring.timeouts(),
                 jobs.labels::get,
-                () -> members.notReady().filter(_ -> !ring.isDrained()),
+                () -> {
+                    Optional<String> why = members.notReady();
+                    return ring.isDrained() ? Optional.empty() : why;
+                },
                 config.peer().certified());
         if (config.peer().certified()) {
             context.parts().add("label gossip", LabelGossip.start(members.roster, others));

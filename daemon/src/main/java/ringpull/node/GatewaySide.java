@@ -87,9 +87,10 @@ final class GatewaySide implements GatewayPolicy, GatewayRing {
     }
 
     private static List<Config.Registry> lent(Config config, List<Config.Registry> tables) {
-        boolean serves = config.peer().certified() && config.gateway().serve() != GatewayConfig.Serving.OFF;
+        if (!config.peer().certified() || config.gateway().serve() == GatewayConfig.Serving.OFF) {
+            return List.of();
+        }
         return tables.stream()
-                .filter(_ -> serves)
                 .map(table -> config.gateway().lendsCredentials() ? table : table.withoutCredentials())
                 .toList();
     }
@@ -204,7 +205,7 @@ final class GatewaySide implements GatewayPolicy, GatewayRing {
 
     @Override
     public Optional<Member> trusted(MemberId id) {
-        return members.swarm.member(id).filter(_ -> !reputation.isQuarantined(id));
+        return reputation.isQuarantined(id) ? Optional.empty() : members.swarm.member(id);
     }
 
     @Override

@@ -40,8 +40,8 @@ class LargeRingInBrowserTest {
 
         try (MetricsPage page = MetricsPage.bind(new InetSocketAddress(InetAddress.ofLiteral("127.0.0.1"), 0));
                 Browser browser = new Browser(temp)) {
-            page.statusPage(
-                    (_, progress, _) -> document(nodes.render(Optional.of(model).filter(_ -> !progress.isEmpty()))));
+            page.statusPage((_, progress, _) ->
+                    document(nodes.render(progress.isEmpty() ? Optional.empty() : Optional.of(model))));
             String url = "http://127.0.0.1:" + page.address().getPort();
             browser.resize(1100, 800, false);
             browser.open(url);

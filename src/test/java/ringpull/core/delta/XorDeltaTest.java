@@ -116,11 +116,13 @@ class XorDeltaTest {
             Collections.shuffle(names, dice);
         }
         Map<String, byte[]> after = new LinkedHashMap<>();
-        names.stream()
-                .filter(_ -> dice.nextInt(10) > 0)
-                .forEach(name -> after.put(
+        for (String name : names) {
+            if (dice.nextInt(10) > 0) {
+                after.put(
                         dice.nextInt(10) > 0 ? name : "new-" + name,
-                        changed(dice, Objects.requireNonNull(before.get(name)))));
+                        changed(dice, Objects.requireNonNull(before.get(name))));
+            }
+        }
         return after;
     }
 

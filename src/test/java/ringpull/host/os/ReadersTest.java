@@ -57,8 +57,8 @@ class ReadersTest {
     @ParameterizedTest
     @CsvSource({"gpfs_nfs4_acl, true", "nfs4_acl_xdr, true", "nfs4_acl, true", "posix_acl_default, false"})
     void anAclThatCannotBeParsedMatters(String name, boolean matters) {
-        assertThat(Acls.mayApply(
-                        asked -> Optional.of(ByteBuffer.allocate(0)).filter(_ -> asked.equals("system." + name))))
+        assertThat(Acls.mayApply(asked ->
+                        asked.equals("system." + name) ? Optional.of(ByteBuffer.allocate(0)) : Optional.empty()))
                 .isEqualTo(matters);
     }
 

@@ -88,7 +88,7 @@ class MissingContentTest {
     }
 
     private void applyPressure() {
-        background = waited -> Optional.of("pressure").filter(_ -> waited.compareTo(PRESSURE_WAIT) < 0);
+        background = waited -> waited.compareTo(PRESSURE_WAIT) < 0 ? Optional.of("pressure") : Optional.empty();
     }
 
     @Test

@@ -9,7 +9,6 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.stream.Stream;
 import ringpull.api.handover.Cordon;
 import ringpull.api.handover.Drain;
 import ringpull.api.members.OtherMembers;
@@ -135,8 +134,8 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
     private List<String> namesOnOthers(String name, Selection selection) throws IOException {
         boolean hasOlder = selection.others().stream().anyMatch(MemberVersion::isBefore06);
         if (!(Reference.parse(name) instanceof Reference.Added)) {
-            return Stream.concat(Stream.of(name), NamePattern.withoutTag(name).filter(_ -> hasOlder).stream())
-                    .toList();
+            Optional<String> untagged = NamePattern.withoutTag(name);
+            return hasOlder && untagged.isPresent() ? List.of(name, untagged.get()) : List.of(name);
         }
         List<String> names = new ArrayList<>();
         for (NamedContent added : node.added(name)) {

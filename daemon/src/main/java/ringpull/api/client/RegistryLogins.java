@@ -187,6 +187,8 @@ public final class RegistryLogins {
     }
 
     private List<Path> files() {
+        // A client without an environment, such as the CSI driver, must get no login.
+        boolean isRoot = !environment.isEmpty() && "root".equals(System.getProperty("user.name"));
         return Stream.of(
                         variable("REGISTRY_AUTH_FILE"),
                         variable("XDG_RUNTIME_DIR").map(folder -> folder + "/containers/auth.json"),
@@ -197,9 +199,7 @@ public final class RegistryLogins {
                                 .or(() -> variable("HOME").map(home -> home + "/.config"))
                                 .map(folder -> folder + "/containers/auth.json"),
                         // sudo sets no XDG_RUNTIME_DIR, so sudo podman login writes this file.
-                        // A client without an environment, such as the CSI driver, must get no login.
-                        Optional.of("/run/containers/0/auth.json")
-                                .filter(_ -> !environment.isEmpty() && "root".equals(System.getProperty("user.name"))))
+                        isRoot ? Optional.of("/run/containers/0/auth.json") : Optional.<String>empty())
                 .flatMap(Optional::stream)
                 .map(Path::of)
                 .filter(Files::exists)

@@ -149,7 +149,7 @@ final class ContentCall {
                                 new FileLink(url, request.getBearer(), request.getPrivateUrl()),
                                 user.isEmpty()
                                         && (!request.hasTenantDockerConfig() || request.getTenantServerAllowed()),
-                                Optional.of(renewal).filter(_ -> request.getRenews()))),
+                                request.getRenews() ? Optional.of(renewal) : Optional.empty())),
                 this::whileResolving);
     }
 

@@ -149,9 +149,8 @@ final class Granted implements AutoCloseable {
     }
 
     Blob blob(Source repository, Digest digest) throws PullFailed {
-        return file(digest)
-                .filter(_ -> repository.known().isEmpty())
-                .or(() -> Optional.ofNullable(layers.get(new Layer(repository, digest))))
+        Optional<Blob> file = repository.known().isEmpty() ? file(digest) : Optional.empty();
+        return file.or(() -> Optional.ofNullable(layers.get(new Layer(repository, digest))))
                 .orElseThrow(() -> forbidden(digest.toString()));
     }
 

@@ -33,7 +33,9 @@ public final class VolumeReports {
 
     /** Has no values if no driver is running. */
     public VolumeReport current() {
-        return last.filter(_ -> !isSilent()).map(Received::report).orElse(VolumeReport.getDefaultInstance());
+        return last.isEmpty() || isSilent()
+                ? VolumeReport.getDefaultInstance()
+                : last.get().report();
     }
 
     public List<Problem> problems() {

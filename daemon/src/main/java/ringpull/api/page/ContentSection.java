@@ -48,7 +48,8 @@ final class ContentSection {
         Listing all = read();
         String text = search.strip().toLowerCase(Locale.ROOT);
         String digits = text.replaceFirst("^(?:.*@)?sha256:", "");
-        Optional<String> prefix = Optional.of(digits).filter(hex -> hex.matches("[0-9a-f]{" + DIGITS_MIN + ",64}"));
+        Optional<String> prefix =
+                digits.matches("[0-9a-f]{" + DIGITS_MIN + ",64}") ? Optional.of(digits) : Optional.empty();
         List<ListedName> found = all.visible.stream()
                 .filter(name ->
                         name.sample().content().name().toLowerCase(Locale.ROOT).contains(text)

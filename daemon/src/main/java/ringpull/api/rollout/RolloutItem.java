@@ -125,6 +125,6 @@ record RolloutItem(NamedContent content, Optional<Resolved> resolved) {
         if (Reference.parse(resolved.name()) instanceof Reference.Model model) {
             return Optional.of(ModelName.of(model).at(resolved.version()).toString());
         }
-        return Optional.of(resolved.version()).filter(_ -> resolved instanceof Resolved.Blob);
+        return resolved instanceof Resolved.Blob ? Optional.of(resolved.version()) : Optional.empty();
     }
 }

@@ -211,12 +211,12 @@ public final class AccessGrants {
         Lock turn = turns.get(List.of(repository, reference));
         turn.lockInterruptibly();
         try {
-            Optional<Origin.TagAnswer> known = digest.filter(_ -> accepted.contains(credential))
-                    .map(wanted -> contents.get(new Place(repository, wanted)));
+            boolean mayBeKnown = digest.isPresent() && accepted.contains(credential);
+            Origin.TagAnswer known = mayBeKnown ? contents.get(new Place(repository, digest.get())) : null;
             Origin.TagAnswer content =
-                    known.isPresent() ? known.get() : registries.find(repository, kind, reference, authorization);
+                    known != null ? known : registries.find(repository, kind, reference, authorization);
             Grant grant = checked(repository, kind, reference, content, authorization);
-            if (known.isEmpty()) {
+            if (known == null) {
                 once.add(credential);
                 if (!accepted.contains(credential)) {
                     noteRefusal(repository);

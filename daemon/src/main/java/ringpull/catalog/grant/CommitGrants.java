@@ -130,7 +130,7 @@ final class CommitGrants {
             }
             try (HubReply reply = relay.send(
                     new HubRead(repository.file(commit, largest.get().path()), true, Optional.of(authorization)))) {
-                return list.filter(_ -> reply.file().isPresent());
+                return reply.file().isPresent() ? list : Optional.empty();
             }
         } catch (HubFailed | IllegalArgumentException | InterruptedException e) {
             return Optional.empty(); // the request for the client's file reports the cause

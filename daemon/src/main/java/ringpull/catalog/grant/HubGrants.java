@@ -336,10 +336,10 @@ public final class HubGrants {
 
     /** Returns this client's recent grant for the path, for use while the hub does not answer. */
     public Optional<Answer> earlier(HubPath path, String authorization) {
-        return given(path, authorization)
+        Optional<Answer> answer = given(path, authorization)
                 .map(known -> granted(path, known.answer, authorization, Optional.of(age(known))))
-                .or(() -> listed(path, authorization))
-                .filter(_ -> !hub.wasJustWritten(path));
+                .or(() -> listed(path, authorization));
+        return answer.isEmpty() || hub.wasJustWritten(path) ? Optional.empty() : answer;
     }
 
     /** Answers from the file list of a commit that was pulled with this token. */

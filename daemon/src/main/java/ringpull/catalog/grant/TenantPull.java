@@ -200,7 +200,8 @@ public final class TenantPull implements AutoCloseable {
         usesSecret = false;
         isPrivate = false;
         Tags.Earlier earlier = new Tags.Earlier(last.get().age(), "", String.valueOf(anonymous.getMessage()));
-        return walk.from(last.get().digest(), Optional.of(earlier).filter(_ -> ImageName.isTag(name.reference())));
+        return walk.from(
+                last.get().digest(), ImageName.isTag(name.reference()) ? Optional.of(earlier) : Optional.empty());
     }
 
     /** A pin chooses only the version. The tag and each blob must still have been served anonymously. */
@@ -262,7 +263,7 @@ public final class TenantPull implements AutoCloseable {
 
     /** The header that the registry has accepted, if the artifact is private. */
     public Optional<String> authorization() {
-        return Optional.of(authorization).filter(_ -> usesSecret);
+        return usesSecret ? Optional.of(authorization) : Optional.empty();
     }
 
     /** Returns the digest that the name resolves to. */
@@ -467,7 +468,7 @@ public final class TenantPull implements AutoCloseable {
                 var _ = logIn();
             }
         } catch (OriginException e) {
-            refusedLogin = Optional.of(e).filter(_ -> withSecret && isRefusal(e));
+            refusedLogin = withSecret && isRefusal(e) ? Optional.of(e) : Optional.empty();
             throw e;
         }
     }

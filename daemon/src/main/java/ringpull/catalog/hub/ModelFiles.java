@@ -119,7 +119,11 @@ public record ModelFiles(
         try {
             return withToken.run();
         } catch (HubFailed e) {
-            return withToken.recalled().filter(_ -> !e.isNotFound()).orElseThrow(() -> e);
+            Optional<ModelFiles> recalled = withToken.recalled();
+            if (recalled.isEmpty() || e.isNotFound()) {
+                throw e;
+            }
+            return recalled.get();
         }
     }
 

@@ -115,16 +115,18 @@ final class ModelLookup {
     Optional<ModelFiles> recalled() throws HubFailed {
         Optional<Commits.Known> known = hub.commits().granted(repository, name.revision(), authorization.orElseThrow());
         files.clear();
-        if (known.isPresent()) {
-            selectAll(known.get().files());
+        if (known.isEmpty()) {
+            return Optional.empty();
         }
+        selectAll(known.get().files());
         files.replaceAll(
                 file -> file.digest().isEmpty() ? file.unknown(Reason.UNREACHABLE, "the hub is unavailable") : file);
-        known.ifPresent(list ->
-                files.replaceAll(file -> path(name, list.files().commit(), file).isEmpty() ? tooLong(file) : file));
-        return known.filter(_ -> !files.isEmpty())
-                .map(list -> new ModelFiles(
-                        name, list.files().commit(), Optional.of(list.age()), files, Optional.empty(), authorization));
+        String commit = known.get().files().commit();
+        files.replaceAll(file -> path(name, commit, file).isEmpty() ? tooLong(file) : file);
+        Optional<Duration> age = known.map(Commits.Known::age);
+        return files.isEmpty()
+                ? Optional.empty()
+                : Optional.of(new ModelFiles(name, commit, age, files, Optional.empty(), authorization));
     }
 
     private void selectAll(CommitFiles list) throws HubFailed {
@@ -167,8 +169,8 @@ final class ModelLookup {
         if (authorization.isPresent()) {
             try (HubReply reply = hub.askFor(new HubRead(sample.get(), true, authorization))) {
                 needsToken = reply.status() >= 400;
-                return Optional.of(ModelListing.unavailable(name.toString(), reply.status(), reply.headers()))
-                        .filter(_ -> needsToken);
+                HubFailed refusal = ModelListing.unavailable(name.toString(), reply.status(), reply.headers());
+                return needsToken ? Optional.of(refusal) : Optional.empty();
             }
         }
         Hub.Response response = hub.ask(sample.get());
@@ -176,8 +178,8 @@ final class ModelLookup {
         boolean isRefused = answer.isRefusal() || answer.isOverQuota();
         needsToken = isRefused
                 || (response.age().isPresent() && hub.pause(sample.get()).isPositive());
-        return Optional.of(ModelListing.unavailable(name.toString(), answer.status(), answer.headers()))
-                .filter(_ -> isRefused);
+        HubFailed refusal = ModelListing.unavailable(name.toString(), answer.status(), answer.headers());
+        return isRefused ? Optional.of(refusal) : Optional.empty();
     }
 
     private void lookUpAll(String commit) throws InterruptedException {

@@ -126,8 +126,7 @@ final class OutageAnswers {
         }
         Optional<Branch> last = branch(question, pins::isUsable);
         Duration servedAgo = last.map(Branch::age).orElse(pinned.getFirst().age());
-        Optional<HubPath> info =
-                path(() -> repository.info(question.revision())).filter(_ -> last.isEmpty());
+        Optional<HubPath> info = last.isEmpty() ? path(() -> repository.info(question.revision())) : Optional.empty();
         Optional<Response> about = info.isEmpty() ? Optional.empty() : recorded(info.get(), false, _ -> true);
         Stream<Duration> goneAgo = Stream.concat(own.stream(), about.stream())
                 .filter(response -> isGone(response.answer()))

@@ -145,7 +145,7 @@ public final class PublishedNames implements Tags, AutoCloseable {
         supersede(parts.store, version);
         recipes.offer(version);
         Optional<Earlier> earlier =
-                staleReason.filter(_ -> wanted.isEmpty()).map(why -> new Earlier(Duration.ZERO, "", why));
+                wanted.isEmpty() ? staleReason.map(why -> new Earlier(Duration.ZERO, "", why)) : Optional.empty();
         return new TagOutcome.Resolved(root, "", -1, earlier);
     }
 

@@ -81,9 +81,10 @@ final class ModelResolver {
     }
 
     private List<String> notes(ModelFiles model) {
-        Optional<String> stale = model.age()
-                .filter(_ -> !model.name().revision().equals(model.commit()))
-                .map(_ -> "the hub is unavailable, and the revision may have moved since it was last resolved");
+        Optional<String> stale = model.age().isPresent()
+                        && !model.name().revision().equals(model.commit())
+                ? Optional.of("the hub is unavailable, and the revision may have moved since it was last resolved")
+                : Optional.empty();
         Optional<String> signature =
                 services.signatures().flatMap(policies -> policies.note(model.name(), model.commit()));
         return Stream.concat(stale.stream(), signature.stream()).toList();

@@ -82,7 +82,7 @@ public sealed interface Resolved extends AutoCloseable {
                 name,
                 kind(),
                 version(),
-                Stream.concat(parts, Stream.of(WholeModels.MARK).filter(_ -> isWhole()))
+                Stream.concat(parts, isWhole() ? Stream.of(WholeModels.MARK) : Stream.empty())
                         .distinct()
                         .toList(),
                 now);

@@ -14,12 +14,12 @@ final class ShareResolver {
     }
 
     Resolved resolve(Reference.Shared reference, Caller caller) throws PullFailed {
-        Caller.Link ticket = caller.link()
-                .filter(_ -> !(caller.identity() instanceof CallerIdentity.Pod))
-                .orElseThrow(() -> new PullFailed(
-                        Reason.NAME_INVALID,
-                        "only ringpull pull and mount read a shared file system, and only for their own node"));
-        return new Resolved.Web(shares.take(ticket.url())
+        if (caller.link().isEmpty() || caller.identity() instanceof CallerIdentity.Pod) {
+            throw new PullFailed(
+                    Reason.NAME_INVALID,
+                    "only ringpull pull and mount read a shared file system, and only for their own node");
+        }
+        return new Resolved.Web(shares.take(caller.link().get().url())
                 .orElseThrow(() -> new PullFailed(
                         Reason.FORBIDDEN,
                         "the file was not passed to this daemon; if it was restarted, run the command again")));

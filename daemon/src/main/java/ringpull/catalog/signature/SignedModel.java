@@ -19,8 +19,10 @@ public record SignedModel(
 
     /** @throws HubFailed if the policy refuses the model */
     public CommitFiles admitted() throws HubFailed {
-        return files.filter(_ -> !verdict.refuses())
-                .orElseThrow(() -> new HubFailed(Reason.UNSIGNED, verdict.refusal(this)));
+        if (files.isEmpty() || verdict.refuses()) {
+            throw new HubFailed(Reason.UNSIGNED, verdict.refusal(this));
+        }
+        return files.get();
     }
 
     int memoryBytes() {

@@ -61,7 +61,7 @@ public final class VerifierWatch implements AutoCloseable {
         if (version.lookingAt()) {
             int major = Integer.parseInt(version.group(2));
             boolean old = major == 1 || (major == 2 && Integer.parseInt(version.group(3)) == 0);
-            oldVersion = Optional.of(version.group(1)).filter(_ -> old);
+            oldVersion = old ? Optional.of(version.group(1)) : Optional.empty();
         }
     }
 

@@ -187,7 +187,9 @@ public final class PinCommand extends ControlCommand {
         if (result.isPresent() && !result.get().failure().isEmpty()) {
             throw new CommandFailed(ExitCode.FAILED, result.get().failure());
         }
-        result.filter(_ -> !json()).ifPresent(done -> out().println(done.line()));
+        if (result.isPresent() && !json()) {
+            out().println(result.get().line());
+        }
     }
 
     /** Sets the name and the version. Returns why the bucket cannot be listed, if the stored version may be pinned instead. */

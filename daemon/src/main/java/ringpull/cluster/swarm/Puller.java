@@ -216,12 +216,12 @@ final class Puller {
         }
         ChunkExchange exchange = transfers == null ? null : transfers.exchange;
         leases.granted(grant.leases(), sizeBytes, exchange);
-        if (exchange == null) {
-            grant.neighbours().stream().filter(_ -> hasExchanged).forEach(this::rememberNeighbour);
-        } else {
+        if (exchange != null) {
             exchange.mesh().wantFromOtherRacks();
             leases.claimChunks(exchange);
-            grant.neighbours().stream().filter(_ -> hasExchanged).forEach(exchange::connect);
+        }
+        if (hasExchanged) {
+            grant.neighbours().forEach(exchange == null ? this::rememberNeighbour : exchange::connect);
         }
         if (grant.isRefusedByOrigin()) {
             noOrigin("the origin refused every node that requested it");

@@ -276,7 +276,7 @@ public sealed interface Reference {
             public static Optional<Provider> ofHost(String host) {
                 return host.equals(GOOGLE_HOST)
                         ? Optional.of(GOOGLE)
-                        : Optional.of(AZURE).filter(_ -> AzureName.isHost(host));
+                        : AzureName.isHost(host) ? Optional.of(AZURE) : Optional.empty();
             }
         }
 

@@ -77,10 +77,9 @@ public final class LayerReader implements AutoCloseable {
                         blob,
                         lane.input,
                         lane.isal.isPresent() ? lane.isal.get() : new Zlib(),
-                        lane.isal
-                                .filter(_ -> mayGuess)
-                                .map(isal -> new Guesses(this, blob, isal, guessedBytes))
-                                .orElse(null),
+                        mayGuess && lane.isal.isPresent()
+                                ? new Guesses(this, blob, lane.isal.get(), guessedBytes)
+                                : null,
                         true);
         };
         return new LayerStream(this, decoding, diffId, guessedBytes);

@@ -85,7 +85,7 @@ public final class SwarmPull {
         check = new ChunkCheck(engine, chunks, events, evidence, trace);
         members = new MemberRun(engine, chunks, check, events, trace);
         holders = new HolderWatch(engine, arrival, events, plan.holders(), members::hasDelivered);
-        Optional<Source> repository = plan.repository().get().filter(_ -> plan.isShared());
+        Optional<Source> repository = plan.isShared() ? plan.repository().get() : Optional.empty();
         origin = repository.map(from -> new OriginRun(
                 from,
                 plan.handover(),

@@ -234,11 +234,11 @@ public final class ContentSharing implements AutoCloseable {
         shared.stream().filter(digest -> !held.containsKey(digest)).forEach(this::remove);
         List<ContainerdBlob> others = held.values().stream()
                 .filter(blob -> !shared.contains(blob.digest()) && !damaged.contains(blob.digest()))
-                .filter(_ -> !background.isPaused()) // blobs that are already shared stay available
                 .sorted(Comparator.comparingLong(ContainerdBlob::sizeBytes))
                 .toList();
+        boolean isPaused = background.isPaused(); // blobs that are already shared stay available
         for (ContainerdBlob blob : others) {
-            if (mayBeShared(blob)) {
+            if (!isPaused && mayBeShared(blob)) {
                 take(blob);
             }
         }

@@ -352,7 +352,7 @@ final class ImageRun implements AutoCloseable {
         if (result.isDone()) {
             return false;
         }
-        Result end = new Result(present, snapshots, declined.filter(_ -> snapshots < diffIds.size()));
+        Result end = new Result(present, snapshots, snapshots < diffIds.size() ? declined : Optional.empty());
         report.ended(image, chain, end);
         return result.complete(end);
     }

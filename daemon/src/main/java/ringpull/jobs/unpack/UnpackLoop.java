@@ -355,7 +355,7 @@ final class UnpackLoop implements AutoCloseable {
     }
 
     private void begin(WantedImage image, Instant since, boolean isRepeat) {
-        Optional<Digest> renewedBy = Optional.of(renewer).filter(_ -> image.owner != PinOwner.Kind.COMMAND);
+        Optional<Digest> renewedBy = image.owner == PinOwner.Kind.COMMAND ? Optional.empty() : Optional.of(renewer);
         Purpose.Keep purpose = new Purpose.Keep(namespace, image.key, lifetime(image), renewedBy, since, isRepeat);
         image.schedule.began(freePercent);
         image.attempt = Optional.of(new Attempt(unpacking, image.stored.orElseThrow(), purpose, this::wake));

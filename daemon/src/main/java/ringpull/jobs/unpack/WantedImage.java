@@ -57,7 +57,7 @@ final class WantedImage {
 
     /** Empty if the image is unpacked, or no attempt has failed yet. */
     Optional<Decline> whyCold() {
-        return failure.filter(_ -> !isUnpacked);
+        return isUnpacked ? Optional.empty() : failure;
     }
 
     void cancel() {

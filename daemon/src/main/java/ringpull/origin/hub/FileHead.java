@@ -43,7 +43,7 @@ record FileHead(HttpEndpoint endpoint, HubAnswer answer, Optional<HttpUrl> url, 
         HttpEndpoint.Arrival arrival = (redirect, here) -> {
             redirect.header(COMMIT).ifPresent(commit -> linked.put(COMMIT, commit));
             redirect.header(LINKED_ETAG)
-                    .or(() -> redirect.header("etag").filter(_ -> !here))
+                    .or(() -> here ? Optional.empty() : redirect.header("etag"))
                     .ifPresent(etag -> linked.put("etag", etag));
             return target.isReached(redirect, here) || isLarge(redirect, here);
         };
@@ -79,10 +79,11 @@ record FileHead(HttpEndpoint endpoint, HubAnswer answer, Optional<HttpUrl> url, 
         HubAnswer last = large.isPresent() ? large.get() : HubQueries.answer(reached, Optional.empty(), new byte[0]);
         TreeMap<String, String> headers = new TreeMap<>(last.headers());
         linked.forEach(large.isPresent() ? headers::putIfAbsent : headers::put);
-        Optional<HubFile> file = last.file()
-                .or(() -> digits(Optional.ofNullable(linked.get("etag")), SHA256)
-                        .filter(_ -> sizeBytes > GIT_BYTES_MAX)
-                        .map(sha256 -> new HubFile(Digest.parse("sha256:" + sha256), sizeBytes)));
+        Optional<HubFile> file = last.file();
+        if (file.isEmpty() && sizeBytes > GIT_BYTES_MAX) {
+            file = digits(Optional.ofNullable(linked.get("etag")), SHA256)
+                    .map(sha256 -> new HubFile(Digest.parse("sha256:" + sha256), sizeBytes));
+        }
         return new HubAnswer(last.status(), headers, file, new byte[0]);
     }
 
@@ -124,9 +125,11 @@ record FileHead(HttpEndpoint endpoint, HubAnswer answer, Optional<HttpUrl> url, 
         }
         boolean isOutsideGit = size.get() > GIT_BYTES_MAX;
         boolean isRedirect = response.status() >= 300;
-        Optional<String> etag = digits(response.header(LINKED_ETAG), SHA256)
-                .filter(_ -> isOutsideGit || isRedirect || !hasSha256Names(response))
-                .or(() -> digits(response.header("etag"), SHA256).filter(_ -> isOutsideGit && reached.home()));
+        boolean trustsLink = isOutsideGit || isRedirect || !hasSha256Names(response);
+        Optional<String> etag = trustsLink ? digits(response.header(LINKED_ETAG), SHA256) : Optional.empty();
+        if (etag.isEmpty() && isOutsideGit && reached.home()) {
+            etag = digits(response.header("etag"), SHA256);
+        }
         Optional<String> sha256 = etag.or(() -> digits(response.header("x-checksum-sha256"), SHA256));
         if (sha256.isEmpty()) {
             return Optional.empty();

@@ -71,7 +71,8 @@ final class Referrers {
     private static JsonNode entries(HttpAnswer answer) throws OriginException, InterruptedException {
         byte[] body = answer.body(PAGE_BYTES_MAX);
         try {
-            return Mapper.JSON.readTree(ContentEncoding.undo(body, PAGE_BYTES_MAX).orElse(body))
+            return Mapper.JSON
+                    .readTree(ContentEncoding.undo(body, PAGE_BYTES_MAX).orElse(body))
                     .path("manifests");
         } catch (IOException e) {
             throw answer.malformed("a list of referrers that is not JSON");
@@ -80,15 +81,14 @@ final class Referrers {
 
     private static Optional<TagAnswer> bundle(JsonNode entry) {
         long sizeBytes = entry.path("size").asLong();
+        String type = entry.path("artifactType").asText("");
+        String predicate =
+                entry.path("annotations").path(SignatureTags.PREDICATE).asText();
+        boolean fits = sizeBytes > 0 && sizeBytes <= PAGE_BYTES_MAX;
+        if (!fits || !MAY_BE_BUNDLE.matcher(type).matches() || !SignatureTags.mayBeSignature(predicate)) {
+            return Optional.empty();
+        }
         return Digest.tryParse(entry.path("digest").asText())
-                .filter(digest -> sizeBytes > 0
-                        && sizeBytes <= PAGE_BYTES_MAX
-                        && MAY_BE_BUNDLE
-                                .matcher(entry.path("artifactType").asText(""))
-                                .matches()
-                        && SignatureTags.mayBeSignature(entry.path("annotations")
-                                .path(SignatureTags.PREDICATE)
-                                .asText()))
                 .map(digest -> new TagAnswer(digest, "application/vnd.oci.image.manifest.v1+json", sizeBytes));
     }
 }

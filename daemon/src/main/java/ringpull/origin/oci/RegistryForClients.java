@@ -287,7 +287,7 @@ final class RegistryForClients {
     }
 
     private static Optional<String> header(String authorization) {
-        return Optional.of(authorization).filter(value -> !value.isEmpty());
+        return authorization.isEmpty() ? Optional.empty() : Optional.of(authorization);
     }
 
     private static String path(ContentKind kind, String reference) {

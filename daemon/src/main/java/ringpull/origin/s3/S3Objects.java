@@ -78,9 +78,9 @@ final class S3Objects implements BucketStore {
                 throw e;
             }
         });
-        Optional<Digest> digest = Optional.ofNullable(head.checksumSHA256())
-                .filter(_ -> head.checksumType() != ChecksumType.COMPOSITE)
-                .flatMap(StatedDigest::ofS3);
+        Optional<Digest> digest = head.checksumType() == ChecksumType.COMPOSITE
+                ? Optional.empty()
+                : Optional.ofNullable(head.checksumSHA256()).flatMap(StatedDigest::ofS3);
         return new Entry(key, version(head.contentLength(), head.eTag(), head.lastModified()), digest, false, false);
     }
 

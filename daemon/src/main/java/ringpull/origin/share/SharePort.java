@@ -150,9 +150,10 @@ public final class SharePort implements AutoCloseable {
     }
 
     private static Descriptor file(UnixSocket.Message message) throws IOException {
-        return message.file()
-                .filter(_ -> message.text().equals(OPEN))
-                .orElseThrow(() -> new IOException("the request has no open file"));
+        if (message.file().isEmpty() || !message.text().equals(OPEN)) {
+            throw new IOException("the request has no open file");
+        }
+        return message.file().get();
     }
 
     @Override

@@ -46,7 +46,7 @@ final class ChecksumFile {
         String name = URLDecoder.decode(
                 path.substring(path.lastIndexOf('/') + 1).replace("+", "%2B"), StandardCharsets.UTF_8);
         Optional<Digest> digest =
-                response.text.filter(_ -> !response.isPage).flatMap(text -> StatedDigest.inFile(text, name));
+                response.isPage ? Optional.empty() : response.text.flatMap(text -> StatedDigest.inFile(text, name));
         if (digest.isPresent()) {
             return digest;
         }

@@ -30,7 +30,7 @@ public record FileLink(String url, String bearer, boolean isPrivate) {
     public Map<String, String> headers() {
         HttpUrl target = HttpUrl.typed(url);
         Optional<Reference.Bucket.Provider> provider =
-                Reference.Bucket.Provider.ofHost(target.hostAndPort()).filter(_ -> target.isTls());
+                target.isTls() ? Reference.Bucket.Provider.ofHost(target.hostAndPort()) : Optional.empty();
         Map<String, String> headers = new HashMap<>();
         if (provider.equals(Optional.of(Reference.Bucket.Provider.AZURE))) {
             headers.put("x-ms-version", "2023-11-03"); // the default knows neither tokens nor open ranges

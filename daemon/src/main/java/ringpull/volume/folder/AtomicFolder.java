@@ -95,10 +95,11 @@ public final class AtomicFolder implements AutoCloseable {
 
     /** As {@link FolderRecord#version}. */
     public static Optional<String> version(Path link) {
-        return current(link)
-                .filter(_ -> Files.isDirectory(link))
-                .map(name -> "sha256:" + name.substring(NUMBER_DIGITS + 1))
-                .or(() -> Files.isDirectory(directory(link)) ? Optional.of("") : Optional.empty());
+        Optional<String> name = current(link);
+        if (name.isPresent() && Files.isDirectory(link)) {
+            return Optional.of("sha256:" + name.get().substring(NUMBER_DIGITS + 1));
+        }
+        return Files.isDirectory(directory(link)) ? Optional.of("") : Optional.empty();
     }
 
     private static Optional<String> current(Path link) {

@@ -95,9 +95,10 @@ final class LayerWriter {
     boolean conflicts(ArtifactLayer layer) {
         try {
             RelativePath path = RelativePath.parse(layer.name());
-            Optional<Path> there = target.find(path)
-                    .filter(_ -> layer.form() == Form.FILE && !path.names().isEmpty());
+            Optional<Path> there = target.find(path);
             return there.isPresent()
+                    && layer.form() == Form.FILE
+                    && !path.names().isEmpty()
                     && !digests.matches(there.get(), layer.part())
                     && !isReplaceable(path, there.get());
         } catch (IllegalArgumentException e) {
@@ -180,7 +181,8 @@ final class LayerWriter {
      */
     record Written(PlacedLayer layer, boolean ranOutOfSpace, Optional<String> conflict) {
         static Written of(PlacedLayer file) {
-            return new Written(file, false, Optional.of(file.path()).filter(_ -> file.state() == State.DIFFERS));
+            return new Written(
+                    file, false, file.state() == State.DIFFERS ? Optional.of(file.path()) : Optional.empty());
         }
 
         static Written of(ContentPart part, RelativePath path, ArchiveExtraction unpacked) {

@@ -134,8 +134,9 @@ public final class Mounter implements AutoCloseable {
                     links.add(entry);
                 }
                 links.add(source.listing().others());
-                Optional<UserPrincipal> reader =
-                        readers.user.filter(_ -> !readers.ifPrivate || blobs.hasPrivate() || source.hasSignedUrls());
+                boolean isRestricted = readers.user.isPresent()
+                        && (!readers.ifPrivate || blobs.hasPrivate() || source.hasSignedUrls());
+                Optional<UserPrincipal> reader = isRestricted ? readers.user : Optional.empty();
                 ready.complete(downloaded.version(), downloaded.contentVersion());
                 if (createsPoint) {
                     Folders.createOpen(point);

@@ -102,7 +102,7 @@ public final class DaemonLayers implements ArtifactSource, AutoCloseable {
     @Override
     public byte[] manifest(Source repository, Digest digest) throws IOException, InterruptedException {
         return reader.manifest(
-                digest, Optional.of(repository).filter(_ -> !privateManifests.contains(digest.toString())));
+                digest, privateManifests.contains(digest.toString()) ? Optional.empty() : Optional.of(repository));
     }
 
     @Override

@@ -7,6 +7,7 @@ import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.function.Predicate;
 import ringpull.api.client.CommandFailed;
 import ringpull.api.client.ControlClient;
@@ -32,9 +33,9 @@ final class ListedEntries {
             PullTarget first = own.identity()
                     .map(key -> firstNames.computeIfAbsent(key, _ -> target))
                     .orElse(target);
+            Optional<String> version = originals.getOrDefault(first, own).version();
             originals.put(
-                    target,
-                    own.withVersion(originals.getOrDefault(first, own).version().filter(_ -> isExact.test(target))));
+                    target, own.withVersion(version.isPresent() && isExact.test(target) ? version : Optional.empty()));
         }
     }
 

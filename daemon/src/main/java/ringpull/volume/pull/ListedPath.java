@@ -70,7 +70,7 @@ record ListedPath(
                 ? identity() + " " + status.changed() + " " + sizeBytes()
                 : version().hex();
         return new Original(
-                Optional.of("share " + version()).filter(_ -> consistency != Consistency.NO_CTIME),
+                consistency == Consistency.NO_CTIME ? Optional.empty() : Optional.of("share " + version()),
                 Optional.of(file + " " + readers),
                 readers instanceof Readers.Group(int gid) ? OptionalInt.of(gid) : OptionalInt.empty(),
                 Optional.of(status.modified()));

@@ -122,7 +122,7 @@ public final class StoreReader implements AutoCloseable {
                 return small.isPresent()
                         ? new ByteArrayInputStream(small.get())
                         : StoreReader.this.open(
-                                blob.digest(), Optional.of(layer.repository()).filter(_ -> isInMirror));
+                                blob.digest(), isInMirror ? Optional.of(layer.repository()) : Optional.empty());
             }
 
             @Override

@@ -75,7 +75,7 @@ public record HubClient(
                 || PROXY_HEADERS.stream().anyMatch(headers::contains);
 
         Optional<String> scheme = forwarded(headers, "proto").map(text -> text.toLowerCase(Locale.ROOT));
-        Optional<String> statedHost = forwarded(headers, "host").filter(_ -> scheme.isPresent());
+        Optional<String> statedHost = scheme.isPresent() ? forwarded(headers, "host") : Optional.empty();
         String host = statedHost.orElse(headers.get(HttpHeaderNames.HOST, ""));
         String folder = headers.get("X-Forwarded-Prefix", "").replaceFirst("/$", "");
         Optional<String> site = Optional.of(headers.get(URL_HEADER, scheme.orElse("http") + "://" + host + folder))

@@ -50,8 +50,7 @@ final class SignedExchange {
             unchecked.run();
             return;
         }
-        Optional<HubQuestion> question =
-                HubQuestion.of(request.path()).filter(_ -> request.write().isEmpty());
+        Optional<HubQuestion> question = request.write().isEmpty() ? HubQuestion.of(request.path()) : Optional.empty();
         Optional<HubRepository> batch = request.write().flatMap(LfsBatch::repository);
         try {
             if (!inTime(() -> models.isEnforced(request.path(), authorization))) {

@@ -58,7 +58,7 @@ record ApiRequest(Target target, boolean head, RequestedRange range, Optional<St
             case Target.ByDigest(BlobRequest blob) -> blob.source();
             case Target.Ping _, Target.OfList _ -> Optional.empty();
         };
-        return source.filter(_ -> !range.isBounded()).map(Source::toString);
+        return range.isBounded() ? Optional.empty() : source.map(Source::toString);
     }
 
     /** Passes the requested names to the access log and the metrics. */

@@ -191,7 +191,8 @@ public final class Roster implements Membership {
         Entry own = Objects.requireNonNull(entries.get(self().id()));
         Entry next = own.with(isRetired ? Departure.DRAINED : Departure.NONE);
         put(next);
-        return Optional.of(encode(Stream.of(next)).setIsNotice(true).build()).filter(_ -> !next.equals(own));
+        RosterEntries notice = encode(Stream.of(next)).setIsNotice(true).build();
+        return next.equals(own) ? Optional.empty() : Optional.of(notice);
     }
 
     /** Declares the absent members with these names as gone. If a name has none, it changes nothing, and returns those names. */
