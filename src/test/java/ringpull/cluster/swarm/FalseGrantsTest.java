@@ -49,7 +49,7 @@ class FalseGrantsTest {
         return new PullMessage.Grant(
                 BLOB,
                 "",
-                report.nonce(),
+                report.registered().nonce(),
                 sizeBytes,
                 List.of(leases),
                 neighbours,
@@ -83,7 +83,7 @@ class FalseGrantsTest {
         ring.happens(new SwarmEvent.Opened(BLOB, List.of()));
         assertThat(messages(ring.passes(2 * SECONDS), PullMessage.Report.class))
                 .isNotEmpty()
-                .allSatisfy(next -> assertThat(next.leases()).allMatch(lease -> lease.end() <= CHUNKS));
+                .allSatisfy(next -> assertThat(next.leases().active()).allMatch(lease -> lease.end() <= CHUNKS));
     }
 
     /** The named member may have left the swarm, and would be named again in each grant. */

@@ -147,7 +147,10 @@ class HomeTest {
         assertThat(recipients(effects, PullMessage.Grant.class)).isEmpty();
         if (hops < SwarmLimits.HOPS_MAX) {
             assertThat(recipients(effects, PullMessage.Report.class)).containsExactly(FIRST);
-            assertThat(messages(effects, PullMessage.Report.class).getFirst().hops())
+            assertThat(messages(effects, PullMessage.Report.class)
+                            .getFirst()
+                            .route()
+                            .hops())
                     .isEqualTo(hops + 1);
         } else {
             assertThat(effects).isEmpty();

@@ -24,7 +24,7 @@ class LeasePolicyTest {
     /** Returns the puller's leases after its report. */
     private List<RunLease> report(TestReport report) {
         PullMessage.Report message = report.build();
-        return messages(ring.hears(message.puller(), message), PullMessage.Grant.class)
+        return messages(ring.hears(message.route().puller(), message), PullMessage.Grant.class)
                 .getLast()
                 .leases();
     }

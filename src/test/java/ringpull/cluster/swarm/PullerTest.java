@@ -55,7 +55,7 @@ class PullerTest {
     @Test
     void grantedLeaseWithoutChunksIsReportedAsEnded() {
         starts();
-        long nonce = TestRing.messages(seen, PullMessage.Report.class).getLast().nonce();
+        long nonce = report().registered().nonce();
 
         happens(new SwarmEvent.Received(
                 member(99),
@@ -76,8 +76,7 @@ class PullerTest {
                         Optional.empty())));
         passes(40 * SwarmLimits.MILLIS);
 
-        assertThat(TestRing.messages(seen, PullMessage.Report.class).getLast().endedLeases())
-                .containsExactly(7L);
+        assertThat(report().leases().ended()).containsExactly(7L);
     }
 
     private void greets(MemberId neighbour, List<ChunkRun> having) {
@@ -285,8 +284,8 @@ class PullerTest {
         happens(new SwarmEvent.Opened(BLOB, List.of(new ChunkRun(0, 5))));
         passes(2 * SECONDS);
 
-        assertThat(report().have()).containsExactly(new ChunkRun(0, 5));
-        assertThat(report().heldChunks()).isEqualTo(5);
+        assertThat(report().progress().have()).containsExactly(new ChunkRun(0, 5));
+        assertThat(report().progress().heldChunks()).isEqualTo(5);
     }
 
     @Test
@@ -364,7 +363,7 @@ class PullerTest {
                 new PullMessage.Grant(
                         BLOB,
                         "",
-                        report().nonce(),
+                        report().registered().nonce(),
                         -1,
                         leases,
                         List.of(),
@@ -380,12 +379,12 @@ class PullerTest {
 
         attests(new ChunkRun(0, 1));
         assertThat(seen).contains(new SwarmEffect.Present(BLOB));
-        assertThat(report().endedLeases()).isEmpty();
-        assertThat(report().leases()).extracting(RunLease::next).containsExactly(1);
+        assertThat(report().leases().ended()).isEmpty();
+        assertThat(report().leases().active()).extracting(RunLease::next).containsExactly(1);
 
         attests(new ChunkRun(1, 3));
-        assertThat(report().endedLeases()).containsExactly(7L);
-        assertThat(report().have()).containsExactly(new ChunkRun(0, 3));
+        assertThat(report().leases().ended()).containsExactly(7L);
+        assertThat(report().progress().have()).containsExactly(new ChunkRun(0, 3));
     }
 
     private PullMessage.Report report() {

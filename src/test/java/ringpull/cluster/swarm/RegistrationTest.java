@@ -41,7 +41,7 @@ class RegistrationTest {
         return new PullMessage.Grant(
                 BLOB,
                 "",
-                report.nonce(),
+                report.registered().nonce(),
                 -1,
                 List.of(),
                 List.of(),
@@ -92,9 +92,10 @@ class RegistrationTest {
         List<PullMessage.Report> reports = new ArrayList<>(messages(starts(ring), PullMessage.Report.class));
         reports.addAll(messages(ring.passes(3 * Timeouts.STANDARD.nanos(Wait.GRANT)), PullMessage.Report.class));
 
-        assertThat(reports.getFirst().silentHomes()).isEmpty();
-        assertThat(reports.getLast().silentHomes()).containsExactly(HOME);
-        assertThat(reports.getLast().nonce()).isGreaterThan(reports.getFirst().nonce());
+        assertThat(reports.getFirst().registered().silentHomes()).isEmpty();
+        assertThat(reports.getLast().registered().silentHomes()).containsExactly(HOME);
+        assertThat(reports.getLast().registered().nonce())
+                .isGreaterThan(reports.getFirst().registered().nonce());
     }
 
     @Test
@@ -105,7 +106,7 @@ class RegistrationTest {
         PullMessage.Grant hopeless = new PullMessage.Grant(
                 BLOB,
                 "",
-                report.nonce() + 1,
+                report.registered().nonce() + 1,
                 -1,
                 List.of(),
                 List.of(),

@@ -18,6 +18,7 @@ import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
 import ringpull.Slow;
 import ringpull.cluster.ring.MemberId;
+import ringpull.cluster.swarm.PullMessage.Report;
 import ringpull.cluster.swarm.SwarmEvent.Outcome;
 import ringpull.core.blob.Chunk;
 import ringpull.core.blob.Digest;
@@ -96,8 +97,9 @@ class StrangeMessagesTest {
                         assertThat(read.run().end()).isLessThanOrEqualTo(Chunk.count(openedBytes));
                         members.add(read);
                     }
-                    case SwarmEffect.Send(MemberId _, PullMessage.Report report)
-                    when report.digest().equals(PULLED) -> nonce = report.nonce();
+                    case SwarmEffect.Send(MemberId _, Report report)
+                    when report.digest().equals(PULLED) ->
+                        nonce = report.registered().nonce();
                     default -> {}
                 }
             }
@@ -203,28 +205,19 @@ class StrangeMessagesTest {
                     : Optional.of(new OriginPause("blobs", 503, "", Duration.ofNanos(number(1L << 60))));
         }
 
-        private PullMessage.Report report(Digest about) {
-            return new PullMessage.Report(
+        private Report report(Digest about) {
+            return new Report(
                     about,
-                    scope(),
-                    someone(),
-                    any("", "near", "far"),
-                    random.nextInt(5),
-                    number(1L << 62),
-                    any("", "registry.test/image"),
-                    size(),
-                    (int) number(Integer.MAX_VALUE),
-                    some(this::run),
-                    some(this::lease),
-                    some(() -> (long) random.nextInt(6)),
-                    (int) number(Integer.MAX_VALUE),
-                    (int) number(Integer.MAX_VALUE),
-                    random.nextBoolean(),
-                    any(PullMessage.Trouble.values()),
-                    pause(),
-                    some(this::someone),
-                    some(this::someone),
-                    new StreamDemand((int) number(Integer.MAX_VALUE), number(1L << 60)));
+                    new Report.Route(scope(), someone(), any("", "near", "far"), random.nextInt(5)),
+                    new Report.Registered(number(1L << 62), random.nextBoolean(), some(this::someone)),
+                    new Report.Progress(size(), (int) number(Integer.MAX_VALUE), some(this::run)),
+                    new Report.Leases(
+                            some(this::lease),
+                            some(() -> (long) random.nextInt(6)),
+                            (int) number(Integer.MAX_VALUE),
+                            new StreamDemand((int) number(Integer.MAX_VALUE), number(1L << 60))),
+                    new Report.Upstream(any("", "registry.test/image"), any(PullMessage.Trouble.values()), pause()),
+                    new Report.Neighbours((int) number(Integer.MAX_VALUE), some(this::someone)));
         }
     }
 

@@ -4,6 +4,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import ringpull.cluster.ring.MemberId;
+import ringpull.cluster.swarm.PullMessage.Report;
 import ringpull.core.blob.Chunk;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.OriginPause;
@@ -96,27 +97,15 @@ final class TestReport {
         return this;
     }
 
-    PullMessage.Report build() {
-        return new PullMessage.Report(
+    Report build() {
+        return new Report(
                 digest,
-                "",
-                puller,
-                "",
-                hops,
-                nonce,
-                source,
-                sizeBytes,
-                have.stream().mapToInt(ChunkRun::count).sum(),
-                have,
-                leases,
-                ended,
-                slots,
-                0,
-                isReregistering,
-                trouble,
-                pause,
-                List.of(puller),
-                silent,
-                demand);
+                new Report.Route("", puller, "", hops),
+                new Report.Registered(nonce, isReregistering, silent),
+                new Report.Progress(
+                        sizeBytes, have.stream().mapToInt(ChunkRun::count).sum(), have),
+                new Report.Leases(leases, ended, slots, demand),
+                new Report.Upstream(source, trouble, pause),
+                new Report.Neighbours(0, List.of(puller)));
     }
 }

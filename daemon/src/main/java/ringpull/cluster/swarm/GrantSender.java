@@ -85,7 +85,7 @@ final class GrantSender {
         return new PullMessage.Grant(
                 blob.digest(),
                 blob.scope(),
-                puller.report.nonce(),
+                puller.report.registered().nonce(),
                 blob.sizeBytes(),
                 leases,
                 neighbours(puller),
@@ -138,7 +138,7 @@ final class GrantSender {
 
     /** Returns the runs that other racks have if the recipient is a rack's home, otherwise an empty list. */
     private List<ChunkRun> inOtherRacks(PullerRecord puller, LeaseBook book) {
-        if (rackPuller != null || puller.report.rack().isEmpty()) {
+        if (rackPuller != null || puller.report.route().rack().isEmpty()) {
             return List.of();
         }
         ChunkBits others = new ChunkBits(book.chunks());
@@ -181,7 +181,7 @@ final class GrantSender {
         for (PullerRecord puller : blob.pullers()) {
             if (puller.isRefusedByOrigin && !puller.report.usesHolders()) {
                 refused++;
-            } else if (!puller.report.source().isEmpty()) {
+            } else if (!puller.report.upstream().source().isEmpty()) {
                 return false;
             }
         }
@@ -197,17 +197,18 @@ final class GrantSender {
         if (puller.isRetired || (puller.report.isFinished() && !puller.isRack())) {
             return List.of();
         }
-        if (rackPuller == null && !puller.report.rack().isEmpty()) {
+        if (rackPuller == null && !puller.report.route().rack().isEmpty()) {
             return oneOfEachRack(puller);
         }
-        if (blob.finished() > 0 && puller.report.neighbourCount() < SwarmLimits.NEIGHBOURS_WANTED) {
+        if (blob.finished() > 0 && puller.report.neighbours().count() < SwarmLimits.NEIGHBOURS_WANTED) {
             pullers = pullers.stream().filter(other -> !other.isRetired).toList();
         }
         int most = neighboursWanted();
-        int wanted = Math.min(most, pullers.size() - 1) - puller.report.neighbourCount();
+        int wanted =
+                Math.min(most, pullers.size() - 1) - puller.report.neighbours().count();
         Set<MemberId> chosen = new LinkedHashSet<>();
         if (rackPuller != null
-                && (puller.report.neighbourCount() < SwarmLimits.NEIGHBOURS_WANTED || !puller.leases.isEmpty())) {
+                && (puller.report.neighbours().count() < SwarmLimits.NEIGHBOURS_WANTED || !puller.leases.isEmpty())) {
             chosen.addAll(rackPuller.contacts(puller));
         }
         boolean takesAll = wanted > 0 && pullers.size() <= most + 1;
@@ -222,7 +223,7 @@ final class GrantSender {
         for (int i = 0; i < draws && chosen.size() < SwarmLimits.MEMBERS_PER_MESSAGE; i++) {
             PullerRecord other = pullers.get(
                     takesAll ? (first + i) % draws : context.random().nextInt(pullers.size()));
-            List<MemberId> contacts = other.report.contacts();
+            List<MemberId> contacts = other.report.neighbours().contacts();
             if (other != puller && !contacts.isEmpty()) {
                 chosen.add(contacts.get(context.random().nextInt(contacts.size())));
             }
@@ -258,11 +259,13 @@ final class GrantSender {
         return racks.stream()
                 .filter(other -> other != puller
                         && !other.isRetired
-                        && !other.report.contacts().isEmpty())
+                        && !other.report.neighbours().contacts().isEmpty())
                 .limit(SwarmLimits.MEMBERS_PER_MESSAGE)
                 .map(other -> other.report
+                        .neighbours()
                         .contacts()
-                        .get(context.random().nextInt(other.report.contacts().size())))
+                        .get(context.random()
+                                .nextInt(other.report.neighbours().contacts().size())))
                 .toList();
     }
 }

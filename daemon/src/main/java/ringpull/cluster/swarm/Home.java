@@ -62,7 +62,7 @@ final class Home {
 
     void report(PullMessage.Report report) {
         usedAtNanos = context.nowNanos();
-        PullerRecord puller = blob.puller(report.puller());
+        PullerRecord puller = blob.puller(report.route().puller());
         boolean isNew = puller == null;
         if (puller == null) {
             if (blob.pullers().size() >= SwarmLimits.PULLERS_PER_HOME) {
@@ -70,32 +70,35 @@ final class Home {
             }
             puller = new PullerRecord(report);
             blob.add(puller);
-            if (report.isReregistering()) {
+            if (report.registered().isReregistering()) {
                 leases.takeOver();
             }
         } else if (puller.hasNewerReportThan(report)) {
             return;
         }
-        boolean hasLost = report.heldChunks() < puller.report.heldChunks();
-        boolean hasGained = report.heldChunks() > puller.report.heldChunks();
+        boolean hasLost =
+                report.progress().heldChunks() < puller.report.progress().heldChunks();
+        boolean hasGained =
+                report.progress().heldChunks() > puller.report.progress().heldChunks();
         boolean isReopened = puller.report.isFinished() && !report.isFinished();
         boolean hadSlowHolders = blob.hasSlowHolders();
         blob.update(puller, report);
         isNeeded |= !puller.readsDirectly();
         puller.askedAtNanos = SwarmLimits.NEVER;
         puller.reportedAtNanos = context.nowNanos();
-        puller.isRefusedByOrigin |= report.trouble() == PullMessage.Trouble.REFUSED;
+        puller.isRefusedByOrigin |= report.upstream().trouble() == PullMessage.Trouble.REFUSED;
         if (hasGained) {
             blob.advanced(context.nowNanos());
         }
-        report.pause().ifPresent(pause -> blob.paused(pause, context.nowNanos()));
-        sizeReported(report.sizeBytes());
+        report.upstream().pause().ifPresent(pause -> blob.paused(pause, context.nowNanos()));
+        sizeReported(report.progress().sizeBytes());
         learn(puller, report);
         updateLagging(puller);
         isRecountDue |= hasLost; // for example, a rack lost the only members that had some chunks
         LeaseBook book = blob.book();
-        isAnyWaiting |= !hasGained && book != null && report.heldChunks() < book.chunks();
-        boolean hasLeftHolders = blob.hasSlowHolders() && (!hadSlowHolders || (isNew && report.isReregistering()));
+        isAnyWaiting |= !hasGained && book != null && report.progress().heldChunks() < book.chunks();
+        boolean hasLeftHolders = blob.hasSlowHolders()
+                && (!hadSlowHolders || (isNew && report.registered().isReregistering()));
         if (book != null && (blob.usesHolders() ? isNew || isReopened : hasLeftHolders)) {
             retireFinished(book, isReopened);
         } else if (book != null && (isNew || isReopened) && !report.usesHolders() && !blob.hasSlowHolders()) {
@@ -107,7 +110,7 @@ final class Home {
         leases.lease(puller);
         grants.send(puller);
         grants.updateDirectReaders(puller);
-        if (rackPuller != null && !report.endedLeases().isEmpty()) {
+        if (rackPuller != null && !report.leases().ended().isEmpty()) {
             rackPuller.tick();
         }
     }

@@ -42,10 +42,11 @@ final class Homes {
     }
 
     void report(PullMessage.Report report) {
-        List<MemberId> order = context.ranking().order(report.digest(), report.scope(), SwarmLimits.SILENT_HOMES + 1);
+        List<MemberId> order =
+                context.ranking().order(report.digest(), report.route().scope(), SwarmLimits.SILENT_HOMES + 1);
         for (MemberId member : order) {
             if (member.equals(context.self())) {
-                Home home = home(report.digest(), report.scope());
+                Home home = home(report.digest(), report.route().scope());
                 if (home != null) {
                     home.report(report);
                 }
@@ -54,9 +55,9 @@ final class Homes {
             if (takeover.isDead(member)) {
                 continue;
             }
-            if (report.silentHomes().contains(member) && order.contains(context.self())) {
+            if (report.registered().silentHomes().contains(member) && order.contains(context.self())) {
                 takeover.probe(member, report, order);
-            } else if (report.hops() < SwarmLimits.HOPS_MAX) {
+            } else if (report.route().hops() < SwarmLimits.HOPS_MAX) {
                 context.send(member, report.onward());
             }
             return;

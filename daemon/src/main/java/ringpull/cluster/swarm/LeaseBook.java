@@ -87,7 +87,8 @@ final class LeaseBook {
         long slowestNanos = 0;
         for (PullerRecord puller : originReaders()) {
             streams += puller.wantedStreams();
-            slowestNanos = Math.max(slowestNanos, puller.report.demand().nanosPerChunk());
+            slowestNanos =
+                    Math.max(slowestNanos, puller.report.leases().demand().nanosPerChunk());
         }
         return new StreamDemand(
                 Math.min(Math.min(streams, usefulStreams()), SwarmLimits.LEASES_PER_PULLER), slowestNanos);
@@ -112,10 +113,10 @@ final class LeaseBook {
     /** Applies a puller's report: its chunks, the progress of its leases, and the leases that have ended. */
     void learn(PullerRecord puller, PullMessage.Report report, long nowNanos) {
         puller.have().forEach(this::cover);
-        if (report.demand().streams() > 0 || puller.isRack()) {
+        if (report.leases().demand().streams() > 0 || puller.isRack()) {
             measure(report, nowNanos);
         }
-        for (RunLease reported : report.leases()) {
+        for (RunLease reported : report.leases().active()) {
             GrantedLease lease = leases.get(reported.id());
             if (lease == null) {
                 adopt(puller, reported, nowNanos);
@@ -126,7 +127,7 @@ final class LeaseBook {
                 }
             }
         }
-        for (long id : report.endedLeases()) {
+        for (long id : report.leases().ended()) {
             GrantedLease lease = leases.get(id);
             if (lease != null && lease.puller == puller) {
                 end(lease, nowNanos);
@@ -136,7 +137,7 @@ final class LeaseBook {
 
     private void measure(PullMessage.Report report, long nowNanos) {
         int running = (int) count(RunLease.Kind.ORIGIN);
-        for (RunLease reported : report.leases()) {
+        for (RunLease reported : report.leases().active()) {
             GrantedLease lease = leases.get(reported.id());
             if (lease != null && lease.kind == RunLease.Kind.ORIGIN) {
                 if (lease.next > lease.first) { // the first chunk includes the request

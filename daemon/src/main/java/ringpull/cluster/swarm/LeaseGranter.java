@@ -198,12 +198,12 @@ final class LeaseGranter {
         if (first == null || first.puller != puller) {
             return;
         }
-        report.leases().stream()
+        report.leases().active().stream()
                 .filter(lease -> lease.id() == first.id)
                 .forEach(lease -> first.progressedAtNanos = context.nowNanos() - lease.stalledNanos());
         blob.isFirstLeaseAlive = first.progressedAtNanos - first.grantedAtNanos
                 > context.timeouts().nanos(Wait.GRANT);
-        if (report.endedLeases().contains(first.id)) {
+        if (report.leases().ended().contains(first.id)) {
             endFirstLease(first);
         }
     }

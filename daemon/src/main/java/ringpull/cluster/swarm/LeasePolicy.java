@@ -136,8 +136,10 @@ final class LeasePolicy {
 
     /** Returns the length of the puller's next lease. Leases start short, because its rate is unknown and more pullers may be about to join. */
     int chunks(LeaseBook book, PullerRecord puller, Share share) {
-        StreamDemand demand = puller.report.demand();
-        if (blob.pullers().size() == 1 && demand.streams() == 1 && puller.report.leaseLimit() == 1) {
+        StreamDemand demand = puller.report.leases().demand();
+        if (blob.pullers().size() == 1
+                && demand.streams() == 1
+                && puller.report.leases().limit() == 1) {
             // Nothing is gained by ending the leases of a blob's only stream.
             return Math.max(SwarmLimits.CHUNKS_PER_LEASE, 3 * book.covered().count());
         }
@@ -181,7 +183,7 @@ final class LeasePolicy {
     /** Shortens the leases that a puller got before it added streams, which would end long after all others. Its report must be fresh. */
     void shortenOverlong(LeaseBook book, PullerRecord puller) {
         if (puller.takesAddedLease() && puller.hasGained(share(book, puller).perNode) && hasAddedStream(book, true)) {
-            int most = length(book, puller.report.demand(), false, book.chunks(), 1);
+            int most = length(book, puller.report.leases().demand(), false, book.chunks(), 1);
             puller.leases.values().stream()
                     .filter(lease ->
                             lease.kind == RunLease.Kind.ORIGIN && lease.end - lease.next > OVERLONG_FACTOR * most)

@@ -10,85 +10,72 @@ import ringpull.core.blob.Source;
 
 /** Messages between the members of a swarm. All are one-way and may be lost; important ones are resent. */
 public sealed interface PullMessage {
-    /**
-     * A puller's full state, sent to its home. It serves as registration, progress report and request for leases.
-     *
-     * @param scope the rack whose home is addressed; empty for the blob's home
-     * @param puller the original sender, even if the report is forwarded; {@code rack} is its rack
-     * @param hops number of times the report has been forwarded
-     * @param nonce increases with every report
-     * @param source {@code registry/repository}, {@link #HOLDERS} while the puller has holders to read from, or empty
-     *     if it has neither
-     * @param sizeBytes size of the blob, or -1 if unknown
-     * @param heldChunks number of chunks that the puller can serve
-     * @param have up to {@link SwarmLimits#RUNS_PER_REPORT} runs of the chunks that it has; accurate, but possibly
-     * incomplete. It serves those that it could not check only after it has verified the whole blob
-     * @param leases the puller's active leases
-     * @param endedLeases IDs of leases that it has finished or returned
-     * @param leaseLimit maximum number of leases that it accepts
-     * @param neighbourCount number of members that it exchanges chunks with
-     * @param isReregistering whether it has been registered with a home before
-     * @param trouble the origin's latest error, if any
-     * @param pause the origin's pause, if that is why the puller has returned a lease
-     * @param contacts members that others may exchange chunks with: the puller itself, or some members of its rack
-     * @param silentHomes members ranked above the receiver that did not respond
-     */
+    /** A puller's full state, sent to its home. It serves as registration, progress report and request for leases. */
     record Report(
             Digest digest,
-            String scope,
-            MemberId puller,
-            String rack,
-            int hops,
-            long nonce,
-            String source,
-            long sizeBytes,
-            int heldChunks,
-            List<ChunkRun> have,
-            List<RunLease> leases,
-            List<Long> endedLeases,
-            int leaseLimit,
-            int neighbourCount,
-            boolean isReregistering,
-            Trouble trouble,
-            Optional<OriginPause> pause,
-            List<MemberId> contacts,
-            List<MemberId> silentHomes,
-            StreamDemand demand)
+            Route route,
+            Registered registered,
+            Progress progress,
+            Leases leases,
+            Upstream upstream,
+            Neighbours neighbours)
             implements PullMessage {
         /** The source of a puller that reads from holders. A home of an older release takes it for a registry. */
         public static final String HOLDERS = Source.RING_ONLY.wireName();
 
+        /**
+         * @param scope the rack whose home is addressed; empty for the blob's home
+         * @param puller the original sender, even if the report is forwarded; {@code rack} is its rack
+         * @param hops number of times the report has been forwarded
+         */
+        public record Route(String scope, MemberId puller, String rack, int hops) {}
+
+        /**
+         * @param nonce increases with every report
+         * @param isReregistering whether the puller has been registered with a home before
+         * @param silentHomes members ranked above the receiver that did not respond
+         */
+        public record Registered(long nonce, boolean isReregistering, List<MemberId> silentHomes) {}
+
+        /**
+         * @param sizeBytes size of the blob, or -1 if unknown
+         * @param heldChunks number of chunks that the puller can serve
+         * @param have up to {@link SwarmLimits#RUNS_PER_REPORT} runs of the chunks that it has; accurate, but possibly
+         * incomplete. It serves those that it could not check only after it has verified the whole blob
+         */
+        public record Progress(long sizeBytes, int heldChunks, List<ChunkRun> have) {}
+
+        /**
+         * @param ended IDs of leases that the puller has finished or returned
+         * @param limit maximum number of leases that it accepts
+         */
+        public record Leases(List<RunLease> active, List<Long> ended, int limit, StreamDemand demand) {}
+
+        /**
+         * @param source {@code registry/repository}, {@link #HOLDERS} while the puller has holders to read from, or empty if it has neither
+         * @param trouble the origin's latest error, if any
+         * @param pause the origin's pause, if that is why the puller has returned a lease
+         */
+        public record Upstream(String source, Trouble trouble, Optional<OriginPause> pause) {}
+
+        /**
+         * @param count number of members that the puller exchanges chunks with
+         * @param contacts members that others may exchange chunks with: the puller itself, or some members of its rack
+         */
+        public record Neighbours(int count, List<MemberId> contacts) {}
+
         boolean usesHolders() {
-            return source.equals(HOLDERS);
+            return upstream.source.equals(HOLDERS);
         }
 
         /** Returns whether the puller has every chunk. */
         boolean isFinished() {
-            return sizeBytes >= 0 && heldChunks == Chunk.count(sizeBytes);
+            return progress.sizeBytes >= 0 && progress.heldChunks == Chunk.count(progress.sizeBytes);
         }
 
         Report onward() {
-            return new Report(
-                    digest,
-                    scope,
-                    puller,
-                    rack,
-                    hops + 1,
-                    nonce,
-                    source,
-                    sizeBytes,
-                    heldChunks,
-                    have,
-                    leases,
-                    endedLeases,
-                    leaseLimit,
-                    neighbourCount,
-                    isReregistering,
-                    trouble,
-                    pause,
-                    contacts,
-                    silentHomes,
-                    demand);
+            Route further = new Route(route.scope, route.puller, route.rack, route.hops + 1);
+            return new Report(digest, further, registered, progress, leases, upstream, neighbours);
         }
     }
 

@@ -126,11 +126,11 @@ final class PulledBlob {
     private void count(PullMessage.Report report, int change) {
         if (report.isFinished()) {
             finished += change;
-        } else if (!report.source().isEmpty()) {
+        } else if (!report.upstream().source().isEmpty()) {
             withHolders += report.usesHolders() ? change : 0;
             withOrigin += report.usesHolders() ? 0 : change;
-            withSlowHolders += report.trouble() == PullMessage.Trouble.SLOW_HOLDERS ? change : 0;
-            heldChunks += (long) change * report.heldChunks();
+            withSlowHolders += report.upstream().trouble() == PullMessage.Trouble.SLOW_HOLDERS ? change : 0;
+            heldChunks += (long) change * report.progress().heldChunks();
         }
     }
 
@@ -147,14 +147,15 @@ final class PulledBlob {
      * for whatever it is leased, too. That does not follow if they have only begun, or cannot take its leases.
      */
     boolean isAhead(PullerRecord puller) {
-        int held = puller.report.heldChunks();
+        int held = puller.report.progress().heldChunks();
         return !puller.isRack()
                 && pullers.stream()
-                        .allMatch(other -> other == puller || other.report.heldChunks() + AHEAD_CHUNKS < held)
+                        .allMatch(other ->
+                                other == puller || other.report.progress().heldChunks() + AHEAD_CHUNKS < held)
                 && pullers.stream()
                         .anyMatch(other -> other != puller
                                 && other.readsOrigin()
-                                && other.report.heldChunks() > BEHIND_SHARE * held);
+                                && other.report.progress().heldChunks() > BEHIND_SHARE * held);
     }
 
     /** Returns whether a puller is so far behind that its chunks are sooner read again than passed on. Its report must be fresh. */
@@ -164,7 +165,7 @@ final class PulledBlob {
 
     private boolean hasLessThan(double shareOfMean, PullerRecord puller) {
         double mean = (double) heldChunks / Math.max(1, withHolders + withOrigin);
-        return !puller.isRack() && puller.report.heldChunks() + BEHIND_CHUNKS < shareOfMean * mean;
+        return !puller.isRack() && puller.report.progress().heldChunks() + BEHIND_CHUNKS < shareOfMean * mean;
     }
 
     /** Returns whether a puller has found the origin much faster than the holders. */
@@ -187,8 +188,8 @@ final class PulledBlob {
             return PullMessage.Report.HOLDERS;
         }
         for (PullerRecord puller : pullers) {
-            if (!puller.report.source().isEmpty() && !puller.report.usesHolders()) {
-                return puller.report.source();
+            if (!puller.report.upstream().source().isEmpty() && !puller.report.usesHolders()) {
+                return puller.report.upstream().source();
             }
         }
         return "";

@@ -6,6 +6,7 @@ import java.util.Set;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import ringpull.cluster.ring.MemberId;
+import ringpull.cluster.swarm.PullMessage.Report;
 import ringpull.core.blob.Chunk;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.OriginPause;
@@ -151,31 +152,23 @@ final class Puller {
         }
     }
 
-    private PullMessage.Report report() {
+    private Report report() {
         ChunkBits held = transfers == null || !hasExchanged ? null : transfers.exchange.held();
         ChunkBits settled = transfers == null || !hasExchanged ? null : transfers.exchange.settled();
         boolean takesLeases = mode != Mode.DIRECT && !fallback.isAlone() && (held == null || !held.full());
-        return new PullMessage.Report(
+        String rack = registration.scope(); // a puller reports to the home of its own rack
+        return new Report(
                 digest,
-                registration.scope(),
-                context.self(),
-                registration.scope(),
-                0,
-                registration.nonce(),
-                holders.isEmpty() ? source : PullMessage.Report.HOLDERS,
-                sizeBytes,
-                held == null ? 0 : held.count(),
-                settled == null ? List.of() : settled.longestRuns(SwarmLimits.RUNS_PER_REPORT, queriedRuns),
-                leases.leases(),
-                leases.ended(),
-                takesLeases ? leases.leaseLimit() : 0,
-                neighboursInRack(),
-                registration.isReregistering(),
-                fallback.trouble(),
-                leases.pause(),
-                List.of(context.self()),
-                registration.silentHomes(),
-                leases.demand());
+                new Report.Route(rack, context.self(), rack, 0),
+                registration.state(),
+                new Report.Progress(
+                        sizeBytes,
+                        held == null ? 0 : held.count(),
+                        settled == null ? List.of() : settled.longestRuns(SwarmLimits.RUNS_PER_REPORT, queriedRuns)),
+                new Report.Leases(
+                        leases.leases(), leases.ended(), takesLeases ? leases.leaseLimit() : 0, leases.demand()),
+                new Report.Upstream(holders.isEmpty() ? source : Report.HOLDERS, fallback.trouble(), leases.pause()),
+                new Report.Neighbours(neighboursInRack(), List.of(context.self())));
     }
 
     /** The home names further members of the rack until there are enough of these. */

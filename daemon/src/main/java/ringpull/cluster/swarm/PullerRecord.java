@@ -53,18 +53,18 @@ final class PullerRecord {
     private long leasedNanos;
 
     PullerRecord(PullMessage.Report report) {
-        this.id = report.puller();
+        this.id = report.route().puller();
         this.report = report;
     }
 
     /** Returns the ranges of chunks that this member can serve. The list may be incomplete. */
     List<ChunkRun> have() {
-        return isRetired || isLagging ? List.of() : report.have();
+        return isRetired || isLagging ? List.of() : report.progress().have();
     }
 
     /** Nonces count up from a random number. A distant one belongs to a new registration, such as that of a rack which had been idle. */
     boolean hasNewerReportThan(PullMessage.Report other) {
-        long behind = report.nonce() - other.nonce();
+        long behind = report.registered().nonce() - other.registered().nonce();
         return behind > 0 && behind < REPORTS_MAX;
     }
 
@@ -78,22 +78,22 @@ final class PullerRecord {
      * lose chunks.
      */
     boolean isDone(LeaseBook book) {
-        return !isRack() && report.heldChunks() == book.chunks();
+        return !isRack() && report.progress().heldChunks() == book.chunks();
     }
 
     /** Returns whether the puller reads from holders and takes no leases. */
     boolean readsDirectly() {
-        return report.usesHolders() && report.leaseLimit() == 0 && !report.isFinished();
+        return report.usesHolders() && report.leases().limit() == 0 && !report.isFinished();
     }
 
     /** Returns whether this record represents a whole rack. */
     boolean isRack() {
-        return report.scope().isEmpty() && !report.rack().isEmpty();
+        return report.route().scope().isEmpty() && !report.route().rack().isEmpty();
     }
 
     /** Returns whether this is a named rack, which may be behind a slow link. Zones count as equally near the origin. */
     boolean mayBeFar() {
-        return isRack() && !report.rack().endsWith("/");
+        return isRack() && !report.route().rack().endsWith("/");
     }
 
     void leaseBegan(GrantedLease lease) {
@@ -174,8 +174,8 @@ final class PullerRecord {
     /** Returns whether the puller can currently download from the origin, or from holders in its place. */
     boolean readsOrigin() {
         return (!isRefusedByOrigin || report.usesHolders())
-                && !report.source().isEmpty()
-                && report.leaseLimit() > 0
+                && !report.upstream().source().isEmpty()
+                && report.leases().limit() > 0
                 && !isRetired;
     }
 
@@ -183,7 +183,9 @@ final class PullerRecord {
     boolean takesOriginLease(int leasesMax) {
         // A rack's leases increase gradually. Concurrent ones end late, so a near rack would at first seem slow.
         int limit = mayBeFar() ? Math.clamp(chunksDownloaded, 1, leasesMax) : leasesMax;
-        return !isLagging && readsOrigin() && originLeases() < Math.min(report.leaseLimit(), limit);
+        return !isLagging
+                && readsOrigin()
+                && originLeases() < Math.min(report.leases().limit(), limit);
     }
 
     int originLeases() {
@@ -194,8 +196,10 @@ final class PullerRecord {
 
     /** Returns the origin streams that the puller asks for; 0 unless it asks for several. */
     int wantedStreams() {
-        StreamDemand demand = report.demand();
-        return demand.isForSeveral() && readsOrigin() ? Math.min(demand.streams(), report.leaseLimit()) : 0;
+        StreamDemand demand = report.leases().demand();
+        return demand.isForSeveral() && readsOrigin()
+                ? Math.min(demand.streams(), report.leases().limit())
+                : 0;
     }
 
     /** Returns whether the puller has doubled its usual streams, and asks for more because that has raised its rate. */
@@ -212,7 +216,7 @@ final class PullerRecord {
     /** Returns whether the puller accepts another cross-rack lease. */
     boolean takesCrossRackLease(int leasesMax) {
         return !isLagging
-                && report.leaseLimit() > 0
+                && report.leases().limit() > 0
                 && leases.size() - originLeases() < leasesMax
                 && leases.size() < SwarmLimits.LEASES_PER_PULLER;
     }

@@ -14,6 +14,7 @@ import java.util.Set;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import ringpull.cluster.ring.MemberId;
+import ringpull.cluster.swarm.PullMessage.Report;
 import ringpull.core.blob.OriginPause;
 
 /**
@@ -211,7 +212,7 @@ final class RackPuller {
                         && context.nowNanos() - other.progressedAtNanos < SwarmLimits.REPORT_INTERVAL_MIN_NANOS);
     }
 
-    private PullMessage.Report report() {
+    private Report report() {
         LeaseBook book = blob.book();
         List<PullerRecord> pullers = blob.pullers();
         Set<MemberId> some = new LinkedHashSet<>();
@@ -229,31 +230,27 @@ final class RackPuller {
         boolean isRefused = !pullers.isEmpty();
         for (PullerRecord puller : pullers) {
             isRefused &= (puller.isRefusedByOrigin && !puller.report.usesHolders())
-                    || puller.report.source().isEmpty();
+                    || puller.report.upstream().source().isEmpty();
         }
         reportedDemand = demand();
         reportedLeaseLimit = Math.max(leaseLimit(), reportedDemand.streams());
-        return new PullMessage.Report(
+        return new Report(
                 blob.digest(),
-                "",
-                context.self(),
-                blob.scope(),
-                0,
-                registration.nonce(),
-                blob.source(),
-                blob.sizeBytes(),
-                book == null ? 0 : book.covered().count(),
-                book == null ? List.of() : book.covered().longestRuns(SwarmLimits.RUNS_PER_REPORT, queriedRuns),
-                leases.values().stream().map(held -> held.lease).toList(),
-                List.copyOf(endedLeases),
-                reportedLeaseLimit,
-                contacts.size(),
-                registration.isReregistering(),
-                isRefused ? PullMessage.Trouble.REFUSED : trouble,
-                pause,
-                List.copyOf(some),
-                registration.silentHomes(),
-                reportedDemand);
+                new Report.Route("", context.self(), blob.scope(), 0),
+                registration.state(),
+                new Report.Progress(
+                        blob.sizeBytes(),
+                        book == null ? 0 : book.covered().count(),
+                        book == null
+                                ? List.of()
+                                : book.covered().longestRuns(SwarmLimits.RUNS_PER_REPORT, queriedRuns)),
+                new Report.Leases(
+                        leases.values().stream().map(held -> held.lease).toList(),
+                        List.copyOf(endedLeases),
+                        reportedLeaseLimit,
+                        reportedDemand),
+                new Report.Upstream(blob.source(), isRefused ? PullMessage.Trouble.REFUSED : trouble, pause),
+                new Report.Neighbours(contacts.size(), List.copyOf(some)));
     }
 
     /** Applies a grant from the blob's home. Returns false if it is stale or does not match a report of this rack. */

@@ -64,14 +64,8 @@ final class Registration {
         return nonce;
     }
 
-    /** Returns whether this puller has been registered with a home before. */
-    boolean isReregistering() {
-        return isReregistering;
-    }
-
-    /** Returns the members ranked above the current home that did not respond. */
-    List<MemberId> silentHomes() {
-        return List.copyOf(silentHomes);
+    PullMessage.Report.Registered state() {
+        return new PullMessage.Report.Registered(nonce, isReregistering, List.copyOf(silentHomes));
     }
 
     /** Returns the counts from the latest grant, or null before the first. */

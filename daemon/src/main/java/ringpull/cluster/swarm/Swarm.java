@@ -173,7 +173,7 @@ public final class Swarm {
     private void received(MemberId from, PullMessage message) {
         switch (message) {
             case PullMessage.Report report -> {
-                with(report.digest(), p -> p.joinRack(report.scope()));
+                with(report.digest(), p -> p.joinRack(report.route().scope()));
                 homes.report(report);
             }
             case PullMessage.Grant grant -> {

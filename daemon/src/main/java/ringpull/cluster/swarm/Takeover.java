@@ -64,7 +64,7 @@ final class Takeover {
                     .forEach(other -> context.send(other, question));
         }
         if (probe.reports.size() < REPORTS_PER_PROBE_MAX) {
-            probe.reports.put(report.puller(), report);
+            probe.reports.put(report.route().puller(), report);
         }
     }
 
@@ -77,7 +77,7 @@ final class Takeover {
         PullMessage.Report own = probe.reports.get(context.self());
         return own != null
                 && probe.reports.size() == 1
-                && own.neighbourCount() > 1
+                && own.neighbours().count() > 1
                 && context.nowNanos() < probe.untilNanos + context.timeouts().nanos(Wait.HOME_WITNESS);
     }
 
@@ -113,7 +113,7 @@ final class Takeover {
         HomeProbe probe = probes.remove(member);
         if (probe != null) {
             probe.reports.values().forEach(report -> {
-                if (report.hops() < SwarmLimits.HOPS_MAX) {
+                if (report.route().hops() < SwarmLimits.HOPS_MAX) {
                     context.send(member, report.onward());
                 }
             });

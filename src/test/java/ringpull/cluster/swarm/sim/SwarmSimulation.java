@@ -286,8 +286,8 @@ public final class SwarmSimulation {
             stateBytes = Math.max(
                     stateBytes,
                     STATE_BYTES_FIXED
-                            + Long.BYTES * report.have().size()
-                            + STATE_BYTES_PER_LEASE * report.leases().size());
+                            + Long.BYTES * report.progress().have().size()
+                            + STATE_BYTES_PER_LEASE * report.leases().active().size());
             target.homeMessages++;
         } else if (message instanceof PullMessage.Grant) {
             from.homeMessages++;

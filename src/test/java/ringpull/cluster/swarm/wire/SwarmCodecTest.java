@@ -19,6 +19,7 @@ import ringpull.cluster.ring.MemberId;
 import ringpull.cluster.swarm.ChunkRun;
 import ringpull.cluster.swarm.OriginReading;
 import ringpull.cluster.swarm.PullMessage;
+import ringpull.cluster.swarm.PullMessage.Report;
 import ringpull.cluster.swarm.PullerCounts;
 import ringpull.cluster.swarm.RunLease;
 import ringpull.cluster.swarm.Statement;
@@ -69,32 +70,22 @@ class SwarmCodecTest {
         messageSurvivesRoundTrip(report(RUNS, trouble));
     }
 
-    private static PullMessage.Report report(List<ChunkRun> have) {
+    private static Report report(List<ChunkRun> have) {
         return report(have, PullMessage.Trouble.BUSY);
     }
 
-    private static PullMessage.Report report(List<ChunkRun> have, PullMessage.Trouble trouble) {
-        return new PullMessage.Report(
+    private static Report report(List<ChunkRun> have, PullMessage.Trouble trouble) {
+        return new Report(
                 DIGEST,
-                "",
-                A,
-                "z/r",
-                2,
-                1L << 60,
-                "registry.example/team/app",
-                1L << 42,
-                17,
-                have,
-                List.of(LEASE),
-                List.of(-1L, 2L),
-                4,
-                20,
-                true,
-                trouble,
-                Optional.of(new OriginPause("blobs of a/b\t1", 429, "a answered 429", Duration.ofSeconds(1))),
-                List.of(A),
-                List.of(B),
-                new StreamDemand(32, 10_000_000));
+                new Report.Route("", A, "z/r", 2),
+                new Report.Registered(1L << 60, true, List.of(B)),
+                new Report.Progress(1L << 42, 17, have),
+                new Report.Leases(List.of(LEASE), List.of(-1L, 2L), 4, new StreamDemand(32, 10_000_000)),
+                new Report.Upstream(
+                        "registry.example/team/app",
+                        trouble,
+                        Optional.of(new OriginPause("blobs of a/b\t1", 429, "a answered 429", Duration.ofSeconds(1)))),
+                new Report.Neighbours(20, List.of(A)));
     }
 
     @ParameterizedTest

@@ -78,7 +78,7 @@ final class MessageReceiver {
                         m.digest(), m.runs(), filtered(from, m.digest(), m.statements()), m.ladder()));
             case PullMessage.Hello _, PullMessage.Have _ -> Optional.empty();
             // A quarantined member gets no leases, because its chunks would have to be downloaded again.
-            case PullMessage.Report m -> filter.accepts(m.puller()) ? Optional.of(m) : Optional.empty();
+            case PullMessage.Report m -> filter.accepts(m.route().puller()) ? Optional.of(m) : Optional.empty();
             // These coordination messages make no claims about blob content.
             case PullMessage.Grant _,
                     PullMessage.Bye _,

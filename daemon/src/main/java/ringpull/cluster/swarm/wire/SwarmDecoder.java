@@ -10,6 +10,7 @@ import ringpull.cluster.ring.MemberId;
 import ringpull.cluster.swarm.ChunkRun;
 import ringpull.cluster.swarm.OriginReading;
 import ringpull.cluster.swarm.PullMessage;
+import ringpull.cluster.swarm.PullMessage.Report;
 import ringpull.cluster.swarm.PullerCounts;
 import ringpull.cluster.swarm.RunLease;
 import ringpull.cluster.swarm.Statement;
@@ -82,35 +83,39 @@ public final class SwarmDecoder {
         };
     }
 
-    private static PullMessage.Report report(Digest digest, SwarmReport m) {
+    private static Report report(Digest digest, SwarmReport m) {
         require(m.getEndedCount() <= SwarmLimits.LEASES_PER_PULLER, "ended leases");
-        return new PullMessage.Report(
+        return new Report(
                 digest,
-                text(m.getScope(), RACK_CHARS),
-                member(m.getPuller()),
-                text(m.getRack(), RACK_CHARS),
-                number(m.getHops()),
-                m.getNonce(),
-                text(m.getSource(), SwarmLimits.SOURCE_CHARS),
-                m.hasSizeBytes() ? size(m.getSizeBytes()) : -1,
-                number(m.getHeld()),
-                runs(m.getHaveList(), SwarmLimits.RUNS_PER_REPORT),
-                leases(m.getLeasesList()),
-                List.copyOf(m.getEndedList()),
-                number(m.getSlots()),
-                number(m.getNeighbours()),
-                m.getVeteran(),
-                switch (m.getTrouble()) {
-                    case SWARM_TROUBLE_BUSY -> PullMessage.Trouble.BUSY;
-                    case SWARM_TROUBLE_REFUSED -> PullMessage.Trouble.REFUSED;
-                    case SWARM_TROUBLE_UNSPECIFIED, UNRECOGNIZED ->
-                        m.getSlowHolders() ? PullMessage.Trouble.SLOW_HOLDERS : PullMessage.Trouble.NONE;
-                },
-                PauseCodec.decode(m.hasPause(), m.getPause()),
-                members(m.getContactsList(), SwarmLimits.MEMBERS_PER_MESSAGE),
-                members(m.getSilentList(), SwarmLimits.SILENT_HOMES),
-                new StreamDemand(
-                        Math.min(number(m.getStreams()), SwarmLimits.LEASES_PER_PULLER), nanos(m.getChunkNanos())));
+                new Report.Route(
+                        text(m.getScope(), RACK_CHARS),
+                        member(m.getPuller()),
+                        text(m.getRack(), RACK_CHARS),
+                        number(m.getHops())),
+                new Report.Registered(
+                        m.getNonce(), m.getVeteran(), members(m.getSilentList(), SwarmLimits.SILENT_HOMES)),
+                new Report.Progress(
+                        m.hasSizeBytes() ? size(m.getSizeBytes()) : -1,
+                        number(m.getHeld()),
+                        runs(m.getHaveList(), SwarmLimits.RUNS_PER_REPORT)),
+                new Report.Leases(
+                        leases(m.getLeasesList()),
+                        List.copyOf(m.getEndedList()),
+                        number(m.getSlots()),
+                        new StreamDemand(
+                                Math.min(number(m.getStreams()), SwarmLimits.LEASES_PER_PULLER),
+                                nanos(m.getChunkNanos()))),
+                new Report.Upstream(
+                        text(m.getSource(), SwarmLimits.SOURCE_CHARS),
+                        switch (m.getTrouble()) {
+                            case SWARM_TROUBLE_BUSY -> PullMessage.Trouble.BUSY;
+                            case SWARM_TROUBLE_REFUSED -> PullMessage.Trouble.REFUSED;
+                            case SWARM_TROUBLE_UNSPECIFIED, UNRECOGNIZED ->
+                                m.getSlowHolders() ? PullMessage.Trouble.SLOW_HOLDERS : PullMessage.Trouble.NONE;
+                        },
+                        PauseCodec.decode(m.hasPause(), m.getPause())),
+                new Report.Neighbours(
+                        number(m.getNeighbours()), members(m.getContactsList(), SwarmLimits.MEMBERS_PER_MESSAGE)));
     }
 
     private static PullMessage.Grant grant(Digest digest, SwarmGrant m) {

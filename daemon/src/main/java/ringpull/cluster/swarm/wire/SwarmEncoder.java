@@ -85,35 +85,37 @@ public final class SwarmEncoder {
 
     private static SwarmReport report(PullMessage.Report m) {
         SwarmReport.Builder to = SwarmReport.newBuilder()
-                .setScope(m.scope())
-                .setPuller(bytes(m.puller()))
-                .setRack(m.rack())
-                .setHops(m.hops())
-                .setNonce(m.nonce())
-                .setSource(m.source())
-                .setHeld(m.heldChunks())
-                .addAllHave(numbers(m.have()))
-                .addAllLeases(all(m.leases(), SwarmEncoder::lease))
-                .addAllEnded(m.endedLeases())
-                .setSlots(m.leaseLimit())
-                .setStreams(m.demand().streams())
-                .setChunkNanos(m.demand().nanosPerChunk())
-                .setNeighbours(m.neighbourCount())
-                .setVeteran(m.isReregistering())
-                .setPauseNanos(
-                        m.pause().map(pause -> pause.remaining().toNanos()).orElse(0L))
-                .addAllContacts(all(m.contacts(), SwarmEncoder::bytes))
-                .addAllSilent(all(m.silentHomes(), SwarmEncoder::bytes))
-                .setSlowHolders(m.trouble() == PullMessage.Trouble.SLOW_HOLDERS)
+                .setScope(m.route().scope())
+                .setPuller(bytes(m.route().puller()))
+                .setRack(m.route().rack())
+                .setHops(m.route().hops())
+                .setNonce(m.registered().nonce())
+                .setSource(m.upstream().source())
+                .setHeld(m.progress().heldChunks())
+                .addAllHave(numbers(m.progress().have()))
+                .addAllLeases(all(m.leases().active(), SwarmEncoder::lease))
+                .addAllEnded(m.leases().ended())
+                .setSlots(m.leases().limit())
+                .setStreams(m.leases().demand().streams())
+                .setChunkNanos(m.leases().demand().nanosPerChunk())
+                .setNeighbours(m.neighbours().count())
+                .setVeteran(m.registered().isReregistering())
+                .setPauseNanos(m.upstream()
+                        .pause()
+                        .map(pause -> pause.remaining().toNanos())
+                        .orElse(0L))
+                .addAllContacts(all(m.neighbours().contacts(), SwarmEncoder::bytes))
+                .addAllSilent(all(m.registered().silentHomes(), SwarmEncoder::bytes))
+                .setSlowHolders(m.upstream().trouble() == PullMessage.Trouble.SLOW_HOLDERS)
                 .setTrouble(
-                        switch (m.trouble()) {
+                        switch (m.upstream().trouble()) {
                             case NONE, SLOW_HOLDERS -> SwarmTrouble.SWARM_TROUBLE_UNSPECIFIED;
                             case BUSY -> SwarmTrouble.SWARM_TROUBLE_BUSY;
                             case REFUSED -> SwarmTrouble.SWARM_TROUBLE_REFUSED;
                         });
-        m.pause().map(PauseCodec::encode).ifPresent(to::setPause);
-        if (m.sizeBytes() >= 0) {
-            to.setSizeBytes(m.sizeBytes());
+        m.upstream().pause().map(PauseCodec::encode).ifPresent(to::setPause);
+        if (m.progress().sizeBytes() >= 0) {
+            to.setSizeBytes(m.progress().sizeBytes());
         }
         return to.build();
     }
