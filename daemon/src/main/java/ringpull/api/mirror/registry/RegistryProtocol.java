@@ -37,17 +37,19 @@ import ringpull.core.blob.Source;
 import ringpull.core.manifest.ManifestType;
 import ringpull.core.metrics.PullTimes;
 import ringpull.core.text.SafeText;
-import ringpull.core.trace.Journal;
 import ringpull.fetch.BlobRequest;
 import ringpull.jobs.unpack.HeldPulls;
 import ringpull.origin.RegistryLists;
 
-/** Answers a request of the registry API, or of containerd's image verifier. */
+/**
+ * Answers a request of the registry API, or of containerd's image verifier. The methods follow the request's course: parse it, find the
+ * content by tag or by digest, ask for a grant if it is private, and send it. The steps for single features and clients come after that.
+ */
 public final class RegistryProtocol implements Exchange.Protocol {
-    private static final Duration CAPACITY_PAUSE_MIN = Duration.ofMillis(100);
+    private static final Duration PAUSE_MIN = Duration.ofMillis(100);
 
     /** A check for space in the store may cost a request to the registry. */
-    private static final Duration CAPACITY_PAUSE_MAX = Duration.ofSeconds(30);
+    private static final Duration PAUSE_MAX = Duration.ofSeconds(30);
 
     private final HttpRequest request;
     private final Reply reply;
@@ -58,6 +60,7 @@ public final class RegistryProtocol implements Exchange.Protocol {
 
     private final boolean head;
     private final boolean isPodman;
+    private final Optional<String> credentials;
 
     // These describe the request once it is parsed.
     private Exchange exchange;
@@ -76,30 +79,23 @@ public final class RegistryProtocol implements Exchange.Protocol {
         this.record = exchange.record();
         this.registry = registry;
         this.head = request.method().equals(HttpMethod.HEAD);
+        this.credentials = Optional.ofNullable(request.headers().get(HttpHeaderNames.AUTHORIZATION));
     }
 
     @Override
     public void answer() throws Refusal, Abort, IOException, InterruptedException {
         if (request.method().equals(HttpMethod.GET) && request.uri().equals("/verify")) {
-            answerVerifier(
-                    request.headers().get("Ringpull-Image", ""),
-                    request.headers().get("Ringpull-Digest", ""));
+            answerVerifier();
             return;
         }
         ApiRequest api = ApiRequest.parse(request);
+        range = api.range();
         api.report(record);
         api.pulled().ifPresent(image -> containerd.mirrorAsked(exchange.userAgent(), image));
-
-        range = api.range();
-        registry.holds().filter(_ -> !range.isResume()).ifPresent(pulls -> pulls.requested(exchange.userAgent()));
+        notifyHeldPulls();
         api.registry().ifPresent(name -> echoed = Map.of(ApiRequest.NAMESPACE_HEADER, name));
         api.checkMirrored(request, registry.excluded());
-        if (isPodman && podman.continuesPull(api.target())) {
-            isInPodmanPull = true;
-            exchange = exchange.withoutFallback();
-        } else if (isPodman && (api.target() instanceof Target.ByTag || api.target() instanceof Target.ByDigest)) {
-            podman.checkNotStopping();
-        }
+        admitPodman(api.target());
         try (PullTimes.Request _ = exchange.context().meters().pulls().begin(api.pulled(), reply::sentBytes)) {
             switch (api.target()) {
                 case Target.Ping _ ->
@@ -111,45 +107,6 @@ public final class RegistryProtocol implements Exchange.Protocol {
                 case Target.OfList(ListRequest list) -> answerList(list);
             }
         }
-    }
-
-    /** Whether the request belongs to a pull that would fail if the daemon stopped. May be called on any thread. */
-    public boolean hasNoFallback() {
-        return isInPodmanPull;
-    }
-
-    @Override
-    public void refuse(Refusal refusal) throws ClientGone, InterruptedException {
-        exchange.refuse(RegistryRefusals.adapt(refusal, request), echoed, head);
-    }
-
-    /**
-     * Tells containerd's image verifier whether an image may be pulled: 200 or 403, with one line of text. The verifier uses the
-     * mirror's port because it is a shell script.
-     */
-    private void answerVerifier(String name, String digest) throws ClientGone, InterruptedException {
-        containerd.verifierAsked(exchange.userAgent(), name);
-        Optional<SignatureVerdict> verdict = registry.signatures().isEmpty()
-                ? Optional.empty()
-                : registry.signatures().get().forRuntime(name, digest);
-        boolean refuses = verdict.filter(SignatureVerdict::refuses).isPresent();
-        HttpResponseStatus status = refuses ? HttpResponseStatus.FORBIDDEN : HttpResponseStatus.OK;
-        String text = verdict.map(known -> refuses ? known.refusal(name) : known.toString())
-                .orElse("no policy covers it");
-        record.requested(name, Digest.tryParse(digest).orElse(null));
-        verdict.ifPresent(record::signature);
-        record.count(status.code(), refuses ? Reason.UNSIGNED : Reason.OK, "");
-        reply.sendWhole(
-                status,
-                new DefaultHttpHeaders().set(HttpHeaderNames.CONTENT_TYPE, "text/plain; charset=utf-8"),
-                (SafeText.line(text) + "\n").getBytes(StandardCharsets.UTF_8),
-                false);
-    }
-
-    private void answerList(ListRequest list) throws Refusal, ClientGone, InterruptedException {
-        RegistryLists.Page page = exchange.inTime("mirror-list", Refusal.class, () -> list.fetch(registry.lists()))
-                .orElseThrow(() -> Refusal.ofRepository(Reason.STALLED, "the registry did not answer in time"));
-        sendJson(headers().add(list.headers(page)), page.json());
     }
 
     private void answerTag(ImageName tag) throws Refusal, Abort, IOException, InterruptedException {
@@ -167,41 +124,39 @@ public final class RegistryProtocol implements Exchange.Protocol {
             when reason == Reason.DENIED -> answerPrivately(repository, ContentKind.MANIFEST, tag.reference());
             case Tags.TagOutcome.Unresolved(Reason reason, String detail, var _) ->
                 throw Refusal.of(ContentKind.MANIFEST, reason, detail);
-            case Tags.TagOutcome.Resolved known -> {
-                if (isPodman && !isInPodmanPull && known.earlier().isPresent()) {
-                    PodmanPulls.checkComplete(
-                            exchange, known.digest(), known.earlier().get().why());
-                }
-                registry.names().image(tag, known.digest());
-                startSignatureCheck(tag, known.digest(), Optional.empty());
-                Journal journal = exchange.context().journal();
-                known.earlier()
-                        .ifPresent(earlier ->
-                                journal.note(known.digest(), "tag", earlier.member(), 0, tag + ": " + earlier));
-                Optional<Duration> age = known.earlier().map(Tags.Earlier::age);
-                if (head && known.sizeBytes() >= 0 && ManifestType.isExact(known.mediaType())) {
-                    sendHead(known.digest(), known.mediaType(), known.sizeBytes(), age);
-                } else {
-                    sendPublic(new BlobRequest(known.digest(), ContentKind.MANIFEST, Optional.of(repository)), age);
-                }
-            }
+            case Tags.TagOutcome.Resolved known -> answerResolved(tag, known);
+        }
+    }
+
+    private void answerResolved(ImageName tag, Tags.TagOutcome.Resolved known)
+            throws Refusal, Abort, IOException, InterruptedException {
+        Digest digest = known.digest();
+        Optional<Tags.Earlier> earlier = known.earlier(); // present if the registry did not answer
+        if (isPodman && !isInPodmanPull && earlier.isPresent()) {
+            PodmanPulls.checkComplete(exchange, digest, earlier.get().why());
+        }
+        registry.names().image(tag, digest);
+        startSignatureCheck(tag, digest, Optional.empty());
+        earlier.ifPresent(
+                last -> exchange.context().journal().note(digest, "tag", last.member(), 0, tag + ": " + last));
+        Optional<Duration> age = earlier.map(Tags.Earlier::age);
+        if (head && known.sizeBytes() >= 0 && ManifestType.isExact(known.mediaType())) {
+            sendHead(digest, known.mediaType(), known.sizeBytes(), age);
+        } else {
+            sendPublic(new BlobRequest(digest, ContentKind.MANIFEST, Optional.of(tag.repository())), age);
         }
     }
 
     /** A client without a fallback waits for a download slot, and for space in the store. */
     private void answerWhenThereIsCapacity(BlobRequest blob) throws Refusal, Abort, IOException, InterruptedException {
-        for (Duration pause = CAPACITY_PAUSE_MIN;
-                ;
-                pause = Comparators.min(pause.multipliedBy(2), CAPACITY_PAUSE_MAX)) {
+        for (Duration pause = PAUSE_MIN; ; pause = Comparators.min(pause.multipliedBy(2), PAUSE_MAX)) {
             try {
                 answerDigest(blob);
                 return;
             } catch (Refusal e) {
                 boolean isFull = e.reason() == Reason.OVERLOADED || e.reason() == Reason.STORE_FULL;
-                if (!isFull
-                        || exchange.patience().isZero()
-                        || reply.started()
-                        || exchange.leftNanos() < pause.toNanos()) {
+                boolean mayWait = !exchange.patience().isZero() && !reply.started();
+                if (!isFull || !mayWait || exchange.leftNanos() < pause.toNanos()) {
                     throw e;
                 }
             }
@@ -213,14 +168,11 @@ public final class RegistryProtocol implements Exchange.Protocol {
         record.serving(blob.digest());
         Optional<Repository> repository = blob.source().map(Repository.class::cast);
         boolean isPrivate = repository.filter(this::isPrivate).isPresent();
-        if ((isPrivate && !exchange.context().blobs().isHeld(blob.digest())) || policyNeedsRegistry(blob)) {
+        if ((isPrivate && !exchange.context().blobs().isHeld(blob.digest())) || signatureNeedsLogin(blob)) {
             answerPrivately(repository.get(), blob.kind(), blob.digest().toString());
             return;
         }
-        if (!isPrivate && !head && range instanceof RequestedRange.Whole) {
-            registry.earlyLayers()
-                    .start(blob, exchange.userAgent(), exchange.context().blobs());
-        }
+        startEarlyLayers(blob, isPrivate);
         try {
             sendPublic(blob, Optional.empty());
         } catch (Refusal e) {
@@ -236,7 +188,7 @@ public final class RegistryProtocol implements Exchange.Protocol {
         try {
             answerPrivately(repository, blob.kind(), blob.digest().toString());
         } catch (Refusal e) {
-            if (credentials().isPresent() || !e.status().equals(HttpResponseStatus.FORBIDDEN)) {
+            if (credentials.isPresent() || !e.status().equals(HttpResponseStatus.FORBIDDEN)) {
                 throw e;
             }
             // The client cannot log in here. A blob that the ring has was withdrawn, perhaps from another repository.
@@ -246,28 +198,9 @@ public final class RegistryProtocol implements Exchange.Protocol {
         }
     }
 
-    /** containerd resolves a digest with a HEAD request, and sends its credentials only if it is challenged. */
-    private boolean policyNeedsRegistry(BlobRequest blob) throws InterruptedException {
-        ImageSignatures policies = registry.signatures().orElse(null);
-        if (!head || policies == null || !(blob.source().orElse(null) instanceof Repository repository)) {
-            return false;
-        }
-        return (blob.kind() == ContentKind.MANIFEST && policies.needsCredentials(repository, blob.digest()))
-                || policies.isUnconfirmedException(repository, blob.kind(), blob.digest());
-    }
-
-    private Optional<String> credentials() {
-        return Optional.ofNullable(request.headers().get(HttpHeaderNames.AUTHORIZATION));
-    }
-
-    private boolean isPrivate(Repository repository) {
-        return registry.privateImages().grants().isPrivate(repository, credentials());
-    }
-
     /** Answers for content that requires authentication at the registry, or does not exist. */
     private void answerPrivately(Repository repository, ContentKind kind, String reference)
             throws Refusal, Abort, IOException, InterruptedException {
-        Optional<String> credentials = credentials();
         AccessGrants grants = registry.privateImages().grants();
         AccessGrants.Answer answer = exchange.inTime(
                         "mirror-grant", Refusal.class, () -> grants.ask(repository, kind, reference, credentials))
@@ -275,8 +208,7 @@ public final class RegistryProtocol implements Exchange.Protocol {
         Grant grant = switch (answer) {
             case AccessGrants.Answer.Challenge(String header) -> throw Refusal.challenge(header);
             case AccessGrants.Answer.Refused(Reason reason, String detail) -> {
-                // The client cannot log in here. A 403 would hide what the registry says to its credentials, such as a
-                // 404.
+                // The client cannot log in here. A 403 would hide the registry's answer to its login, such as a 404.
                 boolean declines = reason == Reason.DENIED && credentials.isEmpty() && head;
                 Refusal refusal = Refusal.of(kind, reason, detail);
                 throw declines ? RegistryRefusals.declined(refusal) : refusal;
@@ -284,43 +216,30 @@ public final class RegistryProtocol implements Exchange.Protocol {
             case AccessGrants.Answer.Granted(Grant granted) -> granted;
         };
         if (kind == ContentKind.MANIFEST) {
-            registry.names().image(new ImageName(repository, reference), grant.digest());
+            ImageName name = new ImageName(repository, reference);
+            registry.names().image(name, grant.digest());
             if (head || ImageName.isTag(reference)) {
-                startSignatureCheck(new ImageName(repository, reference), grant.digest(), credentials);
+                startSignatureCheck(name, grant.digest(), credentials);
             }
+            startPrivateLookAhead(grant);
         }
         if (head) {
-            // containerd gets a second token before it downloads anything.
-            if (kind == ContentKind.MANIFEST && HeldPulls.isContainerd(exchange.userAgent())) {
-                registry.privateImages().lookAheadIfShared(grant);
-            }
             sendHead(grant.digest(), grant.mediaType(), grant.sizeBytes(), Optional.empty());
             return;
-        }
-        if (kind == ContentKind.MANIFEST) {
-            registry.privateImages().lookAhead(grant);
         }
         try (GrantedBlob granted = registry.privateImages().open(grant)) {
             BlobRequest blob = new BlobRequest(grant.digest(), kind, Optional.of(repository));
             send(blob, Optional.empty(), headers(), exchange.context().with(granted));
         } catch (Refusal e) {
-            throw reply.started()
-                    ? e
-                    : grants.renewal(repository, reference, credentials)
-                            .map(Refusal::challenge)
-                            .orElse(e);
+            Optional<String> renewal =
+                    reply.started() ? Optional.empty() : grants.renewal(repository, reference, credentials);
+            throw renewal.map(Refusal::challenge).orElse(e);
         } catch (Abort e) {
             if (grants.hasLapsed(repository, credentials)) {
                 record.allowResume();
             }
             throw e;
         }
-    }
-
-    /** Starts the signature check of an image that the client is about to pull. */
-    private void startSignatureCheck(ImageName name, Digest root, Optional<String> authorization) {
-        registry.signatures()
-                .ifPresent(policies -> policies.lookAhead(name, root, authorization, exchange.userAgent()));
     }
 
     private void sendPublic(BlobRequest blob, Optional<Duration> age)
@@ -330,10 +249,14 @@ public final class RegistryProtocol implements Exchange.Protocol {
 
     private void send(BlobRequest blob, Optional<Duration> age, HttpHeaders headers, ExchangeContext from)
             throws Refusal, Abort, IOException, InterruptedException {
-        Optional<Source> begun = blob.source().filter(_ -> isPodman && !isInPodmanPull);
+        Optional<Source> begun = isPodman && !isInPodmanPull ? blob.source() : Optional.empty();
         begun.ifPresent(podman::begin); // first, because the client's next request may overtake this thread
-        try {
-            sendOrHold(blob, age, headers, from);
+        try (HeldPulls.Hold hold = holdForUnpacker(blob, from).orElse(null)) {
+            if (hold == null) {
+                exchange.sendBlob(blob, age, head, range, headers, from);
+            } else {
+                exchange.sendHeld(blob, age, range, headers, from, hold::await, hold::cut);
+            }
         } catch (Refusal e) {
             begun.ifPresent(podman::cancel);
             throw e;
@@ -349,18 +272,99 @@ public final class RegistryProtocol implements Exchange.Protocol {
         exchange.finish(Reason.OK);
     }
 
-    private void sendOrHold(BlobRequest blob, Optional<Duration> age, HttpHeaders headers, ExchangeContext from)
-            throws Refusal, Abort, IOException, InterruptedException {
-        Optional<HeldPulls.Hold> held = registry.holds()
-                .filter(_ -> !head && (range instanceof RequestedRange.Whole || range.isResume()))
-                .flatMap(pulls -> pulls.of(blob, range.isResume(), exchange.userAgent(), credentials(), from.blobs()));
-        if (held.isPresent()) {
-            try (HeldPulls.Hold hold = held.get()) {
-                exchange.sendHeld(blob, age, range, headers, from, hold::await, hold::cut);
-            }
-        } else {
-            exchange.sendBlob(blob, age, head, range, headers, from);
+    /** Starts the signature check of an image that the client is about to pull. */
+    private void startSignatureCheck(ImageName name, Digest root, Optional<String> login) {
+        registry.signatures().ifPresent(policies -> policies.lookAhead(name, root, login, exchange.userAgent()));
+    }
+
+    /** containerd resolves a digest with a HEAD request, and sends its credentials only if it is challenged. */
+    private boolean signatureNeedsLogin(BlobRequest blob) throws InterruptedException {
+        ImageSignatures policies = registry.signatures().orElse(null);
+        if (!head || policies == null || !(blob.source().orElse(null) instanceof Repository repository)) {
+            return false;
         }
+        return (blob.kind() == ContentKind.MANIFEST && policies.needsCredentials(repository, blob.digest()))
+                || policies.isUnconfirmedException(repository, blob.kind(), blob.digest());
+    }
+
+    private void notifyHeldPulls() {
+        if (!range.isResume()) {
+            registry.holds().ifPresent(pulls -> pulls.requested(exchange.userAgent()));
+        }
+    }
+
+    /** Returns a hold if the blob is the config of an image that the unpacker extracts while containerd waits. */
+    private Optional<HeldPulls.Hold> holdForUnpacker(BlobRequest blob, ExchangeContext from) {
+        if (registry.holds().isEmpty() || head || !(range instanceof RequestedRange.Whole || range.isResume())) {
+            return Optional.empty();
+        }
+        return registry.holds().get().of(blob, range.isResume(), exchange.userAgent(), credentials, from.blobs());
+    }
+
+    private void startEarlyLayers(BlobRequest blob, boolean isPrivate) throws InterruptedException {
+        if (!isPrivate && !head && range instanceof RequestedRange.Whole) {
+            registry.earlyLayers()
+                    .start(blob, exchange.userAgent(), exchange.context().blobs());
+        }
+    }
+
+    private void startPrivateLookAhead(Grant manifest) {
+        if (!head) {
+            registry.privateImages().lookAhead(manifest);
+        } else if (HeldPulls.isContainerd(exchange.userAgent())) { // it gets a second token before any download
+            registry.privateImages().lookAheadIfShared(manifest);
+        }
+    }
+
+    private void admitPodman(Target target) throws Refusal {
+        if (isPodman && podman.continuesPull(target)) {
+            isInPodmanPull = true;
+            exchange = exchange.withoutFallback();
+        } else if (isPodman && (target instanceof Target.ByTag || target instanceof Target.ByDigest)) {
+            podman.checkNotStopping();
+        }
+    }
+
+    /** Whether the request belongs to a pull that would fail if the daemon stopped. May be called on any thread. */
+    public boolean hasNoFallback() {
+        return isInPodmanPull;
+    }
+
+    @Override
+    public void refuse(Refusal refusal) throws ClientGone, InterruptedException {
+        exchange.refuse(RegistryRefusals.adapt(refusal, request), echoed, head);
+    }
+
+    /**
+     * Tells containerd's image verifier whether an image may be pulled: 200 or 403, with one line of text. The verifier uses the
+     * mirror's port because it is a shell script.
+     */
+    private void answerVerifier() throws ClientGone, InterruptedException {
+        String name = request.headers().get("Ringpull-Image", "");
+        String digest = request.headers().get("Ringpull-Digest", "");
+        containerd.verifierAsked(exchange.userAgent(), name);
+        Optional<SignatureVerdict> verdict = registry.signatures().isEmpty()
+                ? Optional.empty()
+                : registry.signatures().get().forRuntime(name, digest);
+        boolean refuses = verdict.filter(SignatureVerdict::refuses).isPresent();
+        HttpResponseStatus status = refuses ? HttpResponseStatus.FORBIDDEN : HttpResponseStatus.OK;
+        String text = verdict.map(known -> refuses ? known.refusal(name) : known.toString())
+                .orElse("no policy covers it");
+        record.requested(name, Digest.tryParse(digest).orElse(null));
+        verdict.ifPresent(record::signature);
+        record.count(status.code(), refuses ? Reason.UNSIGNED : Reason.OK, "");
+        HttpHeaders headers = headers().set(HttpHeaderNames.CONTENT_TYPE, "text/plain; charset=utf-8");
+        reply.sendWhole(status, headers, (SafeText.line(text) + "\n").getBytes(StandardCharsets.UTF_8), false);
+    }
+
+    private void answerList(ListRequest list) throws Refusal, ClientGone, InterruptedException {
+        RegistryLists.Page page = exchange.inTime("mirror-list", Refusal.class, () -> list.fetch(registry.lists()))
+                .orElseThrow(() -> Refusal.ofRepository(Reason.STALLED, "the registry did not answer in time"));
+        sendJson(headers().add(list.headers(page)), page.json());
+    }
+
+    private boolean isPrivate(Repository repository) {
+        return registry.privateImages().grants().isPrivate(repository, credentials);
     }
 
     private void sendHead(Digest digest, String mediaType, long sizeBytes, Optional<Duration> age)
