@@ -13,6 +13,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.Future;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import ringpull.api.client.ControlClient;
@@ -229,11 +230,12 @@ class StatusPageTest extends HubRingFixture {
     }
 
     @Test
-    void membersAndThePageCountNoRestrictionAsABlob() throws Exception {
+    void membersAndThePageCountNoMarkerAsABlob(@TempDir Path folder) throws Exception {
         List<LocalNode> nodes = grow(2);
         LocalNode paused = nodes.getLast();
-        KnownBlob blob = KnownBlob.random(1, 100);
-        paused.add(blob);
+        // A published name has a record, and so a marker. The file has a marker's size, but is a blob.
+        Path file = Files.writeString(folder.resolve("one-byte"), "\n");
+        paused.ringpull("add", file.toString(), "--name", "policy");
         paused.ringpull("pause");
         int stored = paused.run("status", "--json")
                 .json()

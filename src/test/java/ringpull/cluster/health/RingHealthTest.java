@@ -27,7 +27,6 @@ class RingHealthTest {
         markers.announce(List.of(ProblemType.PAUSED, ProblemType.STORE_SMALL));
         markers.announce(List.of(ProblemType.STORE_SMALL));
         assertThat(findings(5)).map(Finding::id).containsExactly("store-small");
-        assertThat(ring.health().blobs(ring.members().get(4))).isEqualTo(8);
 
         markers.announce(List.of());
         assertThat(findings(5)).isEmpty();

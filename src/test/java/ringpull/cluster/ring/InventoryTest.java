@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static ringpull.sim.RingSimulation.digest;
 
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -27,7 +28,7 @@ class InventoryTest {
         private final MemberTable table = new MemberTable(new MemberNumbers());
         private final int owner = table.add(OWNER.member(), 0, Status.ALIVE, true);
         private final HolderIndex index = new HolderIndex(table, MemberNumbers.NONE);
-        private final Inventory inventory = new Inventory(8);
+        private final Inventory inventory = table.inventory(owner, 8);
 
         private Map<Digest, Long> held() {
             Map<Digest, Long> held = new LinkedHashMap<>();
@@ -51,6 +52,10 @@ class InventoryTest {
                 index.visit(segment, (blob, bytes, slot) -> blobs.add(new Change(0, blob, bytes)));
             }
             return new Delta(OWNER.id(), OWNER.epoch(), 0, inventory.version(), blobs, first, end);
+        }
+
+        private int markerCount() {
+            return index.markerCount(OWNER.id());
         }
 
         private void apply(Delta delta) {
@@ -85,6 +90,7 @@ class InventoryTest {
                 assertThat(copy.held()).as("seed %s", seed).isEqualTo(truth);
                 assertThat(copy.inventory.blobCount()).as("seed %s", seed).isEqualTo(truth.size());
                 assertThat(copy.index.size()).as("seed %s", seed).isEqualTo(truth.size());
+                assertThat(copy.markerCount()).as("seed %s", seed).isEqualTo(Collections.frequency(truth.values(), 1L));
             }
         }
     }

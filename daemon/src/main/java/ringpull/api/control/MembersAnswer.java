@@ -38,7 +38,7 @@ final class MembersAnswer {
         Set<MemberId> cordoned = holders.with(Restriction.CORDONED);
         MemberId self = membership.self().id();
         RingHealth health = new RingHealth(membership, holders, reputation);
-        BlobCounts blobs = new BlobCounts(health, holders, self, ownBlobs);
+        BlobCounts blobs = new BlobCounts(holders, self, ownBlobs);
         List<MemberState> members = health.members();
         Comparator<MemberState> order = Comparator.comparing(
                         (MemberState state) -> !state.member().id().equals(self))

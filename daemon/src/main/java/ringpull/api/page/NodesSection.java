@@ -146,7 +146,7 @@ final class NodesSection {
     }
 
     private Html table(RingHealth ring) {
-        BlobCounts blobs = new BlobCounts(ring, holders, membership.self().id(), ownBlobs.getAsLong());
+        BlobCounts blobs = new BlobCounts(holders, membership.self().id(), ownBlobs.getAsLong());
         return Html.table(
                 List.of("Node", "State", "Version", "Blobs"),
                 ring.members().stream()

@@ -5,7 +5,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Set;
 import ringpull.cluster.blame.Reputation;
 import ringpull.cluster.blame.Standing;
 import ringpull.cluster.ring.Holders;
@@ -15,7 +14,6 @@ import ringpull.cluster.ring.MemberVersion;
 import ringpull.cluster.ring.Membership;
 import ringpull.cluster.ring.Membership.MemberState;
 import ringpull.cluster.ring.Restriction;
-import ringpull.core.blob.Digest;
 import ringpull.core.text.HostList;
 import ringpull.core.text.ProblemType;
 
@@ -32,20 +30,19 @@ public final class RingHealth {
     private final Map<MemberId, String> names = new HashMap<>();
     private final Map<MemberId, List<Finding>> announced = new HashMap<>();
     private final Map<MemberId, List<Finding>> observed = new HashMap<>();
-    private final Map<MemberId, Integer> markers = new HashMap<>();
 
     public RingHealth(Membership membership, Holders holders, Reputation reputation) {
         this.holders = holders;
         members = membership.members();
         members.forEach(state -> names.put(state.member().id(), state.member().name()));
         for (ProblemType type : ProblemType.values()) {
-            announcing(HealthMarkers.of(type)).forEach(id -> add(announced, id, Finding.of(type, "")));
+            holders.announcing(HealthMarkers.of(type)).forEach(id -> add(announced, id, Finding.of(type, "")));
         }
-        announcing(HealthMarkers.ANY_PROBLEM).stream()
+        holders.announcing(HealthMarkers.ANY_PROBLEM).stream()
                 .filter(id -> !announced.containsKey(id))
                 .forEach(id -> add(announced, id, Finding.of(ProblemType.OTHER, "")));
         for (Note note : Note.values()) {
-            announcing(HealthMarkers.of(note)).forEach(id -> add(observed, id, Finding.of(note, "")));
+            holders.announcing(HealthMarkers.of(note)).forEach(id -> add(observed, id, Finding.of(note, "")));
         }
         holders.with(Restriction.PRESSURE).forEach(id -> add(observed, id, Finding.of(Note.PRESSURE, "")));
         reputation.standings().stream()
@@ -55,7 +52,7 @@ public final class RingHealth {
     }
 
     private void findSlow(MemberId member) {
-        List<String> accusers = announcing(HealthMarkers.slow(member)).stream()
+        List<String> accusers = holders.announcing(HealthMarkers.slow(member)).stream()
                 .map(names::get)
                 .filter(Objects::nonNull)
                 .toList();
@@ -65,12 +62,6 @@ public final class RingHealth {
                     member,
                     Finding.of(Note.SLOW, "found slow by " + HostList.compress(accusers, ACCUSER_CHARS_MAX)));
         }
-    }
-
-    private Set<MemberId> announcing(Digest marker) {
-        Set<MemberId> found = holders.announcing(marker);
-        found.forEach(id -> markers.merge(id, 1, Integer::sum));
-        return found;
     }
 
     private static void add(Map<MemberId, List<Finding>> findings, MemberId member, Finding finding) {
@@ -106,11 +97,6 @@ public final class RingHealth {
     /** Returns the findings that the member's own list of problems does not have. */
     public List<Finding> besideOwnProblems(Member member) {
         return observed.getOrDefault(member.id(), List.of());
-    }
-
-    /** Returns the number of entries in the member's inventory, without the markers of its health. */
-    public int blobs(MemberState state) {
-        return Math.max(0, state.blobs() - markers.getOrDefault(state.member().id(), 0));
     }
 
     public FindingGroups groups() {

@@ -1,5 +1,8 @@
 package ringpull.cluster.ring;
 
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import ringpull.core.blob.Digest;
 
 /**
@@ -21,6 +24,10 @@ public record Change(long version, long blob, long sizeBytes) {
 
     private static final long LOSS_MARKER_BYTES = 0;
 
+    private static final Set<Long> ONE_BYTE_BLOBS = IntStream.range(0, 256)
+            .mapToObj(value -> Fingerprint.of(Digest.of(new byte[] {(byte) value})))
+            .collect(Collectors.toUnmodifiableSet());
+
     public Change {
         RingLimits.within(version, RingLimits.COUNTER_MAX, "versions");
         RingLimits.require(sizeBytes >= REMOVED && sizeBytes <= RingLimits.COUNTER_MAX, "an inventory change");
@@ -28,6 +35,11 @@ public record Change(long version, long blob, long sizeBytes) {
 
     public Change(long version, Digest digest, long sizeBytes) {
         this(version, Fingerprint.of(digest), sizeBytes);
+    }
+
+    /** Whether an entry stands for a fact. All releases announce such a marker with the size 1, which only 256 blobs have. */
+    static boolean isMarker(long blob, long sizeBytes) {
+        return sizeBytes == 1 && !ONE_BYTE_BLOBS.contains(blob);
     }
 
     boolean removed() {

@@ -59,6 +59,9 @@ final class HolderIndex implements Holders {
     /** Member numbers, indexed by slot. */
     private volatile int[] owners = new int[8];
 
+    /** The number of markers among each slot's entries. Other threads may see a recent value. */
+    private volatile int[] markers = new int[8];
+
     private int slots;
     private final AtomicInteger blobs = new AtomicInteger();
     private long limitBytes = Long.MAX_VALUE;
@@ -133,6 +136,14 @@ final class HolderIndex implements Holders {
     }
 
     @Override
+    public int markerCount(MemberId id) {
+        int member = table.find(id);
+        Inventory inventory = member == MemberNumbers.NONE ? null : table.inventoryOrNull(member);
+        int slot = inventory == null ? NOBODY : inventory.slot();
+        return slot == NOBODY ? 0 : markers[slot];
+    }
+
+    @Override
     public void disown(MemberId id, Digest digest) {
         int member = table.find(id);
         Inventory inventory = member == MemberNumbers.NONE ? null : table.inventoryOrNull(member);
@@ -163,6 +174,7 @@ final class HolderIndex implements Holders {
         }
         if (slot >= owners.length) {
             owners = Arrays.copyOf(owners, slot + slot / 8 + 8);
+            markers = Arrays.copyOf(markers, owners.length);
         }
         owners[slot] = member;
         return slot;
@@ -282,7 +294,9 @@ final class HolderIndex implements Holders {
             segments.set(number, segment);
         }
         int blobsBefore = segment.blobs();
+        long bytesBefore = segment.sizeAt(blob, (char) slot);
         boolean added = segment.add(blob, sizeBytes, (char) slot);
+        countMarker(slot, blob, bytesBefore, added ? sizeBytes : segment.sizeAt(blob, (char) slot));
         if (added) {
             blobs.addAndGet(segment.blobs() - blobsBefore);
             size.incrementAndGet();
@@ -297,12 +311,18 @@ final class HolderIndex implements Holders {
             return false;
         }
         int blobsBefore = segment.blobs();
+        countMarker(slot, blob, segment.sizeAt(blob, (char) slot), Change.REMOVED);
         boolean removed = segment.remove(blob, (char) slot);
         if (removed) {
             blobs.addAndGet(segment.blobs() - blobsBefore);
             size.decrementAndGet();
         }
         return removed;
+    }
+
+    private void countMarker(int slot, long blob, long bytesBefore, long bytesAfter) {
+        int[] counts = markers;
+        counts[slot] += (Change.isMarker(blob, bytesAfter) ? 1 : 0) - (Change.isMarker(blob, bytesBefore) ? 1 : 0);
     }
 
     /** Returns the blob's size as announced by this slot, or -1 if the slot does not hold it. */

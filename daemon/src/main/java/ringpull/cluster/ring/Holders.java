@@ -33,6 +33,11 @@ public interface Holders {
         return holders(marker).stream().map(holder -> holder.member().id()).collect(Collectors.toSet());
     }
 
+    /** Returns how many entries of the member's inventory are markers. */
+    default int markerCount(MemberId member) {
+        return 0;
+    }
+
     /** Returns the members that have stopped answering, and are not yet declared dead. */
     default Set<MemberId> suspected() {
         return Set.of();

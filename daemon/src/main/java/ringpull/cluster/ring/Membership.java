@@ -35,7 +35,7 @@ public interface Membership {
      *
      * @param problemType applies only if there is a problem
      * @param problem one sentence that describes what is failing, with address and port; empty if nothing is
-     * @param blobs the number of blobs that the member has announced
+     * @param blobs the number of entries that the member has announced, including its markers
      * @param lastHeard the time since the last message from or update about the member
      * @param eligible whether the {@link Rendezvous} order includes the member
      * @param health the local health that the member last reported, from 0 (healthy) to 8 (very slow)

@@ -184,6 +184,11 @@ public final class Ring implements Membership, Holders, Rendezvous {
         return search.isNeeded();
     }
 
+    @Override
+    public int markerCount(MemberId member) {
+        return peers.index().markerCount(member);
+    }
+
     /** Whether announcements are dropped for lack of memory. */
     public boolean isIndexFull() {
         return peers.index().isFull();

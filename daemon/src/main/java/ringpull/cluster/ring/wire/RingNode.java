@@ -274,6 +274,11 @@ public final class RingNode implements MemberCalls, Membership, Holders, Rendezv
     }
 
     @Override
+    public int markerCount(MemberId member) {
+        return ring.markerCount(member);
+    }
+
+    @Override
     public boolean receivesInventoryOf(Member member) {
         return announce == Announce.CLUSTER || member.zone().equals(self().zone());
     }
