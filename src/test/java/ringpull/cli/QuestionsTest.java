@@ -13,8 +13,8 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
-import ringpull.api.control.DaemonStatus;
 import ringpull.api.control.MemberProblems;
+import ringpull.api.control.StatusAnswer;
 import ringpull.api.control.TestDaemon;
 import ringpull.api.control.TestImages;
 import ringpull.api.control.TestImages.Entry;
@@ -29,24 +29,19 @@ import ringpull.v1.StatusReply;
 /** The commands that ask, against a real control socket. */
 class QuestionsTest extends DaemonFixture {
     private void status(Optional<Duration> lastRequest, String... problems) {
-        daemon.status = new DaemonStatus(
-                "1.2.3",
-                Instant.parse("2026-01-02T03:04:05Z"),
-                List.of(
-                        new DaemonStatus.Port("mirror", "127.0.0.1:7745"),
-                        new DaemonStatus.Port("data", "192.0.2.1:7747")),
-                lastRequest,
-                Optional.empty(),
-                Optional.empty(),
-                "libringpull, sha-ni",
-                Map.of("rdma", 3L << 30, "tcp", 1L << 30),
-                List.of(problems),
-                List.of(),
-                List.of(),
-                Optional.of(StatusReply.Unpacker.newBuilder()
-                        .setUnpacked(5)
-                        .setDeclined(2)
-                        .build()));
+        StatusReply.Builder status = daemon.status.toBuilder()
+                .clearLastClientRequestAgeMs()
+                .setHasher("libringpull, sha-ni")
+                .clearPorts()
+                .addPorts(StatusReply.Port.newBuilder().setName("mirror").setAddress("127.0.0.1:7745"))
+                .addPorts(StatusReply.Port.newBuilder().setName("data").setAddress("192.0.2.1:7747"))
+                .clearTransports()
+                .addAllTransports(StatusAnswer.transports(Map.of("rdma", 3L << 30, "tcp", 1L << 30)))
+                .clearProblems()
+                .addAllProblems(List.of(problems))
+                .setUnpacker(StatusReply.Unpacker.newBuilder().setUnpacked(5).setDeclined(2));
+        lastRequest.map(Duration::toMillis).ifPresent(status::setLastClientRequestAgeMs);
+        daemon.status = status.build();
     }
 
     @Test

@@ -16,14 +16,15 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import ringpull.api.client.Reconnection;
 import ringpull.api.control.ControlServer;
-import ringpull.api.control.DaemonStatus;
 import ringpull.api.control.FileLoans;
 import ringpull.api.control.MemberProblems;
+import ringpull.api.control.StatusAnswer;
 import ringpull.api.control.UserSocket;
 import ringpull.api.mirror.MirrorServer;
 import ringpull.api.mirror.Watchdog;
@@ -69,6 +70,7 @@ import ringpull.origin.share.SharePort;
 import ringpull.store.BlobStore;
 import ringpull.store.StartReserve;
 import ringpull.store.rocksdb.RocksBlobStore;
+import ringpull.v1.StatusReply;
 
 /**
  * Creates and connects the components of a daemon. The mirror's port is bound last, so during startup containerd's
@@ -402,8 +404,10 @@ final class Daemon implements AutoCloseable {
 
     /** The listening addresses by name, on one line, for scripts and for configurations with port 0. */
     String addresses() {
-        return ports().stream().map(port -> port.name() + "=" + port.address()).collect(Collectors.joining(" "))
-                + " socket=" + config.node().controlSocket();
+        return ports().stream()
+                        .map(port -> port.getName() + "=" + port.getAddress())
+                        .collect(Collectors.joining(" ")) + " socket="
+                + config.node().controlSocket();
     }
 
     ProblemList problems() {
@@ -428,16 +432,21 @@ final class Daemon implements AutoCloseable {
         return HostAndPort.urlHere(address.getAddress().getHostAddress(), address.getPort());
     }
 
-    private List<DaemonStatus.Port> ports() {
-        Stream<DaemonStatus.Port> usual = Stream.of(
-                new DaemonStatus.Port("mirror", Ports.text(mirror.address())),
-                new DaemonStatus.Port("control", Ports.text(members.controlAddress())),
-                new DaemonStatus.Port("data", Ports.text(members.dataAddress())),
-                new DaemonStatus.Port("metrics", Ports.text(metrics.address())));
-        return Stream.concat(
-                        usual,
-                        hubPort.stream().map(server -> new DaemonStatus.Port("hub", Ports.text(server.address()))))
+    private List<StatusReply.Port> ports() {
+        Stream<StatusReply.Port> usual = Stream.of(
+                port("mirror", mirror.address()),
+                port("control", members.controlAddress()),
+                port("data", members.dataAddress()),
+                port("metrics", metrics.address()));
+        return Stream.concat(usual, hubPort.stream().map(server -> port("hub", server.address())))
                 .toList();
+    }
+
+    private static StatusReply.Port port(String name, InetSocketAddress address) {
+        return StatusReply.Port.newBuilder()
+                .setName(name)
+                .setAddress(Ports.text(address))
+                .build();
     }
 
     private boolean isMirrorUsed() {
@@ -454,25 +463,27 @@ final class Daemon implements AutoCloseable {
                 .max(Comparator.naturalOrder());
     }
 
-    private DaemonStatus status() {
+    private StatusReply status() {
         started.join();
         if (isLeaving) {
             throw Status.UNAVAILABLE.asRuntimeException();
         }
         Instant now = clock.instant();
-        return new DaemonStatus(
-                CommandLineApp.version(),
-                readySince,
-                ports(),
-                lastClientRequest().map(at -> Duration.between(at, now)),
-                containerd().lastMirrorRequest().map(at -> Duration.between(at, now)),
-                containerd().lastVerifierRequest().map(at -> Duration.between(at, now)),
-                Sha256.fastest().name(),
-                metrics.meters().recentlyCarried(),
-                problems().all(),
-                jobs.prefetched(),
-                DownloadList.of(fetching.fetcher.downloads()),
-                unpack.unpacking.status());
+        Function<Instant, Long> ageMs = at -> Duration.between(at, now).toMillis();
+        StatusReply.Builder reply = StatusReply.newBuilder()
+                .setVersion(CommandLineApp.version())
+                .setReadySinceMs(readySince.toEpochMilli())
+                .addAllPorts(ports());
+        lastClientRequest().map(ageMs).ifPresent(reply::setLastClientRequestAgeMs);
+        containerd().lastMirrorRequest().map(ageMs).ifPresent(reply::setLastContainerdRequestAgeMs);
+        containerd().lastVerifierRequest().map(ageMs).ifPresent(reply::setLastVerifierRequestAgeMs);
+        reply.setHasher(Sha256.fastest().name())
+                .addAllTransports(StatusAnswer.transports(metrics.meters().recentlyCarried()))
+                .addAllProblems(problems().all())
+                .addAllDownloads(DownloadList.of(fetching.fetcher.downloads()));
+        jobs.prefetched().forEach(item -> reply.addPrefetch(StatusAnswer.prefetched(item)));
+        unpack.unpacking.status().ifPresent(reply::setUnpacker);
+        return reply.build();
     }
 
     /** Shuts down gracefully, and closes all components. */

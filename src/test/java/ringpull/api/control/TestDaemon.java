@@ -11,7 +11,6 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -55,6 +54,7 @@ import ringpull.store.PartialBlob;
 import ringpull.store.StoreFull;
 import ringpull.store.memory.MemoryBlobStore;
 import ringpull.transport.memory.MemoryTransport;
+import ringpull.v1.StatusReply;
 
 /** A daemon as the command line sees it: the real fetcher, images and control service over the in-memory adapters. */
 public final class TestDaemon implements AutoCloseable {
@@ -70,19 +70,13 @@ public final class TestDaemon implements AutoCloseable {
     public final ContentPulls pulls;
     public final NameRecorder names;
     public final Catalog catalog;
-    public volatile DaemonStatus status = new DaemonStatus(
-            "1.2.3",
-            Instant.parse("2026-01-02T03:04:05Z"),
-            List.of(new DaemonStatus.Port("mirror", "127.0.0.1:7745")),
-            Optional.of(Duration.ofSeconds(4)),
-            Optional.empty(),
-            Optional.empty(),
-            "java",
-            Map.of(),
-            List.of(),
-            List.of(),
-            List.of(),
-            Optional.empty());
+    public volatile StatusReply status = StatusReply.newBuilder()
+            .setVersion("1.2.3")
+            .setReadySinceMs(Instant.parse("2026-01-02T03:04:05Z").toEpochMilli())
+            .addPorts(StatusReply.Port.newBuilder().setName("mirror").setAddress("127.0.0.1:7745"))
+            .setLastClientRequestAgeMs(4_000)
+            .setHasher("java")
+            .build();
 
     private final MemoryBlobStore neighbours = MemoryBlobStore.create();
     private final MemoryTransport transport = new MemoryTransport();

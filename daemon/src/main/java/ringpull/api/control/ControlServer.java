@@ -43,6 +43,7 @@ import ringpull.core.metrics.Deliveries;
 import ringpull.core.trace.Journal;
 import ringpull.jobs.scrub.Verifier;
 import ringpull.store.BlobStore;
+import ringpull.v1.StatusReply;
 
 /** The gRPC service behind the command line, on a Unix socket. Its owner and group are administrators; see also {@link UserSocket}. */
 public final class ControlServer implements AutoCloseable {
@@ -67,7 +68,7 @@ public final class ControlServer implements AutoCloseable {
             Journal journal,
             ContentPulls pulls,
             Verifier verifier,
-            Supplier<DaemonStatus> status,
+            Supplier<StatusReply> status,
             Reputation reputation,
 
             UrlFiles urls,

@@ -12,8 +12,8 @@ import ringpull.store.BlobStore;
 import ringpull.store.Capacity;
 import ringpull.v1.StatusReply;
 
-/** Builds the reply to {@code status}. */
-final class StatusAnswer {
+/** Builds the reply to {@code status}: adds the figures of the store and the ring to the daemon's own. */
+public final class StatusAnswer {
 
     private StatusAnswer() {}
 
@@ -31,17 +31,11 @@ final class StatusAnswer {
     }
 
     static StatusReply of(ControlServer.Sources sources) {
-        DaemonStatus daemon = sources.status().get();
+        StatusReply.Builder reply = sources.status().get().toBuilder();
         BlobStore.Usage usage = sources.store().usage();
         Capacity capacity = sources.store().exemptCapacity();
         List<MemberState> members = sources.membership().members();
-        StatusReply.Builder reply = StatusReply.newBuilder()
-                .setVersion(daemon.version())
-                .setHasher(daemon.hasher())
-                .addAllTransports(transports(daemon.transports()))
-                .addAllDownloads(daemon.downloads())
-                .setReadySinceMs(daemon.readySince().toEpochMilli())
-                .setStoreUsedBytes(usage.usedBytes())
+        reply.setStoreUsedBytes(usage.usedBytes())
                 .setStoreReservedBytes(usage.reservedBytes())
                 .setStoreQuotaBytes(usage.quotaBytes())
                 .setStoreLimitKey(capacity.key())
@@ -52,21 +46,7 @@ final class StatusAnswer {
                 .setMembersAlive(count(members, Status.ALIVE))
                 .setMembersSuspect(count(members, Status.SUSPECT))
                 .setMembersDead(count(members, Status.DEAD) + count(members, Status.LEFT));
-        for (DaemonStatus.Port port : daemon.ports()) {
-            reply.addPorts(StatusReply.Port.newBuilder().setName(port.name()).setAddress(port.address()));
-        }
-        daemon.sinceLastClientRequest().ifPresent(age -> reply.setLastClientRequestAgeMs(age.toMillis()));
-        daemon.sinceLastContainerdRequest().ifPresent(age -> reply.setLastContainerdRequestAgeMs(age.toMillis()));
-        daemon.sinceLastVerifierRequest().ifPresent(age -> reply.setLastVerifierRequestAgeMs(age.toMillis()));
         capacity.defaultQuota().ifPresent(quota -> reply.setStoreDefaultQuotaBytes(quota.bytes()));
-        daemon.unpacker().ifPresent(reply::setUnpacker);
-        for (Prefetched item : daemon.prefetched()) {
-            reply.addPrefetch(StatusReply.Prefetched.newBuilder()
-                    .setName(item.name())
-                    .setState(item.state().name().toLowerCase(Locale.ROOT))
-                    .setMissingBytes(item.missingBytes())
-                    .setNote(item.note()));
-        }
         for (Signatures.Table table :
                 sources.signatures().map(Signatures::tables).orElse(List.of())) {
             reply.addPolicies(StatusReply.Policy.newBuilder()
@@ -76,14 +56,23 @@ final class StatusAnswer {
                     .setPassed(table.passed())
                     .setFailed(table.failed()));
         }
-        return reply.addAllProblems(daemon.problems()).build();
+        return reply.build();
     }
 
     private static int count(List<MemberState> members, Status status) {
         return (int) members.stream().filter(m -> m.status() == status).count();
     }
 
-    private static List<StatusReply.Transport> transports(Map<String, Long> bytes) {
+    public static StatusReply.Prefetched prefetched(Prefetched item) {
+        return StatusReply.Prefetched.newBuilder()
+                .setName(item.name())
+                .setState(item.state().name().toLowerCase(Locale.ROOT))
+                .setMissingBytes(item.missingBytes())
+                .setNote(item.note())
+                .build();
+    }
+
+    public static List<StatusReply.Transport> transports(Map<String, Long> bytes) {
         double total =
                 (double) bytes.values().stream().mapToLong(Long::longValue).sum();
         return bytes.entrySet().stream()
