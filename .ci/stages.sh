@@ -26,8 +26,10 @@ common_stages() {
   side_by_side cluster_and_packages static_checks
 }
 
+needs_package_files() { selected packages || selected cluster || selected cluster-containerd-1 || selected modern-node; }
+
 package_files() {
-  if selected packages || selected cluster; then chosen+=(package-files); fi
+  if needs_package_files; then chosen+=(package-files); fi
   stage package-files build_packages
 }
 
@@ -68,7 +70,7 @@ packages() {
     [qemu-system-x86_64]=qemu-system-x86 [zstd]=zstd [xz]=xz-utils
     [mmdebstrap]=mmdebstrap [systemd-nspawn]=systemd-container [rpm]=rpm [promtool]=prometheus
     [slurmctld]=slurmctld [slurmd]=slurmd [srun]=slurm-client [munged]=munge [unsquashfs]=squashfs-tools [squashfuse]=squashfuse
-    [exportfs]=nfs-kernel-server [fincore]=util-linux-extra [igzip]=isal [pigz]=pigz [jq]=jq [shellcheck]=shellcheck [busybox]=busybox-static [chromium]=chromium [chromedriver]=chromium-driver)
+    [exportfs]=nfs-kernel-server [fincore]=util-linux-extra [igzip]=isal [pigz]=pigz [jq]=jq [ssh]=openssh-client [shellcheck]=shellcheck [busybox]=busybox-static [chromium]=chromium [chromedriver]=chromium-driver)
   local -A file_of=([/usr/include/infiniband/verbs.h]=libibverbs-dev [/usr/include/rdma/rdma_cma.h]=librdmacm-dev
     [/etc/libibverbs.d/rxe.driver]=ibverbs-providers [/usr/include/fuse3/fuse.h]=libfuse3-dev
     [/usr/lib/cni/bridge]=containernetworking-plugins)
@@ -108,7 +110,7 @@ build() {
   status=$?
   meanwhile clients
   installing=$!
-  if selected packages || selected chart || selected cluster; then meanwhile packaging_tools; fi
+  if needs_package_files || selected chart; then meanwhile packaging_tools; fi
   ((${#compiling[@]} == 0)) || wait "${compiling[@]}"
   ./ringpull test -q -ntp -DskipTests && ./ringpull --version && return $status
 }
@@ -183,6 +185,7 @@ packaging_tools() {
   packaging/test prepare
   packaging/kubernetes-validate
   packaging/test-cluster prepare
+  if selected modern-node; then packaging/test-node prepare; fi
   if selected packages; then packaging/previous-release; fi
 }
 

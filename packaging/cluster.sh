@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# A Kubernetes cluster of three nodes for packaging/test-cluster. src/test/lab/kubelab starts it.
+# A Kubernetes cluster for packaging/test-cluster and packaging/test-node. src/test/lab/kubelab starts it.
 
 say() { printf '\n--- %s (%d s)\n' "$*" $SECONDS; }
 
@@ -20,6 +20,8 @@ install_programs() {
 lab() { src/test/lab/kubelab "$@"; }
 kubectl() { lab kubectl "$@"; }
 system() { kubectl --namespace kube-system "$@"; }
+events() { kubectl get events --field-selector "involvedObject.name=$1" -o 'jsonpath={.items[*].message}'; }
+at_hub() { lab node 0 "$@"; }
 
 fail() {
   printf 'FAILED: %s\n' "$*" >&2
@@ -30,16 +32,17 @@ fail() {
   exit 1
 }
 
-# Starts the cluster without its DNS, and ends it when the script ends. The disks are as full as kubelet's default thresholds keep them.
+# start_cluster NODES: starts the cluster without its DNS, and ends it when the script ends.
+# The disks of these nodes are as full as kubelet's default thresholds keep them.
 start_cluster() {
   work=$(mktemp -d)
   export KUBELAB=$work/lab KUBELAB_DNS=0 KUBELAB_FULL=82
   trap 'lab down; rm -rf "$work"' EXIT
-  lab up 3 > /dev/null
+  lab up "$1" > /dev/null
   lab node 0 cat /etc/ssl/certs/lab.pem > "$work/ca.crt"
 }
 
-# [timeout=SECONDS] until_true WHAT COMMAND...
+# [timeout=SECONDS] until_true WHAT COMMAND...: running and rolled_out read that variable too.
 until_true() {
   local end=$((SECONDS + ${timeout:-120}))
   until "${@:2}" > /dev/null 2>&1; do
@@ -77,9 +80,9 @@ pods() {
   done | kubectl create -f - > /dev/null
 }
 
-running() { kubectl wait --for=condition=Ready --timeout=120s pod -l "app=$1" > /dev/null || fail "the Pods $1 do not start"; }
+running() { kubectl wait --for=condition=Ready --timeout="${timeout:-120}s" pod -l "app=$1" > /dev/null || fail "the Pods $1 do not start"; }
 
-rolled_out() { system rollout status ds/ringpull --timeout=240s > /dev/null || fail "the chart's Pods do not become ready"; }
+rolled_out() { system rollout status ds/ringpull --timeout=$((2 * ${timeout:-120}))s > /dev/null || fail "the chart's Pods do not become ready"; }
 
 # sent REPOSITORY: the bytes of blobs that the registry has sent.
 sent() { sent_for "/$1/blobs/"; }

@@ -1,23 +1,13 @@
 # shellcheck shell=bash disable=SC2154
-# Sourced by packaging/test-cluster: signatures are enforced, also during an update of a marked node. It needs Ringpull's image, and no
-# Pod of the chart on node 3. It installs a release of its own there and on a new node with containerd 2, and uninstalls it. The new
-# node stays. Run it last, because the first release's nodes may still contact node 3, and report its other secret.
+# Sourced by packaging/test-cluster: signatures are enforced, also during an update of a marked node. It needs Ringpull's image.
+# It adds two nodes, with containerd 1.6 and 2, installs a release of its own there, and uninstalls it. The nodes stay.
 
 say "signatures"
 verifiers=/var/lib/image-verifier/bin gate=/var/lib/ringpull-signed/gate
-# The hosts share /opt with this machine, so containerd gets another directory.
-bin_dir="[plugins.'io.containerd.image-verifier.v1.bindir']"$'\n'"bin_dir = '$verifiers'"
-lab node 3 tee -a /etc/containerd/config.toml <<< "$bin_dir" > /dev/null
-containerd2=$(.ci/containerd)
-mkdir "$work/containerd2"
-cat > "$work/containerd2/containerd" << SH
-#!/bin/bash
-grep -q $verifiers /etc/containerd/config.toml || echo "$bin_dir" >> /etc/containerd/config.toml
-exec $containerd2/containerd "\$@"
-SH
-chmod +x "$work/containerd2/containerd"
-PATH=$work/containerd2:$containerd2:$PATH lab add > "$work/added" &
-adding=$!
+PATH=$system_path lab add > "$work/old" &
+adding_old=$!
+PATH=$containerd2:$PATH lab add > "$work/new" &
+adding_new=$!
 
 cosign=$(type -P cosign3 || packaging/program cosign cosign=3)
 cosign() { lab node 0 env -C "$work" "HOME=$work" COSIGN_PASSWORD= "$cosign" "$@" > "$work/cosign.log" 2>&1 || fail "$(< "$work/cosign.log")"; }
@@ -28,8 +18,8 @@ cosign generate-key-pair
 cosign sign --yes --key cosign.key --use-signing-config=false --tlog-upload=false registry.example/team/{signed,slow}:1
 lab node 0 skopeo copy --quiet "docker://registry.example/team/ringpull:$tag" docker://registry.example/team/ringpull:next
 system create configmap signing-keys "--from-file=$work/cosign.pub" > /dev/null
-wait $adding || fail "the node with containerd 2 does not start"
-new=$(sed 's/^node-//' "$work/added")
+wait $adding_old && wait $adding_new || fail "the two nodes do not start"
+old=$(sed 's/^node-//' "$work/old") new=$(sed 's/^node-//' "$work/new")
 
 # The manual's values cover Ringpull's own image, which is not signed. The init container holds the next Pod back.
 awk '/^## In Kubernetes/ { found = 1 } found && /^```/ { yaml = /yaml/; next } found && yaml; found && /^## [^I]/ { exit }' \
@@ -51,25 +41,25 @@ config: {store: {quota: 1 GiB, min_free: 1 GiB}}
 YAML
 signed_helm() { lab node 0 helm --namespace kube-system "$@" > "$work/helm.log" 2>&1 || fail "$(< "$work/helm.log")"; }
 signed_out() { system rollout status ds/ringpull-signed --timeout=240s > /dev/null || fail "the Pods with the verifier do not become ready"; }
-kubectl label node node-3 "node-$new" signed=yes > /dev/null
-kubectl taint node node-3 "node-$new" example.com/signed:NoSchedule > /dev/null
+kubectl label node "node-$old" "node-$new" signed=yes > /dev/null
+kubectl taint node "node-$old" "node-$new" example.com/signed:NoSchedule > /dev/null
 signed_helm install ringpull-signed packaging/chart --values="$work"/{policy,karpenter,signed}.yaml --set-file "ca=$work/ca.crt"
 signed_out
 until_true "the verifier is not installed" lab node "$new" test -x $verifiers/ringpull
 taints() { kubectl get node "node-$1" -o 'jsonpath=[{.spec.taints[*].key}]'; }
 until_true "a node that enforces the policy keeps the taint" says '[]' taints "$new"
-until_true "no event says why containerd 1.6 keeps the taint" says 'runs no verifier' events node-3
+until_true "no event says why containerd 1.6 keeps the taint" says 'runs no verifier' events "node-$old"
 
-pods unsigned team/unsigned "3 $new"
+pods unsigned team/unsigned "$old $new"
 pods signed team/signed "$new"
 until_true "no event says why a Pod is refused" \
   says 'the signature policy refuses registry.example/team/unsigned:1: it has no signature' events "unsigned-$new"
 running signed
 until_true "the mirror is not confirmed" says "mirror  confirmed" ringpull "$new" status
-until_true "containerd 1.6 is not reported" says 'containerd 1.6 has requested an image' ringpull 3 status
+until_true "containerd 1.6 is not reported" says 'containerd 1.6 has requested an image' ringpull "$old" status
 
-say "an image volume" # here, because it needs containerd 2
-pods modelcar system/weights 3
+say "an image volume" # here, because these nodes always include one with containerd 2
+pods modelcar system/weights "$old"
 pods weights pause "$new" 'volumes: [{name: model, image: {reference: "registry.example/system/weights:1"}}]' 'volumeMounts: [{name: model, mountPath: /model}]'
 running modelcar
 running weights
@@ -77,7 +67,7 @@ one_copy "an image as a container and as a volume" "$(sent system/weights)" 16
 layer=$(lab node 0 skopeo inspect --format '{{index .Layers 1}}' docker://registry.example/system/weights:1)
 lab node 0 curl -sSf "https://registry.example/v2/system/weights/blobs/$layer" | tar -xO ./random | same_bytes "weights-$new" 'cat /model/random' ||
   fail "an image volume has other bytes than its image"
-kubectl delete pod modelcar-3 "weights-$new" --wait=false > /dev/null
+kubectl delete pod "modelcar-$old" "weights-$new" --wait=false > /dev/null
 
 say "signatures, while a marked node is updated and switched off during a pull"
 holder=$(system get pods -l app.kubernetes.io/name=ringpull-holder --field-selector "spec.nodeName=node-$new" -o name)
@@ -100,11 +90,11 @@ running slow
 digest=$(lab node 0 skopeo inspect --format '{{.Digest}}' docker://registry.example/team/unsigned:1)
 says 'it has no signature' lab node "$new" $verifiers/ringpull -name registry.example/team/unsigned:1 -digest "$digest" ||
   fail "the verifier does not reach a daemon with containerd.bypass"
-[[ $(taints 3) = '[example.com/signed]' ]] || fail "a node that enforces nothing has lost the taint"
+[[ $(taints "$old") = '[example.com/signed]' ]] || fail "a node that enforces nothing has lost the taint"
 [[ $(kubectl get pod "unsigned-$new" "meanwhile-$new" -o 'jsonpath={.items[*].status.phase}') = 'Pending Pending' ]] || fail "an unsigned Pod has started"
 only_switched_off() { says containerd.bypass ringpull "$new" status && [[ $(ringpull "$new" status | grep -c '^  - ') = 1 ]]; }
 until_true "the switch is not the only problem after the update" only_switched_off
-says 'unchecked pulls cleared: 1' ringpull 3 setup containerd --clear-unchecked || fail "the pull of containerd 1.6 was not counted"
+says 'unchecked pulls cleared: 1' ringpull "$old" setup containerd --clear-unchecked || fail "the pull of containerd 1.6 was not counted"
 
 say "the holder delays the removal of the marked node"
 # Karpenter evicts the Pods that do not tolerate its taint, and terminates the node when they are gone.
@@ -115,9 +105,9 @@ layer=$(lab node 0 skopeo inspect --format '{{index .Layers 1}}' docker://regist
 lab node "$new" curl -sSf -o /dev/null "http://127.0.0.2:330/v2/system/late/blobs/$layer?ns=registry.example"
 has_layer() { lab node "$1" test -f "${gate%/*}/blobs/${layer/://}"; }
 until_true "the marked node does not store a layer" has_layer "$new"
-! has_layer 3 || fail "the layer has a second copy before the eviction"
+! has_layer "$old" || fail "the layer has a second copy before the eviction"
 system delete "$holder" --timeout=120s > /dev/null || fail "the holder does not end"
-has_layer 3 || fail "the holder has ended before the handover"
+has_layer "$old" || fail "the holder has ended before the handover"
 
 say "signatures, without a Pod and after uninstalling"
 kubectl delete pod -l 'app in (unsigned, meanwhile, signed, agent, slow)' --wait=false > /dev/null
@@ -140,7 +130,7 @@ for route in unreachable prohibit; do
   lab node "$new" ip route del $route "$service"
 done
 signed_helm uninstall ringpull-signed
-kubectl taint node node-3 example.com/signed- > /dev/null
+kubectl taint node "node-$old" example.com/signed- > /dev/null
 pods freed team/unsigned "$new"
 running freed
 lab node "$new" test ! -e $verifiers/ringpull || fail "the verifier has not removed itself"
