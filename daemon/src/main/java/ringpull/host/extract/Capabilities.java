@@ -1,6 +1,6 @@
 package ringpull.host.extract;
 
-import static ringpull.host.extract.Kernel.LIBC;
+import static ringpull.host.os.Libc.LIBC;
 
 import com.google.common.util.concurrent.Uninterruptibles;
 import java.io.IOException;

@@ -1,7 +1,7 @@
 package ringpull.host.extract;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
-import static ringpull.host.extract.Kernel.LIBC;
+import static ringpull.host.os.Libc.LIBC;
 
 import java.io.DataInputStream;
 import java.io.IOException;
@@ -36,6 +36,7 @@ import org.slf4j.LoggerFactory;
 import ringpull.core.blob.Digest;
 import ringpull.core.layer.Declined;
 import ringpull.host.os.Descriptor;
+import ringpull.host.os.Errno;
 import ringpull.host.os.UnixSocket;
 
 /**
@@ -349,7 +350,7 @@ public final class Extractor implements AutoCloseable {
         try {
             while (process.isAlive()
                     && !(isStopping && LIBC.waitid(P_PID, pid, new byte[128], WSTOPPED | WEXITED | WNOWAIT) == 0)) {
-                if (!isStopping || Kernel.errno() != Kernel.EINTR) {
+                if (!isStopping || Errno.last() != Errno.EINTR) {
                     throw new IOException("cannot stop the extractor");
                 }
             }

@@ -1,5 +1,8 @@
 package ringpull.host.extract;
 
+import static ringpull.host.os.Libc.AT_FDCWD;
+import static ringpull.host.os.Libc.LIBC;
+
 import java.io.BufferedOutputStream;
 import java.io.DataOutputStream;
 import java.io.FileDescriptor;
@@ -66,11 +69,9 @@ final class ExtractorProcess {
         Runtime.getRuntime().halt(1);
     }
 
-    /** Also binds the functions of libc, which is not possible in the sandbox. */
+    /** This first call to libc also links its functions, which is not possible in the sandbox. */
     static UnixSocket connect() throws IOException {
-        Path staging = Path.of("..").toRealPath();
-        NativeLibraries.unpackTo(staging);
-        Descriptor.openFolder(staging).close();
+        NativeLibraries.unpackTo(Path.of("..").toRealPath());
         return UnixSocket.connect(SOCKET_FROM_ROOT, Duration.ZERO);
     }
 
@@ -109,7 +110,7 @@ final class ExtractorProcess {
     private String extract(int number, Descriptor blob, Digest diffId, boolean isBottom, boolean mayGuess)
             throws IOException {
         String folder = number + "/";
-        Kernel.check(Kernel.LIBC.mkdirat(Kernel.CURRENT_FOLDER, Kernel.c(folder), 0700), "create", folder);
+        Kernel.check(LIBC.mkdirat(AT_FDCWD, Kernel.c(folder), 0700), "create", folder);
         try (LayerLimits bounds = new LayerLimits(
                         freeBytesMin, () -> reply(PROGRESS, number, ""), () -> cancelled.contains(number));
                 Completion.Notes notes = new Completion.Notes(folder + ExtractedLayer.NOTES);

@@ -3,29 +3,20 @@ package ringpull.host.extract;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static ringpull.host.os.Libc.AT_FDCWD;
+import static ringpull.host.os.Libc.LIBC;
 
 import java.nio.file.Path;
 import java.time.Instant;
 import ringpull.core.layer.Declined;
 import ringpull.host.os.Errno;
-import ringpull.host.os.Libc;
 
 /** The system calls that the JDK lacks, or makes only for paths in the locale's encoding. */
 final class Kernel {
-    static final Libc LIBC = Libc.LIBC;
-    static final int CURRENT_FOLDER = AT_FDCWD;
-    static final int EINTR = Errno.EINTR;
-
     static final int AT_SYMLINK_NOFOLLOW = 0x100;
 
     private static final int SHOWN_BYTES_MAX = 200;
 
     private Kernel() {}
-
-    /** The errno of this thread's last call. */
-    static int errno() {
-        return Errno.last();
-    }
 
     /** Returns the result of a call unless it has failed. */
     static long check(long result, String action, String path) throws Declined {
