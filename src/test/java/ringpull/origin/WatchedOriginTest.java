@@ -139,12 +139,6 @@ class WatchedOriginTest {
     }
 
     @Test
-    void doesNotCountTrials() {
-        fail("ringpull-setup.invalid", new OriginException.Unreachable("no such host"));
-        assertThat(origin.problems()).isEmpty();
-    }
-
-    @Test
     void namesTheSettingsThatItCouldNotUseAndNoExcludedRegistry() {
         fail("closed.example", new OriginException.Unreachable("PKIX path building failed"));
         fail("excluded.example", new OriginException.Forbidden("excluded"));

@@ -38,9 +38,6 @@ import ringpull.origin.oci.OciOrigin;
 
 /** Wires the downloads through other members, and those for them. Both need a ring with certificates. */
 final class GatewaySide implements GatewayPolicy, GatewayRing {
-    /** The suffix of registries that cannot exist, such as the one in the trial pull of {@code ringpull setup}. */
-    private static final String NOWHERE = ".invalid";
-
     private final Config config;
     private final MemberSide members;
     private final Reputation reputation;
@@ -155,8 +152,7 @@ final class GatewaySide implements GatewayPolicy, GatewayRing {
     /** Whether a source names content in a registry or a hub, and has nothing of a client in it. */
     private static boolean isPublic(Source source) {
         return source instanceof Repository
-                ? !source.wireHost().endsWith(NOWHERE)
-                : HubPath.of(source).filter(HubPath::isSharable).isPresent();
+                || HubPath.of(source).filter(HubPath::isSharable).isPresent();
     }
 
     @Override

@@ -24,9 +24,6 @@ public final class WatchedOrigin extends RateLimitedOrigin {
     private static final int REGISTRIES_MAX = 100;
     private static final int REQUESTED_MAX = 1_000;
 
-    /** The suffix of the registry that {@code ringpull setup} names in a trial pull. */
-    private static final String NOWHERE = ".invalid";
-
     private final StreamLimit streams;
     private final RegistrySettings settings;
     private final Map<String, OriginException> failures;
@@ -110,7 +107,6 @@ public final class WatchedOrigin extends RateLimitedOrigin {
             return false;
         }
         return requested.contains(repository.registry())
-                && !repository.registry().endsWith(NOWHERE)
                 && !settings.isExcluded(repository.registry());
     }
 
