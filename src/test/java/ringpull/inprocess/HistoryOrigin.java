@@ -15,6 +15,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import ringpull.core.blob.Digest;
+import ringpull.demo.LocalServer;
 import ringpull.origin.hub.ModelHub;
 
 /** A registry and a model hub at one address. Their names move, and old versions stay available. */
@@ -84,7 +85,7 @@ final class HistoryOrigin extends BlobRegistry {
                             .map(entry -> listed(entry.getKey(), entry.getValue()))
                             .toList();
             exchange.getResponseHeaders().set("Content-Type", "application/json");
-            ModelHub.send(exchange, 200, json(answer));
+            LocalServer.send(exchange, 200, json(answer));
         } else if (file.matches()) {
             String commit = resolve(file.group(1), file.group(2));
             exchange.getResponseHeaders().set("X-Repo-Commit", commit);
@@ -114,7 +115,7 @@ final class HistoryOrigin extends BlobRegistry {
     private void sendFile(HttpExchange exchange, KnownBlob file) throws IOException {
         if (file.sizeBytes() < LARGE_BYTES) {
             exchange.getResponseHeaders().set("ETag", '"' + ModelHub.gitName(file.bytes()) + '"');
-            ModelHub.send(exchange, 200, file.bytes());
+            LocalServer.send(exchange, 200, file.bytes());
             return;
         }
         exchange.getResponseHeaders().set("X-Linked-Etag", '"' + file.digest().hex() + '"');

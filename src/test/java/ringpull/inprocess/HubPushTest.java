@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import ringpull.core.blob.Digest;
+import ringpull.demo.LocalServer;
 import ringpull.origin.OriginContract;
 import ringpull.origin.hub.ModelHub;
 
@@ -27,7 +28,7 @@ class HubPushTest extends HubRingFixture {
                 return false;
             }
             hub.commit("f".repeat(40), "weights/model.safetensors", pushed);
-            ModelHub.send(exchange, 200, new byte[0]);
+            LocalServer.send(exchange, 200, new byte[0]);
             return true;
         });
         String file = "/" + ModelHub.MODEL + "/resolve/main/weights/model.safetensors";

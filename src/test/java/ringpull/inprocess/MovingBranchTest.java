@@ -15,6 +15,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import ringpull.core.blob.Digest;
 import ringpull.core.tls.TestCertificates;
+import ringpull.demo.LocalServer;
 import ringpull.e2e.NeedsPrograms;
 import ringpull.e2e.Python;
 import ringpull.origin.hub.ModelHub;
@@ -133,7 +134,7 @@ class MovingBranchTest extends HubRingFixture {
             hub.route("/push", exchange -> {
                 try (exchange) {
                     push(node, LARGE);
-                    ModelHub.send(exchange, 200, CONFIG);
+                    LocalServer.send(exchange, 200, CONFIG);
                 } catch (InterruptedException e) {
                     throw new IOException(e);
                 }

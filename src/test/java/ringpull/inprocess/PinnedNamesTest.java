@@ -11,6 +11,7 @@ import java.util.concurrent.Future;
 import java.util.function.Predicate;
 import org.junit.jupiter.api.Test;
 import ringpull.Slow;
+import ringpull.demo.LocalServer;
 import ringpull.origin.hub.ModelHub;
 import ringpull.transport.Await;
 
@@ -212,7 +213,7 @@ class PinnedNamesTest extends HubRingFixture {
         ring.registry().clear();
         hub.rule(exchange -> {
             exchange.getResponseHeaders().set("X-Error-Code", "RevisionNotFound");
-            ModelHub.send(exchange, 404, new byte[0]);
+            LocalServer.send(exchange, 404, new byte[0]);
             return true;
         });
         awaitNoVersions(node);

@@ -16,6 +16,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import ringpull.core.blob.Digest;
+import ringpull.demo.LocalServer;
 import ringpull.origin.hub.ModelHub;
 
 /** The ring cannot share a file that the hub names only by its Xet hash. Clients get it from the hub. */
@@ -32,7 +33,7 @@ class UnsharedFilesTest extends HubRingFixture {
             if (path.contains("/tree/")) {
                 String list = "[{\"type\":\"file\",\"path\":\"weights\",\"size\":%d,\"xetHash\":\"%s\"}]"
                         .formatted(WEIGHTS.length, XET);
-                ModelHub.send(exchange, 200, list.getBytes(UTF_8));
+                LocalServer.send(exchange, 200, list.getBytes(UTF_8));
             } else if (path.endsWith("/weights")) {
                 Headers headers = exchange.getResponseHeaders();
                 headers.set("X-Repo-Commit", ModelHub.COMMIT);

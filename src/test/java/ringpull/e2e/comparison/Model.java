@@ -13,6 +13,7 @@ import java.util.Map;
 import java.util.SplittableRandom;
 import java.util.stream.Stream;
 import ringpull.core.blob.Digest;
+import ringpull.demo.LocalServer;
 import ringpull.demo.SampleImage;
 import ringpull.origin.hub.ModelHub;
 
@@ -82,7 +83,7 @@ final class Model {
                 exchange.getResponseHeaders().set("Content-Type", manifest.mediaType());
                 exchange.getResponseHeaders()
                         .set("Docker-Content-Digest", manifest.digest().toString());
-                ModelHub.send(exchange, 200, Files.readAllBytes(manifest.file()));
+                LocalServer.send(exchange, 200, Files.readAllBytes(manifest.file()));
             }
         });
     }

@@ -6,6 +6,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
+import ringpull.demo.LocalServer;
 import ringpull.e2e.Python;
 import ringpull.origin.hub.ModelHub;
 
@@ -120,7 +121,7 @@ enum Workload {
     private static void answer(Trial trial, String path, Supplier<String> json) {
         trial.hub.route(path, exchange -> {
             try (exchange) {
-                ModelHub.send(exchange, 200, json.get().getBytes(StandardCharsets.UTF_8));
+                LocalServer.send(exchange, 200, json.get().getBytes(StandardCharsets.UTF_8));
             }
         });
     }

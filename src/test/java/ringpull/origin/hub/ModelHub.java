@@ -317,16 +317,11 @@ public final class ModelHub implements AutoCloseable {
         LocalServer.send(exchange, status, "{\"error\":\"" + message + "\"}");
     }
 
-    /** Sends a whole response, or its headers for a HEAD. */
-    public static void send(HttpExchange exchange, int status, byte[] body) throws IOException {
-        LocalServer.send(exchange, status, body);
-    }
-
     private void api(HttpExchange exchange, String question, String body, boolean masked) throws IOException {
         exchange.getResponseHeaders().set("Content-Type", "application/json; charset=utf-8");
         Optional<Object> answer = new ModelHubApi(url(), model, commit, files, masked).answer(exchange, question, body);
         if (answer.isPresent()) {
-            send(exchange, 200, new ObjectMapper().writeValueAsBytes(answer.get()));
+            LocalServer.send(exchange, 200, new ObjectMapper().writeValueAsBytes(answer.get()));
         } else {
             error(exchange, 404, "EntryNotFound", "Entry not found");
         }
@@ -345,9 +340,9 @@ public final class ModelHub implements AutoCloseable {
             if (file.length > 0
                     && "bytes=0-0".equals(exchange.getRequestHeaders().getFirst("Range"))) {
                 exchange.getResponseHeaders().set("Content-Range", "bytes 0-0/" + file.length);
-                send(exchange, 206, new byte[] {file[0]});
+                LocalServer.send(exchange, 206, new byte[] {file[0]});
             } else {
-                send(exchange, 200, file);
+                LocalServer.send(exchange, 200, file);
             }
             return;
         }
@@ -379,7 +374,7 @@ public final class ModelHub implements AutoCloseable {
                 history.getOrDefault(revisionAndName[0], files).get(revisionAndName[1]));
         exchange.getResponseHeaders().set("Accept-Ranges", "bytes");
         if (exchange.getRequestMethod().equals("HEAD")) {
-            send(exchange, 200, file);
+            LocalServer.send(exchange, 200, file);
             return;
         }
         ByteRange part = LocalServer.beginDownload(exchange, LocalServer.range(exchange), file.length);
