@@ -39,6 +39,9 @@ public final class ServedPages implements ChunkSource {
     /** Any other blob stays this long after its last use, because more clients on this host may follow. */
     static final Duration KEPT = Duration.ofMinutes(10);
 
+    /** Above this number, blobs are dropped after one {@link #PERIOD}, so that a data set of small files does not fill the heap. */
+    private static final int KEPT_BLOBS_MAX = 50_000;
+
     private final ChunkSource source;
     private final FileBlobStore store;
     private final Predicate<Digest> wasDelivered;
@@ -91,8 +94,9 @@ public final class ServedPages implements ChunkSource {
     public void sweep() {
         long now = nanoTime.getAsLong();
         Map<Digest, Use> idle = new HashMap<>();
+        boolean isCrowded = cached.size() > KEPT_BLOBS_MAX;
         cached.forEach((digest, use) -> {
-            if (now - use.lastNanos >= (use.wasServed ? PERIOD : KEPT).toNanos() && !isWanted(digest)) {
+            if (now - use.lastNanos >= (use.wasServed || isCrowded ? PERIOD : KEPT).toNanos() && !isWanted(digest)) {
                 idle.put(digest, use);
             }
         });
