@@ -19,7 +19,6 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
-import ringpull.api.control.DaemonStatus;
 import ringpull.api.control.TestDaemon;
 import ringpull.api.control.TestImages;
 import ringpull.api.control.TestRing;
@@ -31,6 +30,7 @@ import ringpull.demo.LocalServer;
 import ringpull.e2e.NeedsRoot;
 import ringpull.host.os.TestMount;
 import ringpull.store.memory.MemoryBlobStore;
+import ringpull.v1.StatusReply;
 
 /** {@code ringpull pull --to} with a small store. */
 @Timeout(60)
@@ -60,20 +60,9 @@ class PullToTest {
             exchange.getResponseHeaders().set("Connection", "close");
             LocalServer.send(exchange, 200, bytes);
         });
-        DaemonStatus.Port port = new DaemonStatus.Port("mirror", mirror.host());
-        daemon.status = new DaemonStatus(
-                "1",
-                Instant.EPOCH,
-                List.of(port),
-                Optional.empty(),
-                Optional.empty(),
-                Optional.empty(),
-                "java",
-                Map.of(),
-                List.of(),
-                List.of(),
-                List.of(),
-                Optional.empty());
+        daemon.status = daemon.status.toBuilder()
+                .setPorts(0, StatusReply.Port.newBuilder().setName("mirror").setAddress(mirror.host()))
+                .build();
     }
 
     @AfterEach
