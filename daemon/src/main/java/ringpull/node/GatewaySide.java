@@ -152,7 +152,8 @@ final class GatewaySide implements GatewayPolicy, GatewayRing {
     /** Whether a source names content in a registry or a hub, and has nothing of a client in it. */
     private static boolean isPublic(Source source) {
         return source instanceof Repository
-                || HubPath.of(source).filter(HubPath::isSharable).isPresent();
+                ? !source.wireHost().endsWith(".invalid") // no registry has such a name, and other sources use them
+                : HubPath.of(source).filter(HubPath::isSharable).isPresent();
     }
 
     @Override

@@ -37,7 +37,7 @@ public record Change(long version, long blob, long sizeBytes) {
         this(version, Fingerprint.of(digest), sizeBytes);
     }
 
-    /** Whether an entry stands for a fact. All releases announce such a marker with the size 1, which only 256 blobs have. */
+    /** Whether an entry stands for a fact. Markers have the size 1, which only 256 blobs have. That of a URL's attempt differs. */
     static boolean isMarker(long blob, long sizeBytes) {
         return sizeBytes == 1 && !ONE_BYTE_BLOBS.contains(blob);
     }

@@ -63,7 +63,7 @@ record ApiRequest(Target target, boolean head, RequestedRange range, Optional<St
 
     /** Passes the requested names to the access log and the metrics. */
     void report(AnswerRecord record) {
-        // The trial pull of ringpull setup names a registry that cannot exist.
+        // No registry has a name under .invalid.
         pulled().filter(repository -> !repository.contains(".invalid/")).ifPresent(record::pulling);
         switch (target) {
             case Target.ByTag(ImageName tag) -> record.requested(tag, null);
