@@ -22,7 +22,7 @@ public final class RecordedProc {
      * Lets ten seconds pass.
      *
      * @param waitingPercent the pressure of this resource. The others have none
-     * @param usedPercent how much of this resource is in use. The others are idle
+     * @param usedPercent how much of this resource is in use. The others are idle. The disk always has a request in flight, and five at 100
      */
     public void pass(String resource, String waitingPercent, int usedPercent) throws IOException {
         Files.createDirectories(proc.resolve("pressure"));
@@ -38,15 +38,15 @@ public final class RecordedProc {
         userTicks += busyTicks;
         idleTicks += (1_000 - busyTicks) / 2;
         diskWaitTicks += (1_000 - busyTicks) / 2;
-        diskMillis += resource.equals("io") ? 100L * usedPercent : 0;
+        diskMillis += resource.equals("io") ? 500L * usedPercent : 0;
         String ticks = userTicks + " 12488 8041 " + idleTicks + " " + diskWaitTicks + " 0 262 605 0 0";
         write("stat", "cpu  " + ticks, "cpu0 " + ticks, "ctxt 1203394");
         write("uptime", seconds + ".37 4183.52");
         write(
                 "diskstats",
                 "   7       0 loop0 12 0 96 4 0 0 0 0 1 " + 1_000 * seconds + " 4 0 0 0 0 0 0",
-                " 254       0 vda 218282 46726 9714802 42846 111228 280538 26328584 356190 0 " + diskMillis
-                        + " 415682 17108 64 5069312 5466 14555 11177");
+                " 254       0 vda 218282 46726 9714802 42846 111228 280538 26328584 356190 0 " + 1_000 * seconds
+                        + " " + diskMillis + " 17108 64 5069312 5466 14555 11177");
         write(
                 "meminfo",
                 "MemTotal:        8000000 kB",

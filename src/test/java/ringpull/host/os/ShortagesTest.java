@@ -21,7 +21,7 @@ class ShortagesTest {
         "cpu, 79.00, 79, false",
         "cpu, 79.00, 81, true",
         "cpu, 49.00, 100, false",
-        "io, 95.00, 4, false",
+        "io, 95.00, 20, false",
         "io, 95.00, 81, true",
         "io, 49.00, 100, false",
         "memory, 12.00, 89, false",

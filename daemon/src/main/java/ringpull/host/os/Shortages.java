@@ -20,15 +20,19 @@ import java.util.regex.Pattern;
 public final class Shortages {
     private static final String CPU = "cpu";
     private static final double BUSY_SHARE_MIN = 0.8;
+
+    /** The mean number of requests in flight. One reader keeps even the fastest disk busy all the time, but builds no queue. */
+    private static final double DISK_QUEUE_MIN = 4;
+
     private static final double MEMORY_WAITING_MIN = 0.1;
     private static final double MEMORY_AVAILABLE_MAX = 0.1;
 
     /** The ticks of all cores: user, nice, system, idle, iowait, irq, softirq and steal. */
     private static final Pattern CORES = Pattern.compile("^cpu +(\\d{1,18}(?: \\d{1,18}){7})");
 
-    /** A device's name, and its milliseconds with a request in flight. Loop devices and disks in memory do not match. */
+    /** A device's name, and the sum of the milliseconds that its requests were in flight. Loop devices and disks in memory do not match. */
     private static final Pattern DISK =
-            Pattern.compile("(?m)^ *\\d+ +\\d+ (?!loop|z?ram)(\\S+)(?: \\d+){9} (\\d{1,18}) ");
+            Pattern.compile("(?m)^ *\\d+ +\\d+ (?!loop|z?ram)(\\S+)(?: \\d+){10} (\\d{1,18})");
 
     private static final Pattern UPTIME = Pattern.compile("^(\\d+\\.\\d+) ");
     private static final Pattern MEMORY =
@@ -51,7 +55,7 @@ public final class Shortages {
                     && diskMillis.entrySet().stream()
                             .anyMatch(disk ->
                                     disk.getValue() - before.diskMillis.getOrDefault(disk.getKey(), disk.getValue())
-                                            >= BUSY_SHARE_MIN * elapsed);
+                                            >= DISK_QUEUE_MIN * elapsed);
         }
     }
 
