@@ -96,7 +96,7 @@ class FullDiskStartTest {
         MoreFiles.deleteRecursively(state.resolve("reserve"));
         fillDisk();
 
-        assertThatThrownBy(() -> Cluster.launch(config)).hasMessageContaining("free 16 MiB on that disk");
+        assertThatThrownBy(() -> Cluster.launch(config)).hasMessageContaining("free 32 MiB on that disk");
 
         MoreFiles.deleteRecursively(state.resolve("job"));
         try (NodeProcess daemon = Cluster.launch(config)) {

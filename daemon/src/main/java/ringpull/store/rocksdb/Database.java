@@ -23,7 +23,6 @@ import org.rocksdb.WriteOptions;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import ringpull.core.files.WholeFile;
-import ringpull.store.StartReserve;
 
 /** The directory of the RocksDB database: opening it, its version, and what is done when it is damaged. */
 record Database(Path directory) {
@@ -219,7 +218,7 @@ record Database(Path directory) {
                             + " this one another [node] state directory (" + message + ")",
                     e);
         }
-        String fix = message.contains("No space left") ? ": free " + StartReserve.MIB + " MiB on that disk" : "";
+        String fix = message.contains("No space left") ? ": free 32 MiB on that disk" : "";
         return new IOException("cannot " + verb + " the index in " + directory + ": " + message + fix, e);
     }
 
