@@ -247,6 +247,15 @@ class ExtractorTest {
                     .allSatisfy(status ->
                             assertThat(status).contains("CapPrm:\t000000008004001b", "NoNewPrivs:\t1", "Seccomp:\t2"));
             assertThat(Files.getPosixFilePermissions(staging())).hasSize(3);
+
+            byte[] damaged = Files.readAllBytes(cache);
+            Arrays.fill(damaged, 1 << 20, damaged.length, (byte) 0);
+            System.setProperty(
+                    Extractor.CACHE_PROPERTY,
+                    Files.write(directory.resolve("damaged.aot"), damaged).toString());
+            try (Extractor second = Extractor.start(directory.resolve("second"), 0)) {
+                assertThat(extract(second, SMALL).folder().resolve("a/f")).hasContent("content");
+            }
         } finally {
             System.clearProperty(Extractor.CACHE_PROPERTY);
         }

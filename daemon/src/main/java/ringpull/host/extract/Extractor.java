@@ -70,6 +70,7 @@ public final class Extractor implements AutoCloseable {
             // Machine code that was recorded on a newer processor would kill the JVM on an older one.
             "-XX:+UnlockDiagnosticVMOptions",
             "-XX:-AOTAdapterCaching",
+            "-XX:+VerifySharedSpaces", // ignores a damaged cache
             // With 96 MiB for zstd and the JVM's own memory, these stay below 512 MiB.
             "-Xms32m",
             "-Xmn16m",
