@@ -106,8 +106,7 @@ public final class WatchedOrigin extends RateLimitedOrigin {
             failures.remove(repository.registry());
             return false;
         }
-        return requested.contains(repository.registry())
-                && !settings.isExcluded(repository.registry());
+        return requested.contains(repository.registry()) && !settings.isExcluded(repository.registry());
     }
 
     /** The registries that failed within the last hour and have not succeeded since, each with advice. */

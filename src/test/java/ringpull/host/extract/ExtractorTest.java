@@ -221,7 +221,7 @@ class ExtractorTest {
     @Test
     void everyThreadIsConfinedAlsoWithTheRecordedCache() throws Exception {
         Path cache = directory.resolve("extractor.aot");
-        Rehearsal.record(Files.write(directory.resolve("rehearsed.tar"), SMALL), cache);
+        ExtractorCache.record(Files.write(directory.resolve("rehearsed.tar"), SMALL), cache);
         assertThat(directory.resolve("rehearsal/root/1/fs/a/f")).hasContent("content");
         System.setProperty(Extractor.CACHE_PROPERTY, cache.toString());
         try (Extractor extractor = Extractor.start(staging(), 0)) {

@@ -742,7 +742,7 @@ public enum ProblemType {
      * download, and further pulls of that layer can fail.
      *
      * <p>Fix: If pulls of it fail, run `ringpull repair containerd` as root on the node. If `ringpull-helper` runs, it
-     * does that by itself.
+     * does that by itself. If the blob is a model's file, delete any partial download of it, and load it again.
      */
     WRONG_HANDOFF(Text.PRIVATE, "a client received corrupt data"),
 

@@ -54,7 +54,7 @@ public final class Extractor implements AutoCloseable {
 
     private static final int LOG_BYTES_MAX = 1000;
 
-    /** The launcher sets this property to the AOT cache that {@link Rehearsal} has recorded. */
+    /** The launcher sets this property to the AOT cache that {@link ExtractorCache} has recorded. */
     static final String CACHE_PROPERTY = "ringpull.extractor.cache";
 
     /** The standard output is for replies. Unlike the launcher's flags, these leave the cache at a random address. */

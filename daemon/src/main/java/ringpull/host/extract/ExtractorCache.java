@@ -13,10 +13,10 @@ import ringpull.host.os.NativeLibraries;
 import ringpull.host.os.UnixSocket;
 
 /** Records the extractor's AOT cache for {@code ringpull train}. It needs no privileges. */
-final class Rehearsal {
+final class ExtractorCache {
     private static final String LAYER = "layer.gz";
 
-    private Rehearsal() {}
+    private ExtractorCache() {}
 
     /** The arguments are those of {@link #record}. */
     public static void main(String[] arguments) throws IOException, InterruptedException {
