@@ -113,7 +113,7 @@ final class EverydayRing {
         }
         first = nodes.getFirst();
         last = nodes.getLast();
-        installed = Optional.of(nodes.get(HOLDERS)).filter(_ -> run.has("--installed"));
+        installed = run.has("--installed") ? Optional.of(nodes.get(HOLDERS)) : Optional.empty();
     }
 
     /** Each node pulls an image of its own and one of its neighbour, and a model if a row has one. */

@@ -70,7 +70,7 @@ final class Floor {
             List<Row> rows = new ArrayList<>();
             for (String data : connections) {
                 FloorRing ring =
-                        FloorRing.start(setup, data, Optional.of(certificates).filter(_ -> data.equals("tls")));
+                        FloorRing.start(setup, data, data.equals("tls") ? Optional.of(certificates) : Optional.empty());
                 cases.forEach(kind -> rows.add(new Row(kind, data, ring, new ArrayList<>(), new ArrayList<>())));
             }
             Rounds rounds = run.rounds(Rounds.DEFAULT, TIME);
