@@ -100,6 +100,7 @@ needs_of_options() {
       done
       ;;
     everyday) [[ ,${option[--rows]:-shards}, != *,@(small-model|shards),* ]] || need hf ;;
+    footprint) [[ ${option[--case]:-installed} != installed ]] || need containerd ctr ;;
     start) [[ ${option[--ways]:-tuned} != *tuned* ]] || need igzip containerd-2.0 ;;
     slow-disk) [[ ${option[--ways]:-containerd-sync} != *containerd-sync* ]] || need containerd-2.0 ;;
     squashfs)

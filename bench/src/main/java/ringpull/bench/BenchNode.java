@@ -18,9 +18,11 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import ringpull.api.client.ControlClient;
 import ringpull.cli.CommandLineApp;
+import ringpull.core.blob.Digest;
 import ringpull.demo.NodeConfig;
 import ringpull.demo.NodeProcess;
 import ringpull.v1.HoldersReply;
+import ringpull.v1.TraceReply;
 
 /** A daemon, in this or another network namespace, and a client that requests blobs from it as containerd does. */
 final class BenchNode implements AutoCloseable {
@@ -57,14 +59,18 @@ final class BenchNode implements AutoCloseable {
 
     /** @param enter the command prefix that enters the daemon's namespace or control group; may be empty */
     static BenchNode start(Run run, NodeConfig config, List<String> enter) throws IOException, InterruptedException {
-        return new BenchNode(run, NodeProcess.start(config, enter, List.of()), enter);
+        return start(run, config, enter, List.of());
+    }
+
+    static BenchNode start(Run run, NodeConfig config, List<String> enter, List<String> jvmFlags)
+            throws IOException, InterruptedException {
+        return new BenchNode(run, NodeProcess.start(config, enter, jvmFlags), enter);
     }
 
     /** Starts a daemon whose JVM reports this many processors, and sizes its pools for them. */
     static BenchNode start(Run run, NodeConfig config, List<String> enter, long cores)
             throws IOException, InterruptedException {
-        return new BenchNode(
-                run, NodeProcess.start(config, enter, List.of("-XX:ActiveProcessorCount=" + cores)), enter);
+        return start(run, config, enter, List.of("-XX:ActiveProcessorCount=" + cores));
     }
 
     String name() {
@@ -135,6 +141,19 @@ final class BenchNode implements AutoCloseable {
                 "containerd's file of " + blob,
                 Duration.ofNanos(WAIT_NANOS_MAX),
                 () -> Files.isSymbolicLink(stored(blob)));
+    }
+
+    /** A pull also succeeds if the unpacker declines a layer, but it is then not the one to be measured. */
+    void checkUnpacked(Digest layer) throws IOException {
+        try (ControlClient client = ControlClient.open(socket())) {
+            String last = client.trace(layer.toString(), "").getEntriesList().stream()
+                    .filter(entry -> entry.getEvent().equals("unpack"))
+                    .map(TraceReply.Entry::getDetail)
+                    .reduce("no event", (_, later) -> later);
+            if (!last.startsWith("unpacked")) {
+                throw new IOException(name() + " did not unpack " + layer + ": " + last);
+            }
+        }
     }
 
     double unpackedLayers() throws IOException, InterruptedException {

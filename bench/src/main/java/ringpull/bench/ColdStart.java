@@ -346,6 +346,9 @@ final class ColdStart {
                 busy > Measure.BUSY_MAX,
                 orNull(direct.map(Direct::egress)),
                 measured.size()));
+        json.append(Bench.format(
+                ",\"last_s\":%.3f,\"direct_last_s\":%s",
+                Measure.median(measured, Round::last), orNull(direct.map(Direct::last))));
         if (run.has("--holders")) {
             json.append(Bench.format(
                     ",\"holders\":%d,\"holder_egress\":%.3f", holders, Measure.median(measured, Round::holderEgress)));

@@ -1,6 +1,7 @@
 package ringpull.bench;
 
 import java.io.IOException;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -17,15 +18,27 @@ import ringpull.demo.SampleImage;
  * pulls from the registry, and each subclass adds its mirrors.
  */
 class Contender {
+    /** The name of the system without a mirror. */
+    static final String DIRECT = "direct";
+
+    /** The node that pulls when only the first has an image. */
+    static final int PULLER = 1;
+
     final String name;
     final Testbed testbed;
     final List<Containerd> containerds = new ArrayList<>();
+
+    /** The same containerds with their CRI services, if the testbed has kubelet. */
+    final List<CriContainerd> runtimes = new ArrayList<>();
 
     /** The process IDs of the mirrors, in the order of the nodes. */
     final List<Long> mirrorPids = new ArrayList<>();
 
     /** The process IDs of the services on other hosts. */
     final List<Long> centralPids = new ArrayList<>();
+
+    /** The process IDs of the nodes' services other than the mirrors. */
+    final List<Long> servicePids = new ArrayList<>();
 
     interface Pull {
         void by(Containerd containerd) throws IOException, InterruptedException;
@@ -39,10 +52,15 @@ class Contender {
         this.name = name;
         this.testbed = testbed;
         for (Lab.Host host : testbed.nodes) {
-            Containerd containerd = testbed.started.add(
-                    Containerd.start(testbed.run.file(name + containerds.size()), false, testbed.enter(host)));
-            containerd.direct(testbed.registry, testbed.registryUrl);
-            containerds.add(containerd);
+            Path directory = testbed.run.file(name + containerds.size());
+            if (testbed.hasKubelet) {
+                runtimes.add(new CriContainerd(
+                        testbed.run, directory, testbed.enter(host), CriContainerd.Setting.DEFAULTS, testbed.started));
+                containerds.add(runtimes.getLast().containerd);
+            } else {
+                containerds.add(testbed.started.add(Containerd.start(directory, false, testbed.enter(host))));
+            }
+            containerds.getLast().direct(testbed.registry, testbed.registryUrl);
         }
     }
 
@@ -51,7 +69,23 @@ class Contender {
 
     /** Pulls an image on the first node, and waits until the other nodes can find it there. */
     void preload(ServedImage image) throws IOException, InterruptedException {
-        containerds.getFirst().pull(image.name());
+        if (testbed.hasKubelet) {
+            double _ = pull(0, image);
+        } else {
+            containerds.getFirst().pull(image.name());
+        }
+    }
+
+    /** Pulls on one node as kubelet does, and returns the seconds until the image can run. */
+    final double pull(int node, ServedImage image) throws IOException {
+        return runtimes.get(node).pull(image.name());
+    }
+
+    /** Removes what kubelet has pulled from all nodes, and waits until it is gone. */
+    void empty(ServedImage image) throws IOException, InterruptedException {
+        for (CriContainerd runtime : runtimes) {
+            runtime.empty();
+        }
     }
 
     /** Pulls on the case's nodes at once, and then removes the image from every containerd that has it. */
@@ -108,10 +142,30 @@ class Contender {
     }
 
     private List<Long> pids() {
-        return Stream.concat(mirrorPids.stream(), centralPids.stream()).toList();
+        return Stream.of(mirrorPids, servicePids, centralPids)
+                .flatMap(List::stream)
+                .toList();
     }
 
-    private long sentByOrigin(ServedImage image) throws IOException {
+    private List<Long> allPids() {
+        return Stream.concat(pids().stream(), containerds.stream().map(Containerd::pid))
+                .toList();
+    }
+
+    final void awaitIdle() throws IOException, InterruptedException {
+        testbed.run.awaitIdle(allPids());
+    }
+
+    /** Returns the CPU time so far of the system's processes and of its containerds, with their children that have ended. */
+    final double allCpuSeconds() throws IOException {
+        double seconds = 0;
+        for (long pid : allPids()) {
+            seconds += Measure.cpuSeconds(pid) + Measure.cpuSecondsOfChildren(pid);
+        }
+        return seconds;
+    }
+
+    final long sentByOrigin(ServedImage image) throws IOException {
         long sent = 0;
         for (SampleImage.Blob layer : image.layers()) {
             sent += testbed.origin.sent(layer.digest().hex()).bytes();

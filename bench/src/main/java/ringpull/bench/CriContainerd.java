@@ -7,6 +7,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
+import ringpull.core.blob.ImageName;
 import ringpull.demo.Containerd;
 import ringpull.demo.Programs;
 import ringpull.e2e.CriClient;
@@ -14,6 +15,7 @@ import ringpull.e2e.CriClient;
 /** A containerd with its CRI service, and a client in place of kubelet. */
 final class CriContainerd {
     private static final Duration WAIT = Duration.ofMinutes(2);
+    private static final Duration PULL_MAX = Duration.ofMinutes(30);
 
     final Path directory;
     final Containerd containerd;
@@ -55,6 +57,17 @@ final class CriContainerd {
         } catch (StatusRuntimeException e) {
             return false;
         }
+    }
+
+    /** Pulls as kubelet does, and returns the seconds until the image can run. */
+    double pull(ImageName image) throws IOException {
+        long start = System.nanoTime();
+        try {
+            kubelet.pull(image, PULL_MAX);
+        } catch (StatusRuntimeException e) {
+            throw new IOException("the pull of the containerd in " + directory + " failed: " + e.getMessage(), e);
+        }
+        return Measure.secondsSince(start);
     }
 
     /** Removes all images, and waits until their content and snapshots are gone. */

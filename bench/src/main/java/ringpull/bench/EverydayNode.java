@@ -43,9 +43,9 @@ final class EverydayNode {
         Path directory = setup.run.file(host.name());
         List<String> enter = List.of(host.command("env", "SSL_CERT_FILE=" + setup.caFile));
         runtime = new CriContainerd(setup.run, directory.resolve("c"), enter, CriContainerd.Setting.DEFAULTS, started);
-        RootServices services = new RootServices(setup.run, runtime, started);
+        RootServices services = new RootServices(setup.run, runtime, List.of(), started);
         if (isInstalled) {
-            services.startUnpacker(Runtime.getRuntime().availableProcessors(), List.of());
+            services.startUnpacker(List.of());
             services.startHelper();
         }
         NodeConfig config = NodeConfig.first(

@@ -14,7 +14,8 @@ import ringpull.demo.NodeConfig;
 
 /**
  * Measures the resource use of a daemon with TLS: memory while many clients read one blob on one CPU, memory and CPU when idle
- * afterwards, and disk reads when a blob does not fit into memory. A further case times its clients on a slow disk.
+ * afterwards, and disk reads when a blob does not fit into memory. A further case times its clients on a slow disk, and
+ * {@link InstalledFootprint} adds the root services.
  */
 final class Footprint {
     private static final int READERS = 8;
@@ -25,7 +26,7 @@ final class Footprint {
     static final Duration IDLE = Duration.ofSeconds(30);
 
     /** Long enough for the JVM to release the memory that it needed at startup. */
-    private static final Duration AFTER_START = Duration.ofSeconds(35);
+    static final Duration AFTER_START = Duration.ofSeconds(35);
 
     private static final Duration SLOW_DISK_TIME = Duration.ofMinutes(3);
 
@@ -45,9 +46,21 @@ final class Footprint {
 
     String measure() throws IOException, InterruptedException {
         String only = run.text("--case", "");
-        if (!List.of("", "readers", "read-back", "slow-disk").contains(only)) {
-            throw new IOException("--case takes readers, read-back or slow-disk");
+        if (!List.of("", "readers", "read-back", "installed", "slow-disk").contains(only)) {
+            throw new IOException("--case takes readers, read-back, installed or slow-disk");
         }
+        InstalledFootprint installed = new InstalledFootprint(run.within("i"), cores);
+        List<String> json = new ArrayList<>();
+        if (!only.equals("installed")) {
+            json.addAll(daemonAlone(only));
+        }
+        if (only.isEmpty() || only.equals("installed")) {
+            json.add(installed.measure());
+        }
+        return "{" + String.join(",", json) + "}";
+    }
+
+    private List<String> daemonAlone(String only) throws IOException, InterruptedException {
         try (Started started = new Started()) {
             Nginx origin = started.add(Nginx.start(run, certificates.of("origin")));
             NodeConfig.Registry registry = NodeConfig.Registry.open(BenchNode.REGISTRY, origin.url(false));
@@ -62,7 +75,7 @@ final class Footprint {
             if (only.equals("slow-disk")) {
                 json.add(slowDisk(holder, hold(origin, holder, 1, bytes)));
             }
-            return "{" + String.join(",", json) + "}";
+            return json;
         }
     }
 

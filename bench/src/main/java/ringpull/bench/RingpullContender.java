@@ -5,35 +5,54 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import ringpull.core.pki.RingSecret;
-import ringpull.demo.Containerd;
 import ringpull.demo.NodeConfig;
 import ringpull.demo.SampleImage;
 
 /** A daemon on each node. Its store has space for two images, which limits a run's use of the disk. */
-final class RingpullContender extends Contender {
+class RingpullContender extends Contender {
     static final String NAME = "ringpull";
 
-    private final List<BenchNode> daemons = new ArrayList<>();
+    final List<BenchNode> daemons = new ArrayList<>();
 
-    RingpullContender(Testbed testbed, long imageBytes, boolean tls) throws IOException, InterruptedException {
-        super(NAME, testbed);
-        Path secret = testbed.run.file("secret");
+    private final String security;
+    private final long imageBytes;
+
+    /** Starts no daemon yet. */
+    RingpullContender(String name, Testbed testbed, long imageBytes, boolean tls)
+            throws IOException, InterruptedException {
+        super(name, testbed);
+        Path secret = testbed.run.file(name + ".secret");
         RingSecret.create().write(secret);
-        String security = tls ? "secret_file = '" + secret + "'" : "insecure = true";
-        NodeConfig.Registry registry = NodeConfig.Registry.open(testbed.registry, testbed.registryUrl);
-        for (Containerd containerd : containerds) {
-            Lab.Host host = testbed.nodes.get(daemons.size());
-            NodeConfig config = NodeConfig.first(testbed.run.file(host.name()), host.name(), List.of(registry))
-                    .peer("address = '" + host.address() + "'", security)
-                    .quota(((2 * imageBytes) >> 20) + " MiB");
-            if (!daemons.isEmpty()) {
-                config = config.joining(daemons.getFirst().control());
-            }
-            BenchNode daemon = testbed.started.add(BenchNode.start(testbed.run, config, testbed.enter(host)));
-            containerd.mirror(testbed.registry, daemon.mirror(), testbed.registryUrl);
-            daemons.add(daemon);
-            mirrorPids.add(daemon.pid());
+        this.security = tls ? "secret_file = '" + secret + "'" : "insecure = true";
+        this.imageBytes = imageBytes;
+    }
+
+    /** Starts the mirror alone on all nodes. */
+    static RingpullContender start(Testbed testbed, long imageBytes, boolean tls)
+            throws IOException, InterruptedException {
+        RingpullContender contender = new RingpullContender(NAME, testbed, imageBytes, tls);
+        while (contender.daemons.size() < testbed.nodes.size()) {
+            contender.startDaemon("", List.of());
         }
+        return contender;
+    }
+
+    /** Starts the next node's daemon, with further tables in its configuration. */
+    final void startDaemon(String tables, List<String> jvmFlags) throws IOException, InterruptedException {
+        int node = daemons.size();
+        Lab.Host host = testbed.nodes.get(node);
+        NodeConfig.Registry registry = NodeConfig.Registry.open(testbed.registry, testbed.registryUrl);
+        NodeConfig config = NodeConfig.first(testbed.run.file(name + "-" + host.name()), host.name(), List.of(registry))
+                .peer("address = '" + host.address() + "'", security)
+                .quota(((2 * imageBytes) >> 20) + " MiB")
+                .more(tables);
+        if (node > 0) {
+            config = config.joining(daemons.getFirst().control());
+        }
+        BenchNode daemon = testbed.started.add(BenchNode.start(testbed.run, config, testbed.enter(host), jvmFlags));
+        containerds.get(node).mirror(testbed.registry, daemon.mirror(), testbed.registryUrl);
+        daemons.add(daemon);
+        mirrorPids.add(daemon.pid());
     }
 
     @Override
@@ -43,13 +62,26 @@ final class RingpullContender extends Contender {
         }
     }
 
+    /** The daemon serves from its store, so the first node's containerd need not unpack real layers, which takes long. */
     @Override
     void preload(ServedImage image) throws IOException, InterruptedException {
-        super.preload(image);
+        if (testbed.hasKubelet) {
+            daemons.getFirst().command("pull", image.name().toString());
+        } else {
+            super.preload(image);
+        }
         for (BenchNode daemon : daemons.subList(1, daemons.size())) {
             for (SampleImage.Blob layer : image.layers()) {
                 daemon.awaitHolders(layer.digest().hex(), 1);
             }
+        }
+    }
+
+    @Override
+    void empty(ServedImage image) throws IOException, InterruptedException {
+        super.empty(image);
+        for (BenchNode daemon : daemons) {
+            daemon.empty(image.name().reference());
         }
     }
 }

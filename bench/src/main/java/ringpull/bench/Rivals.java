@@ -31,13 +31,16 @@ final class Rivals {
     }
 
     String measure() throws IOException, InterruptedException {
+        if (cases.contains(RivalsCase.REAL)) {
+            return new RivalsReal(run).measure();
+        }
         long mbit = run.mbit("--rate", cases.getFirst().defaultRate);
         boolean tls = run.has("--tls");
         try (Started started = new Started()) {
             boolean isEveryday = cases.contains(RivalsCase.EVERYDAY);
-            Testbed testbed = new Testbed(run, started, cases.getFirst().nodes, mbit, isEveryday);
+            Testbed testbed = new Testbed(run, started, cases.getFirst(), mbit);
             List<Contender> contenders = onlyRingpull ? new ArrayList<>() : startRivals(testbed);
-            contenders.addFirst(new RingpullContender(testbed, bytes, tls));
+            contenders.addFirst(RingpullContender.start(testbed, bytes, tls));
             for (Contender contender : contenders) {
                 contender.awaitReady();
             }
@@ -73,9 +76,12 @@ final class Rivals {
         return rivals;
     }
 
-    /** The rivals, which follow Ringpull in the list, have no JIT compiler and so skip the warm-up. */
-    private static List<Contender> inOrder(List<Contender> contenders, Rounds rounds) {
-        List<Contender> order = new ArrayList<>(rounds.warmUp() ? contenders.subList(0, 1) : contenders);
+    /** The rivals have no JIT compiler, and so skip the warm-up. */
+    static List<Contender> inOrder(List<Contender> contenders, Rounds rounds) {
+        List<Contender> order = new ArrayList<>(contenders);
+        if (rounds.warmUp()) {
+            order.removeIf(contender -> !(contender instanceof RingpullContender));
+        }
         Collections.rotate(order, 1 - rounds.measured()); // each round starts with the next system
         return order;
     }
@@ -126,7 +132,8 @@ final class Rivals {
     private void measureBaseline(RivalsCase pulls, Testbed testbed, ServedImage image, Rounds rounds)
             throws IOException, InterruptedException {
         if (pulls == RivalsCase.COLD && rounds.warmUp()) {
-            report.add(pulls.toString(), "direct", new Contender("direct", testbed).pull(pulls, image, bytes));
+            Contender direct = new Contender(Contender.DIRECT, testbed);
+            report.add(pulls.toString(), direct.name, direct.pull(pulls, image, bytes));
         } else if (pulls == RivalsCase.SCALE_OUT && !rounds.warmUp()) {
             report.add(pulls.toString(), "bittorrent", torrent(pulls, testbed, image));
         }

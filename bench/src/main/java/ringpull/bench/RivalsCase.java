@@ -9,6 +9,9 @@ enum RivalsCase {
     WARM(4, 1, 1, 256, "200mbit"),
     COLD(4, 0, 4, 256, "200mbit"),
 
+    /** {@link RivalsReal} has its own images, and limits no link. */
+    REAL(2, 1, 1, 0, "10gbit"),
+
     /** {@link RivalsEveryday} has its own images, of which this is the largest, and limits no link. */
     EVERYDAY(4, 0, 1, 1_000, "10gbit"),
 
@@ -37,10 +40,11 @@ enum RivalsCase {
         return switch (option) {
             case "" -> List.of(WARM, COLD);
             case "warm" -> List.of(WARM);
+            case "real" -> List.of(REAL);
             case "cold" -> List.of(COLD);
             case "scale-out" -> List.of(SCALE_OUT);
             case "everyday" -> List.of(EVERYDAY);
-            default -> throw new IOException("--case takes warm, cold, scale-out or everyday, not " + option);
+            default -> throw new IOException("--case takes warm, real, cold, scale-out or everyday, not " + option);
         };
     }
 

@@ -4,6 +4,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.ToDoubleFunction;
 import java.util.stream.IntStream;
 
 /** Collects the samples of {@link Rivals}, and turns them into a table and JSON. */
@@ -80,16 +81,20 @@ final class RivalsReport {
                 figures);
     }
 
-    /** Returns the median of each round's ratio of the times, or "null" if the rival was not measured. */
     private String ratio(List<Sample> samples, Row rival) {
-        List<Sample> theirs = rows.get(rival);
-        if (theirs == null) {
+        return ratio(samples, rows.getOrDefault(rival, List.of()), Sample::seconds);
+    }
+
+    /** Returns the median of each round's ratio of the times, or "null" if the other system was not measured. */
+    static <T> String ratio(List<T> own, List<T> other, ToDoubleFunction<T> seconds) {
+        if (other.isEmpty()) {
             return "null";
         }
         return Bench.format(
                 "%.2f",
-                Measure.median(IntStream.range(0, samples.size())
-                        .mapToDouble(round -> samples.get(round).seconds / theirs.get(round).seconds)
+                Measure.median(IntStream.range(0, own.size())
+                        .mapToDouble(round ->
+                                seconds.applyAsDouble(own.get(round)) / seconds.applyAsDouble(other.get(round)))
                         .toArray()));
     }
 }

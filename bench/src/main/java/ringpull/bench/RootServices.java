@@ -7,16 +7,16 @@ import java.util.ArrayList;
 import java.util.List;
 
 /** Starts the unpacker and the root helper for one containerd. Their sockets are in its directory. */
-record RootServices(Run run, CriContainerd runtime, Started started) {
+record RootServices(Run run, CriContainerd runtime, List<String> jvmFlags, Started started) {
     /** Returns the process's id. */
-    long startUnpacker(long cores, List<String> options) throws IOException, InterruptedException {
+    long startUnpacker(List<String> options) throws IOException, InterruptedException {
         List<String> all = new ArrayList<>(options);
         all.add("--containerd-config=" + runtime.directory.resolve("config.toml"));
-        return start("unpacker", "-XX:ActiveProcessorCount=" + cores, all);
+        return start("unpacker", all);
     }
 
     long startHelper() throws IOException, InterruptedException {
-        return start("helper", "", List.of("--containerd-root=" + runtime.directory.resolve("root")));
+        return start("helper", List.of("--containerd-root=" + runtime.directory.resolve("root")));
     }
 
     /** Returns the tables with which a daemon uses the services that were started. The last one is {@code [unpack]}. */
@@ -26,11 +26,11 @@ record RootServices(Run run, CriContainerd runtime, Started started) {
                 Files.exists(socket("helper")) ? "known" : "off", socket("helper"), socket("unpacker"));
     }
 
-    private long start(String service, String javaOption, List<String> options)
-            throws IOException, InterruptedException {
+    private long start(String service, List<String> options) throws IOException, InterruptedException {
         List<String> command = new ArrayList<>(List.of(
                 "env",
-                "RINGPULL_JAVA_OPTS=" + javaOption + " " + System.getenv().getOrDefault("RINGPULL_JAVA_OPTS", ""),
+                "RINGPULL_JAVA_OPTS=" + String.join(" ", jvmFlags) + " "
+                        + System.getenv().getOrDefault("RINGPULL_JAVA_OPTS", ""),
                 "./ringpull",
                 service,
                 "--user=root",
@@ -43,7 +43,7 @@ record RootServices(Run run, CriContainerd runtime, Started started) {
         return process.pid();
     }
 
-    private Path socket(String service) {
+    Path socket(String service) {
         return runtime.directory.resolve(service);
     }
 }

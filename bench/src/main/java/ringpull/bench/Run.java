@@ -35,6 +35,11 @@ final class Run {
         return directory;
     }
 
+    /** Returns a run with the same options in a new folder, for a part whose files would collide with the others. */
+    Run within(String name) throws IOException {
+        return new Run(Files.createDirectory(file(name)), options.toArray(String[]::new));
+    }
+
     Path file(String name) {
         return directory.resolve(name);
     }
@@ -58,6 +63,17 @@ final class Run {
             return Long.parseLong(options.get(at + 1));
         } catch (NumberFormatException | ArrayIndexOutOfBoundsException e) {
             throw new IOException(option + " takes a number", e);
+        }
+    }
+
+    /** Returns the numbers that an option lists with commas, or the default. */
+    List<Long> numbers(String option, long otherwise) throws IOException {
+        try {
+            return Arrays.stream(text(option, String.valueOf(otherwise)).split(",", -1))
+                    .map(Long::valueOf)
+                    .toList();
+        } catch (NumberFormatException e) {
+            throw new IOException(option + " takes numbers with commas between them", e);
         }
     }
 
@@ -154,6 +170,22 @@ final class Run {
                 throw new IOException("timed out waiting for " + what + ": " + Files.readString(log()));
             }
             Thread.sleep(POLL_MILLIS);
+        }
+    }
+
+    /** Waits for the work that follows a pull, and until all children have ended, so that their CPU time is counted. */
+    void awaitIdle(Iterable<Long> processes) throws IOException, InterruptedException {
+        for (long pid : processes) {
+            await("process " + pid + " to be idle", () -> {
+                double before = Measure.cpuSeconds(pid);
+                Thread.sleep(100);
+                return Measure.cpuSeconds(pid) - before < 0.015
+                        && ProcessHandle.of(pid)
+                                .orElseThrow()
+                                .children()
+                                .findAny()
+                                .isEmpty();
+            });
         }
     }
 

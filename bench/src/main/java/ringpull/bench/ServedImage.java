@@ -9,7 +9,7 @@ import java.util.List;
 import ringpull.core.blob.ImageName;
 import ringpull.demo.SampleImage;
 
-/** An image of ten layers that nginx serves, named by its manifest's digest, and the OCI layout that contains it. */
+/** An image that nginx serves, named by its manifest's digest, and the folder that contains it. */
 record ServedImage(ImageName name, Path layout, List<SampleImage.Blob> layers) {
     /** The image's tag in the layout. */
     static final String TAG = "v1";
@@ -17,11 +17,15 @@ record ServedImage(ImageName name, Path layout, List<SampleImage.Blob> layers) {
     static final int LAYERS = 10;
     private static final String REPOSITORY = "bench/image";
 
+    /** Writes and serves ten layers that need no inflating. The folder is an OCI layout. */
     static ServedImage write(Run run, Path www, int number, long bytes) throws IOException {
         SampleImage.Layer layer = new SampleImage.Layer(bytes / LAYERS, SampleImage.Compression.GZIP);
         Path layout = run.file("image" + number);
         SampleImage image = SampleImage.write(layout, TAG, 100L * number, Collections.nCopies(LAYERS, layer));
-        SampleImage.Platform platform = image.platforms().getFirst();
+        return serve(www, layout, image.platforms().getFirst());
+    }
+
+    static ServedImage serve(Path www, Path layout, SampleImage.Platform platform) throws IOException {
         Path repository = www.resolve("v2").resolve(REPOSITORY);
         Files.writeString(Files.createDirectories(repository).resolve("../../index.html"), "{}");
         link(platform.manifest(), repository.resolve("manifests"));

@@ -105,7 +105,7 @@ final class SlowDiskBench {
     }
 
     private Pull pull(SlowDisk disk, StartNode node, StartImage image) throws IOException, InterruptedException {
-        node.awaitIdle(node.pids().values());
+        node.awaitIdle();
         disk.flush();
         run.seconds("sync", "-f", run.directory().toString());
         double written = disk.writtenMib();

@@ -27,7 +27,7 @@ final class SpegelContender extends Contender {
                     program.toString(),
                     "registry",
                     "--containerd-sock=" + containerd.socket(),
-                    "--containerd-namespace=default",
+                    "--containerd-namespace=" + (testbed.hasKubelet ? "k8s.io" : "default"),
                     "--containerd-content-path="
                             + containerd.contentStore().getParent().getParent(),
                     "--registry-addr=" + host.address() + ":" + MIRROR_PORT,

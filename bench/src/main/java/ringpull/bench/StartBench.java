@@ -138,10 +138,10 @@ final class StartBench {
     private Pull pull(StartNode node, Rounds rounds, String name, Timed action)
             throws IOException, InterruptedException {
         run.seconds("sync", "-f", run.directory().toString());
-        node.awaitIdle(node.pids().values());
+        node.awaitIdle();
         Map<String, Double> before = cpu(node);
         double seconds = action.seconds();
-        node.awaitIdle(node.pids().values());
+        node.awaitIdle();
         Map<String, Double> cpu = cpu(node);
         cpu.replaceAll((process, after) -> after - before.get(process));
         Pull pull = new Pull(seconds, cpu);
@@ -167,7 +167,7 @@ final class StartBench {
     private void sample(Row row, StartNode.Setup setup) throws IOException, InterruptedException {
         try (Started started = new Started()) {
             StartNode node = new StartNode(setup, row.way, "s" + row.way.ordinal(), started);
-            node.awaitIdle(node.pids().values());
+            node.awaitIdle();
             Map<String, ProcessSamples> samples = new LinkedHashMap<>();
             for (Map.Entry<String, Long> process : node.pids().entrySet()) {
                 samples.put(process.getKey(), ProcessSamples.start(process.getValue()));

@@ -1,6 +1,5 @@
 package ringpull.bench;
 
-import io.grpc.StatusRuntimeException;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Files;
@@ -10,18 +9,15 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
-import ringpull.api.client.ControlClient;
 import ringpull.core.blob.Digest;
 import ringpull.demo.Containerd;
 import ringpull.demo.NodeConfig;
-import ringpull.v1.TraceReply;
 
 /** The processes of one way to pull in {@link StartBench} and {@link SlowDiskBench}: containerd, and perhaps a daemon, its warm neighbour and root services. */
 final class StartNode {
     static final String UNPACKER = "unpacker";
 
     private static final Duration WAIT = Duration.ofMinutes(2);
-    private static final Duration PULL_MAX = Duration.ofMinutes(30);
 
     /** Prints a checksum of the content and all metadata of a mounted image. The root's own times are those of the view. */
     private static final String CHECKSUM = """
@@ -113,9 +109,10 @@ final class StartNode {
         pids.put("registry", setup.registry.pid());
         pids.put("containerd", containerd.pid());
         containerd.direct(BenchNode.REGISTRY, setup.registry.url(false));
-        RootServices services = new RootServices(run, runtime, started);
+        RootServices services =
+                new RootServices(run, runtime, List.of("-XX:ActiveProcessorCount=" + setup.cores), started);
         if (way.unpacks()) {
-            pids.put(UNPACKER, services.startUnpacker(setup.cores, way.unpackerOptions()));
+            pids.put(UNPACKER, services.startUnpacker(way.unpackerOptions()));
         }
         if (way.shares()) {
             pids.put("helper", services.startHelper());
@@ -181,47 +178,19 @@ final class StartNode {
 
     /** Pulls as kubelet does, and returns the seconds until the image can run. */
     double pull(StartImage image) throws IOException {
-        long start = System.nanoTime();
-        try {
-            runtime.kubelet.pull(image.name(), PULL_MAX);
-        } catch (StatusRuntimeException e) {
-            throw new IOException("the pull of the way " + way + " failed: " + e.getMessage(), e);
-        }
-        return Measure.secondsSince(start);
+        return runtime.pull(image.name());
     }
 
-    /** Waits for the work that follows a pull, and until all children have ended, so that their CPU time is counted. */
-    void awaitIdle(Iterable<Long> processes) throws IOException, InterruptedException {
-        for (long pid : processes) {
-            run.await("process " + pid + " to be idle", () -> {
-                double before = Measure.cpuSeconds(pid);
-                Thread.sleep(100);
-                return Measure.cpuSeconds(pid) - before < 0.015
-                        && ProcessHandle.of(pid)
-                                .orElseThrow()
-                                .children()
-                                .findAny()
-                                .isEmpty();
-            });
-        }
+    void awaitIdle() throws IOException, InterruptedException {
+        run.awaitIdle(pids.values());
     }
 
-    /** A pull also succeeds if the unpacker declines, but it is then not the one to be measured. */
     void checkUnpacked(StartImage image) throws IOException {
         if (!way.unpacks() || way == Way.ROLLED_OUT) {
             return;
         }
-        try (ControlClient client = ControlClient.open(daemon.socket())) {
-
-            for (Digest layer : image.layers()) {
-                String last = client.trace(layer.toString(), "").getEntriesList().stream()
-                        .filter(entry -> entry.getEvent().equals("unpack"))
-                        .map(TraceReply.Entry::getDetail)
-                        .reduce("no event", (_, later) -> later);
-                if (!last.startsWith("unpacked")) {
-                    throw new IOException("the way " + way + " did not unpack " + layer + ": " + last);
-                }
-            }
+        for (Digest layer : image.layers()) {
+            daemon.checkUnpacked(layer);
         }
     }
 

@@ -20,12 +20,16 @@ final class Testbed {
 
     final URI registryUrl;
 
+    /** Whether images are pulled through containerd's CRI service, instead of with ctr. */
+    final boolean hasKubelet;
+
     private final Lab lab;
     private final List<Lab.Host> hosts = new ArrayList<>();
 
-    /** @param isDistant whether the nodes pull from a {@link FarRegistry}, which the caller starts, instead of {@link #origin} */
-    Testbed(Run run, Started started, int nodeCount, long mbit, boolean isDistant)
-            throws IOException, InterruptedException {
+    /** In the everyday case, the nodes pull from a {@link FarRegistry}, which the caller starts, instead of {@link #origin}. */
+    Testbed(Run run, Started started, RivalsCase pulls, long mbit) throws IOException, InterruptedException {
+        boolean isDistant = pulls == RivalsCase.EVERYDAY;
+        this.hasKubelet = pulls == RivalsCase.REAL;
         this.run = run;
         this.started = started;
         this.mbit = mbit;
@@ -35,7 +39,7 @@ final class Testbed {
         this.registry = isDistant ? FarRegistry.NAME : BenchNode.REGISTRY;
         this.registryUrl = isDistant ? FarRegistry.URL : origin.url();
         lab.nameOwnAddress(FarRegistry.HOSTS);
-        while (nodes.size() < nodeCount) {
+        while (nodes.size() < pulls.nodes) {
             nodes.add(addHost());
         }
     }
