@@ -13,11 +13,17 @@ import org.junit.jupiter.api.io.TempDir;
 import ringpull.demo.Programs;
 import ringpull.e2e.NeedsPrograms;
 
-/** Checks the table of benchmarks that {@code .ci/benchmarks} runs, and the arguments that {@code bench/run} accepts. */
+/** Checks the table of benchmarks that {@code .ci/benchmarks} runs, the arguments that {@code bench/run} accepts, and {@code bench/chart}. */
 @NeedsPrograms("awk")
 class BenchmarksTest {
     private static final Path ROOT = Path.of(System.getProperty("ringpull.root", "."));
     private static final Pattern SCENARIO = Pattern.compile("case \"([a-z-]+)\" ->");
+    private static final Pattern BAR = Pattern.compile("<rect [^>]*width=\"(\\d+)\"");
+    private static final String CROWD = "cold-start --tls --rate 25mbit";
+    private static final String CROWD_RESULT = """
+        {"nodes":7,"rate":"25mbit","bytes":1000,"rounds":3,"egress":1,"direct_egress":7,
+        "last_s":10,"direct_last_s":50,"host_busy":%s}
+        """;
 
     @TempDir
     private Path directory;
@@ -66,6 +72,44 @@ class BenchmarksTest {
 
         assertThat(help.exit()).isZero();
         assertThat(help.output()).contains("options: --nodes (8)");
+    }
+
+    @Test
+    @NeedsPrograms("python3")
+    void thePictureAndTheTablesShowTheStoredResults() throws IOException, InterruptedException {
+        Programs.Outcome drawn = chart("", "");
+
+        assertThat(drawn.exit()).as(drawn.output()).isZero();
+        for (String file : List.of("bench/results.svg", "bench/README.md")) {
+            assertThat(ROOT.resolve(file)).as("run bench/chart").hasSameTextualContentAs(directory.resolve(file));
+        }
+    }
+
+    @Test
+    @NeedsPrograms("python3")
+    void aCrowdIsDrawnWithLinearBarsAndItsRate() throws IOException, InterruptedException {
+        Programs.Outcome drawn = chart(CROWD, CROWD_RESULT.formatted("0.5"));
+
+        assertThat(drawn.exit()).as(drawn.output()).isZero();
+        String picture = Files.readString(directory.resolve("bench/results.svg"));
+        assertThat(picture).contains("links of 25 Mbit/s");
+        assertThat(BAR.matcher(picture).results().map(match -> match.group(1))).startsWith("490", "70", "490", "98");
+    }
+
+    @Test
+    @NeedsPrograms("python3")
+    void aCrowdThatTheCoresLimitedIsNotPublished() throws IOException, InterruptedException {
+        Programs.Outcome refused = chart(CROWD, CROWD_RESULT.formatted("0.95"));
+
+        assertThat(refused.exit()).isOne();
+        assertThat(refused.output()).contains("the cores and not the links limited this crowd");
+    }
+
+    /** Runs a copy of {@code bench/chart}, which writes beside itself. */
+    private Programs.Outcome chart(String arguments, String result) throws IOException, InterruptedException {
+        return shell(
+                "cp --parents pom.xml bench/{chart,README.md,results.jsonl} '%1$s'; '%1$s'/bench/chart %2$s <<< '%3$s'"
+                        .formatted(directory, arguments, result.replace("\n", "")));
     }
 
     private Programs.Outcome shell(String commands) throws IOException, InterruptedException {
