@@ -4,6 +4,7 @@ import static ringpull.host.os.Libc.LIBC;
 
 import com.google.common.util.concurrent.Uninterruptibles;
 import java.io.IOException;
+import java.util.Objects;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
 import ringpull.core.layer.Declined;
@@ -40,7 +41,8 @@ final class Capabilities {
         });
         Thread.ofPlatform().daemon().name("extractor-start").start(start);
         try {
-            return Uninterruptibles.getUninterruptibly(start); // an interrupt would leave the process without an owner
+            // An interrupt would leave the process without an owner.
+            return Objects.requireNonNull(Uninterruptibles.getUninterruptibly(start));
         } catch (ExecutionException e) {
             throw Declined.of(Declined.Kind.FAILED, e.getCause() == null ? e : e.getCause());
         }
