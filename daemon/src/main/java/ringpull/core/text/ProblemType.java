@@ -893,7 +893,8 @@ public enum ProblemType {
      * kubelet has not registered the CSI driver within a minute of its start. kubelet probably uses another
      * directory than the chart assumes.
      *
-     * <p>Fix: Set the chart's value `csi.kubeletDir` to kubelet's `--root-dir`.
+     * <p>Fix: Set the chart's value `csi.kubeletDir` to kubelet's `--root-dir`. If that directory has Pods, the problem
+     * appears only after five minutes: read kubelet's log.
      */
     CSI_UNREGISTERED(Text.PUBLIC, "kubelet has not registered the CSI driver"),
 
