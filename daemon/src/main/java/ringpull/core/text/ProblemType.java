@@ -19,7 +19,9 @@ public enum ProblemType {
     /**
      * containerd is running, but no `hosts.toml` names the mirror, so it pulls from the registries.
      *
-     * <p>Fix: Run `ringpull setup containerd` as root, and follow what it prints.
+     * <p>Fix: Run `ringpull setup containerd` as root, and follow what it prints. The daemon checks only the usual
+     * places of containerd's files. If yours are elsewhere and the test pull has passed, set `[mirror] check_runtime =
+     * false`.
      */
     CONTAINERD_NOT_SET_UP(Text.PUBLIC, "containerd bypasses Ringpull: it is not set up"),
 
@@ -625,7 +627,8 @@ public enum ProblemType {
 
     /**
      * A request to a registry or model hub failed within the last hour, and none has succeeded since. Container
-     * runtimes then ask the registry themselves, and model loaders get only cached files.
+     * runtimes then ask the registry themselves, and model loaders get only cached files. A registry that only commands
+     * have asked is not listed, because they report their own failures.
      *
      * <p>Fix: Follow the message, which has the cause. Check the network and the proxy, the registry's CA, and the
      * login in its `[[registry]]` entry. For a hub, check `[hub] endpoints`.
