@@ -7,6 +7,8 @@ import io.grpc.Metadata;
 import io.grpc.Status;
 import io.grpc.netty.NettyChannelBuilder;
 import io.grpc.stub.MetadataUtils;
+import io.netty.buffer.ByteBufAllocator;
+import io.netty.buffer.PooledByteBufAllocator;
 import io.netty.channel.ChannelOption;
 import io.netty.channel.EventLoopGroup;
 import io.netty.channel.MultiThreadIoEventLoopGroup;
@@ -26,6 +28,9 @@ final class ContainerdChannel implements AutoCloseable {
 
     private static final int REPLY_BYTES_MAX = 16 << 20;
 
+    /** One pool with pieces of 2 MiB. gRPC's default would keep such a piece for each of several pools, because each channel has a new thread. */
+    private static final ByteBufAllocator BUFFERS = new PooledByteBufAllocator(false, 1, 0, 8 << 10, 8, 0, 0, false);
+
     private final Path socket;
     private final EventLoopGroup eventLoop =
             new MultiThreadIoEventLoopGroup(1, new DefaultThreadFactory("containerd", true), NioIoHandler.newFactory());
@@ -37,6 +42,7 @@ final class ContainerdChannel implements AutoCloseable {
                 .channelType(NioDomainSocketChannel.class)
                 // gRPC sets this TCP option. null removes it, or Netty would log a warning.
                 .withOption(ChannelOption.SO_KEEPALIVE, null)
+                .withOption(ChannelOption.ALLOCATOR, BUFFERS)
                 .eventLoopGroup(eventLoop)
                 .overrideAuthority("localhost")
                 .usePlaintext()

@@ -2,6 +2,7 @@ package ringpull.host.containerd;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.FieldMask;
+import com.google.protobuf.UnsafeByteOperations;
 import containerd.services.content.v1.AbortRequest;
 import containerd.services.content.v1.ContentGrpc;
 import containerd.services.content.v1.Info;
@@ -164,14 +165,17 @@ public final class LeasedContent implements AutoCloseable {
             BlockingClientCall<WriteContentRequest, WriteContentResponse> call,
             LongConsumer progress)
             throws IOException, InterruptedException, StatusException, TimeoutException {
+        byte[] step = new byte[(int) Math.min(STEP_BYTES, sizeBytes)];
         for (long offset = 0; offset < sizeBytes; ) {
             long at = offset;
-            byte[] step = bytes.readNBytes((int) Math.min(STEP_BYTES, sizeBytes - offset));
-            if (step.length == 0) {
+            int count = bytes.readNBytes(step, 0, (int) Math.min(STEP_BYTES, sizeBytes - offset));
+            if (count == 0) {
                 throw new IOException("the daemon sent only " + offset + " of " + sizeBytes + " bytes: run this again");
             }
-            ask(call, WriteAction.WRITE, request -> request.setOffset(at).setData(ByteString.copyFrom(step)));
-            offset += step.length;
+            // The array is filled again only after containerd has answered.
+            ByteString data = UnsafeByteOperations.unsafeWrap(step, 0, count);
+            ask(call, WriteAction.WRITE, request -> request.setOffset(at).setData(data));
+            offset += count;
             progress.accept(offset);
         }
     }
