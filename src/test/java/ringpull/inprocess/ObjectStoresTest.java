@@ -162,14 +162,11 @@ class ObjectStoresTest extends LocalRingFixture {
 
         pull(nodes.getFirst(), 0, FOLDER + "secret");
         long downloads = downloads();
-        Await.until(
-                "the second node knows the holder",
-                () -> second.ringpull("members", "--json")
-                        .json()
-                        .path("members")
-                        .valueStream()
-                        .anyMatch(member -> !member.path("self").asBoolean()
-                                && member.path("blobs").asInt() >= 2));
+        // No command names a private blob, but members announce in order.
+        nodes.getFirst().awaitIdle();
+        KnownBlob later = KnownBlob.random(1, 1_000);
+        nodes.getFirst().add(later);
+        second.awaitHolder(nodes.getFirst().name(), later.digest());
         to = temp.resolve("second");
         pull(second, 0, FOLDER + "secret");
 
