@@ -31,7 +31,7 @@ final class ExtractorCache {
         try (OutputStream layer = new GZIPOutputStream(Files.newOutputStream(staging.resolve(LAYER)))) {
             layer.write(archive);
         }
-        String diffId = Digest.ofBytes(Digest.hasher().digest(archive)).toString();
+        String diffId = Digest.of(archive).toString();
         List<String> options = List.of(
                 "-XX:AOTCacheOutput=" + cache.toAbsolutePath(),
                 "-cp",
