@@ -199,6 +199,7 @@ final class Daemon implements AutoCloseable {
         problems().watch(Kind.CONFIG, shares::problems);
         problems().watch(Kind.ORIGIN, fetching.shares::stalls);
         nativeCode.await();
+        reserve.keep(); // before the first request, which would count the reserve as free space
         readySince = clock.instant();
         AutoCloseable keepPorts = held::stoppedServing;
         parts.add("held ports", keepPorts);
@@ -209,7 +210,6 @@ final class Daemon implements AutoCloseable {
         metrics.notReady(members::notReady);
         started.complete(null);
         systemd.ready("serving at " + Ports.text(mirror.address()));
-        reserve.keep();
         // The first pull needs these, but the start does not.
         tls.ifPresent(_ -> NativeCrypto.prepare());
         var _ = fetching.authorities.prepare();

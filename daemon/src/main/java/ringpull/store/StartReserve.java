@@ -49,9 +49,10 @@ public final class StartReserve implements AutoCloseable {
         return folder.resolve(Integer.toString(number));
     }
 
-    /** Takes back what the start has left before other programs do, and the rest once there is space. */
+    /** Takes back what the start has left before it returns, and the rest once there is space. */
     public void keep() {
-        timer.startNow(PERIOD, this::restoreUnlessClosed);
+        restoreUnlessClosed();
+        timer.start(PERIOD, this::restoreUnlessClosed);
     }
 
     private synchronized void restoreUnlessClosed() {
