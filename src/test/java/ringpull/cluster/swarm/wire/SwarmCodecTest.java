@@ -13,6 +13,7 @@ import java.util.SplittableRandom;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.MethodSource;
 import ringpull.cluster.ring.MemberId;
@@ -67,14 +68,22 @@ class SwarmCodecTest {
     @ParameterizedTest
     @EnumSource
     void troubleSurvivesRoundTrip(PullMessage.Trouble trouble) {
-        messageSurvivesRoundTrip(report(RUNS, trouble));
+        messageSurvivesRoundTrip(report(RUNS, trouble, 429));
+    }
+
+    @ParameterizedTest
+    @CsvSource({"429, 1000000000", "500, 0", "503, 0"})
+    void onlyARateLimitStopsTheWholeRegistryAtHomesOfEarlierReleases(int status, long pauseNanos) {
+        SwarmMessage encoded = SwarmEncoder.encode(report(RUNS, PullMessage.Trouble.BUSY, status));
+
+        assertThat(encoded.getReport().getPauseNanos()).isEqualTo(pauseNanos);
     }
 
     private static Report report(List<ChunkRun> have) {
-        return report(have, PullMessage.Trouble.BUSY);
+        return report(have, PullMessage.Trouble.BUSY, 429);
     }
 
-    private static Report report(List<ChunkRun> have, PullMessage.Trouble trouble) {
+    private static Report report(List<ChunkRun> have, PullMessage.Trouble trouble, int status) {
         return new Report(
                 DIGEST,
                 new Report.Route("", A, "z/r", 2),
@@ -84,7 +93,7 @@ class SwarmCodecTest {
                 new Report.Upstream(
                         "registry.example/team/app",
                         trouble,
-                        Optional.of(new OriginPause("blobs of a/b\t1", 429, "a answered 429", Duration.ofSeconds(1)))),
+                        Optional.of(new OriginPause("blobs of a/b\t1", status, "a has failed", Duration.ofSeconds(1)))),
                 new Report.Neighbours(20, List.of(A)));
     }
 

@@ -102,6 +102,7 @@ public final class SwarmEncoder {
                 .setVeteran(m.registered().isReregistering())
                 .setPauseNanos(m.upstream()
                         .pause()
+                        .filter(pause -> pause.status() == 429)
                         .map(pause -> pause.remaining().toNanos())
                         .orElse(0L))
                 .addAllContacts(all(m.neighbours().contacts(), SwarmEncoder::bytes))
