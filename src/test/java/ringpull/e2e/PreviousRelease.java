@@ -1,6 +1,7 @@
 package ringpull.e2e;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import java.io.IOException;
 import java.nio.file.Files;
@@ -53,9 +54,12 @@ final class PreviousRelease {
     private final String current = System.getProperty("ringpull.daemon.jar");
     private final String old;
 
-    /** Takes some seconds. Fails in a shallow clone, which lacks the commit. */
+    /** Takes some seconds. In a shallow clone, which lacks the commit, it skips the test, or fails it in CI. */
     PreviousRelease(String commit, Path folder) throws IOException, InterruptedException {
         old = Files.createDirectories(folder).resolve("ringpull.jar").toString();
+        assumeTrue(
+                "true".equals(System.getenv("CI")) || isInHistory(folder.resolve("git.log")),
+                "this clone lacks the earlier releases");
         String jdk = Path.of(System.getProperty("java.home"), "bin").toString();
         List<String> build =
                 List.of("bash", "-c", BUILD, "-", System.getProperty("ringpull.root"), commit, jdk, current, old);
@@ -64,7 +68,7 @@ final class PreviousRelease {
     }
 
     /** Whether this clone has the releases' commits. */
-    static boolean isInHistory(Path output) throws IOException, InterruptedException {
+    private static boolean isInHistory(Path output) throws IOException, InterruptedException {
         List<String> find = List.of("git", "-C", System.getProperty("ringpull.root"), "cat-file", "-e", FIRST);
         return Programs.run(output, Cluster.CEILING, find).exit() == 0;
     }

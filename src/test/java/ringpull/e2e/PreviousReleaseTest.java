@@ -1,7 +1,6 @@
 package ringpull.e2e;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import static ringpull.e2e.Cluster.MIB;
 
 import com.fasterxml.jackson.databind.JsonNode;
@@ -58,9 +57,6 @@ class PreviousReleaseTest extends ClusterFixture {
 
     @BeforeAll
     static void buildReleases() throws IOException, InterruptedException {
-        assumeTrue(
-                "true".equals(System.getenv("CI")) || PreviousRelease.isInHistory(build.resolve("git.log")),
-                "this clone lacks the earlier releases");
         lastRelease = new PreviousRelease(PreviousRelease.LAST, build.resolve("last"));
         firstRelease = new PreviousRelease(PreviousRelease.FIRST, build.resolve("first"));
     }
