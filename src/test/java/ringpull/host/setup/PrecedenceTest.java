@@ -127,6 +127,21 @@ class PrecedenceTest {
     }
 
     @Test
+    void aSetupWithoutANameTakesTheMirrorOutOfFilesWhoseRulesItBreaks() throws Exception {
+        String locked = "[host.'https://locked.example']\n";
+        write("a.example/hosts.toml", locked);
+        write("b.example/hosts.toml", SITE);
+        setup("[[registry]]", "name = 'a.example'", "endpoints = ['https://locked.example']")
+                .applyInFront();
+        assertThat(files().get("a.example/hosts.toml")).contains(MIRROR.toString());
+
+        assertThat(setup().apply().findings()).extracting(SetupFinding::type).containsExactly(ProblemType.SITE_RULE);
+
+        assertThat(files().get("a.example/hosts.toml")).isEqualTo(locked);
+        assertThat(files().get("b.example/hosts.toml")).contains(MIRROR.toString());
+    }
+
+    @Test
     void aNewDirectoryDoesNotHideTheSitesDefault() throws Exception {
         write("_default/hosts.toml", "server = 'https://blocked.invalid'\n");
         Map<String, String> before = files();

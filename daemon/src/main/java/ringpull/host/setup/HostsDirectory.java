@@ -142,6 +142,18 @@ final class HostsDirectory {
         }
     }
 
+    /** Takes the mirror out of the registries' files whose rules do not hold with it. {@link #shadowsOfDefault} then reports them. */
+    void retractWhereRulesBreak() throws IOException {
+        for (String name : names(root)) {
+            Path directory = root.resolve(name);
+            Optional<String> text = isRegistry(root, name) ? read(directory.resolve(FILE)) : Optional.empty();
+            if (text.filter(hosts::asks).isPresent()
+                    && broken(directory, registryName(name)).isPresent()) {
+                write(Optional.of(registryName(name)), false, new ArrayList<>());
+            }
+        }
+    }
+
     /** Adds the mirror to the site's own files wherever their rules still hold with it. {@link #undo} reverts it. */
     void precede() throws IOException {
         for (String name : names(root)) {

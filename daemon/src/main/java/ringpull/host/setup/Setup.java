@@ -238,6 +238,8 @@ public record Setup(
         List<SetupFinding> bypassing = new ArrayList<>();
         if (inFront) {
             hosts.precede();
+        } else if (registry.isEmpty()) {
+            hosts.retractWhereRulesBreak();
         }
         hosts.write(registry, force, findings);
         if (registry.isEmpty()) {
