@@ -115,7 +115,8 @@ class ContainerdConfigTest {
         String text = new String(dump.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
 
         assertThat(dump.waitFor()).isZero();
-        assertThat(text).contains("config_path = \"" + HOSTS + "\"");
+        // containerd 2 prints strings in single quotes.
+        assertThat(text.replace('\'', '"')).contains("config_path = \"" + HOSTS + "\"");
         assertThat(EffectiveConfig.of(file, Optional.of(containerd)).findings(HOSTS))
                 .isEmpty();
     }
