@@ -142,11 +142,14 @@ class LauncherTest {
     @Test
     void neverRunsOldClassesOutOfACache() throws IOException, InterruptedException {
         Path launcher = installed.resolve("ringpull");
-        assertThat(run(Map.of("FAIL", "yes"), launcher, "train"))
-                .satisfies(ran -> assertThat(ran.exit()).isEqualTo(1))
-                .satisfies(ran -> assertThat(ran.errors()).contains("could not record"));
+        for (String failing : List.of("daemon", "extractor")) {
+            assertThat(run(Map.of("FAIL", failing), launcher, "train"))
+                    .as(failing)
+                    .satisfies(ran -> assertThat(ran.exit()).isEqualTo(1))
+                    .satisfies(ran -> assertThat(ran.errors()).contains("could not record"));
+        }
         assertThat(run(Map.of(), launcher, "train").exit()).isZero();
-        assertThat(caches()).hasSize(3).anySatisfy(cache -> assertThat(cache).isNotEmptyFile());
+        assertThat(caches()).hasSize(3).allSatisfy(cache -> assertThat(cache).isNotEmptyFile());
         assertThat(run(Map.of(), launcher, "x").output()).startsWith("first");
 
         jar("second");
@@ -230,7 +233,7 @@ class LauncherTest {
             import java.util.Arrays;
             class Main {
                 public static void main(String[] arguments) throws Exception {
-                    if (arguments.length == 5 && arguments[3].equals("--record") && System.getenv("FAIL") == null) {
+                    if (arguments.length == 5 && arguments[3].equals("--record") && !"daemon".equals(System.getenv("FAIL"))) {
                         java.nio.file.Files.writeString(java.nio.file.Path.of(arguments[4]), "recorded");
                     }
                     if (arguments.length > 0 && arguments[0].equals("encoding")) {
@@ -244,16 +247,28 @@ class LauncherTest {
                 }
             }
             """.formatted(word));
+        Path recorder = Files.writeString(directory.resolve("ExtractorCache.java"), """
+            package ringpull.host.extract;
+            class ExtractorCache {
+                public static void main(String[] arguments) throws Exception {
+                    if (!"extractor".equals(System.getenv("FAIL"))) {
+                        java.nio.file.Files.writeString(java.nio.file.Path.of(arguments[1]), "recorded");
+                    }
+                }
+            }
+            """);
         JavaCompiler compiler = ToolProvider.getSystemJavaCompiler();
-        assertThat(compiler.run(null, null, null, "-d", directory.toString(), source.toString()))
+        assertThat(compiler.run(null, null, null, "-d", directory.toString(), source.toString(), recorder.toString()))
                 .isZero();
         Manifest manifest = new Manifest();
         manifest.getMainAttributes().put(Attributes.Name.MANIFEST_VERSION, "1.0");
         manifest.getMainAttributes().put(Attributes.Name.MAIN_CLASS, "Main");
         try (OutputStream file = Files.newOutputStream(installed.resolve("ringpull.jar"));
                 JarOutputStream jar = new JarOutputStream(file, manifest)) {
-            jar.putNextEntry(new JarEntry("Main.class"));
-            jar.write(Files.readAllBytes(directory.resolve("Main.class")));
+            for (String name : List.of("Main.class", "ringpull/host/extract/ExtractorCache.class")) {
+                jar.putNextEntry(new JarEntry(name));
+                jar.write(Files.readAllBytes(directory.resolve(name)));
+            }
         }
     }
 }
