@@ -31,30 +31,35 @@ public final class NvmeofScenarios {
     private Process helper;
     private long seeds;
 
-    private NvmeofScenarios(Path directory) throws Exception {
+    private NvmeofScenarios(Path directory, BlobRing ring) throws Exception {
         this.directory = directory;
-        ring = new BlobRing(directory);
+        this.ring = ring;
         helperSocket = directory.resolve("h.sock");
         helper = startHelper();
     }
 
     public static void main(String[] arguments) throws Exception {
-        NvmeofScenarios all = new NvmeofScenarios(Files.createTempDirectory("r"));
-        Path mount = all.xfs();
-        try (NodeProcess disk = NodeProcess.start(all.node("a", mount.resolve("a"), 4420));
+        Path directory = Files.createTempDirectory("r");
+        try (BlobRing ring = new BlobRing(directory)) { // its server would keep this JVM alive after a failure
+            new NvmeofScenarios(directory, ring).runAll();
+        }
+    }
+
+    private void runAll() throws Exception {
+        try (NodeProcess disk = NodeProcess.start(node("a", xfs().resolve("a"), 4420));
                 NodeProcess memory = NodeProcess.start(
-                        all.node("b", all.directory.resolve("b"), 4421).joining(disk.control()))) {
+                        node("b", directory.resolve("b"), 4421).joining(disk.control()))) {
             new Scenarios()
-                    .add(PULL, () -> all.pull(disk, memory))
+                    .add(PULL, () -> pull(disk, memory))
                     .add(
                             "what a hostile host wrote is found by the proof, and TCP goes on",
-                            () -> all.hostileWriter(disk, memory))
-                    .add("where the target goes mid-blob, TCP goes on", () -> all.targetGoes(memory, disk))
-                    .add("a killed holder's exports go", () -> all.holderKilled(disk, memory))
+                            () -> hostileWriter(disk, memory))
+                    .add("where the target goes mid-blob, TCP goes on", () -> targetGoes(memory, disk))
+                    .add("a killed holder's exports go", () -> holderKilled(disk, memory))
                     .run();
+        } finally {
+            helper.destroy();
         }
-        all.helper.destroy();
-        all.ring.close();
     }
 
     /** Where files can share blocks: what is shown of it could be written. */

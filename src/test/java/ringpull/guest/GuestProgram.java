@@ -42,12 +42,14 @@ public final class GuestProgram {
 
     private static Stream<DynamicTest> run(Class<?> program, Guest.Kernel kernel, String only, Duration ceiling)
             throws IOException, InterruptedException {
-        List<String> command = new ArrayList<>(Guest.launcher(kernel, ceiling));
+        List<String> command = new ArrayList<>(Guest.launcher(kernel, ceiling.plusMinutes(1)));
         if (kernel == Guest.Kernel.STOCK) {
             // systemd makes the kernel patch its own code. In QEMU before 8.1, a second CPU can miss that, and panic.
             command.addAll(List.of("-c", "1"));
         }
         command.addAll(List.of("-e", "RINGPULL_TEST_SCALE", "--"));
+        // A program that hangs prints its threads' stacks. If the output has none, the guest's kernel has hung.
+        command.addAll(List.of("timeout", "--signal=QUIT", "--kill-after=20", Long.toString(ceiling.toSeconds())));
         // A guest is slow at starting Java, and at compiling: so for each that is started in it.
         command.addAll(List.of(
                 "env", Scenarios.ONLY + "=" + only, "JAVA_TOOL_OPTIONS=-XX:TieredStopAtLevel=1 -XX:+UseSerialGC"));
