@@ -15,7 +15,6 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import ringpull.catalog.tag.LocalTags;
 import ringpull.catalog.tag.MemoryTags;
-import ringpull.catalog.tag.OriginTags;
 import ringpull.catalog.tag.Tags;
 import ringpull.core.blob.ByteRange;
 import ringpull.core.blob.Chunk;
@@ -303,7 +302,7 @@ class FetcherTest extends FetchFixture {
         origin.tag(REPOSITORY, "v1", manifest);
         ImageName name = new ImageName(REPOSITORY, "v1");
         Instant[] now = {Instant.ofEpochSecond(1_000_000)};
-        try (OriginTags tags = LocalTags.of(origin, new MemoryTags(), Duration.ofHours(24), () -> now[0])) {
+        try (LocalTags tags = LocalTags.of(origin, new MemoryTags(), Duration.ofHours(24), () -> now[0])) {
             assertThat(resolved(tags.resolve(name)).earlier()).isEmpty();
 
             origin.reachable(false);

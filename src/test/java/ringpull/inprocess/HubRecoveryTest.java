@@ -36,7 +36,7 @@ class HubRecoveryTest extends HubRingFixture {
     @Test
     void aLoaderOutlastsTheTimeoutForAnAnswer() throws Exception {
         ring.useTimeouts(
-                Timeouts.STRETCHED.with(Wait.TAG, Duration.ofSeconds(1)).withStandard(Wait.ORIGIN_FAULT_HUB));
+                Timeouts.STRETCHED.with(Wait.HUB_SILENCE, Duration.ofSeconds(1)).withStandard(Wait.ORIGIN_FAULT_HUB));
         LocalNode node = grow(1).getFirst();
         CountDownLatch twoRequests = new CountDownLatch(2);
         hub.rule(_ -> {
@@ -85,7 +85,7 @@ class HubRecoveryTest extends HubRingFixture {
     @ParameterizedTest
     @ValueSource(strings = {"hf_hub/0.36.2", "other"})
     void aClientOutlastsACacheThatDownloadsTheFileBeforeItAnswers(String agent) throws Exception {
-        ring.useTimeouts(Timeouts.STRETCHED.with(Wait.TAG, Duration.ofSeconds(3)));
+        ring.useTimeouts(Timeouts.STRETCHED.with(Wait.HUB_SILENCE, Duration.ofSeconds(3)));
         LocalNode node = grow(1).getFirst();
         CountDownLatch twoRequests = new CountDownLatch(2);
         hub.rule(exchange -> {

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
 import java.net.http.HttpResponse;
+import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.Future;
 import java.util.concurrent.Semaphore;
@@ -113,7 +114,9 @@ class PulledModelTest extends HubRingFixture {
 
     @Test
     void aSilentHubIsNotWaitedFor() throws Exception {
-        ring.useTimeouts(Timeouts.STRETCHED.withStandard(Wait.HUB, Wait.HUB_IN_OUTAGE));
+        ring.useTimeouts(Timeouts.STRETCHED
+                .withStandard(Wait.HUB, Wait.KNOWN_SILENCE)
+                .with(Wait.HUB_SILENCE, Duration.ofSeconds(4)));
         LocalNode node = grow(1).getFirst();
         node.ringpull("pull", NAME);
         Semaphore silence = new Semaphore(0);

@@ -9,6 +9,7 @@ import java.io.InputStream;
 import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
@@ -264,7 +265,7 @@ class UsersTest extends HubRingFixture {
     @Test
     void aUrlIsListedOnlyForAdministratorsAndCountsAgainstTheShare() throws Exception {
         // holders tries an unknown URL as an image, and the web server never answers the TLS handshake.
-        ring.useTimeouts(Timeouts.STRETCHED.withStandard(Wait.TAG));
+        ring.useTimeouts(Timeouts.STRETCHED.with(Wait.REGISTRY_SILENCE, Duration.ofSeconds(8)));
         try (WebServer web = new WebServer();
                 WebServer unlisted = new WebServer()) {
             start("64 MiB", "5 MiB", "[[registry]]\nname = '" + web.host() + "'");

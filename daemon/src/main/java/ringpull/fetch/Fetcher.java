@@ -135,6 +135,11 @@ public final class Fetcher implements Blobs, AutoCloseable {
         return manifestSizes.smallLayers(repository, config);
     }
 
+    /** Whether a recent index lists a manifest. */
+    public boolean isListed(Digest index, Digest manifest) {
+        return manifestSizes.lists(index, manifest);
+    }
+
     /** The members from which ranges of a blob may be read, nearest first. */
     public List<Holder> trustedHolders(Digest digest) {
         BlobRequest request = new BlobRequest(digest, ContentKind.BLOB, Optional.empty());

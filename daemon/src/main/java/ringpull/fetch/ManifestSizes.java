@@ -47,6 +47,7 @@ final class ManifestSizes {
     private final Map<Digest, ContentPart> named = Caches.map(BLOBS_MAX);
     private final Map<Named, ChunkedLayer> chunked = Caches.map(BLOBS_MAX);
     private final Map<Named, List<ContentPart>> smallLayers = Caches.map(MANIFESTS_MAX);
+    private final Map<Digest, Set<Digest>> indexes = Caches.map(MANIFESTS_MAX);
     private final Set<Named> read = Caches.set(MANIFESTS_MAX);
 
     /** What a manifest says about its layers counts only in its own repository. */
@@ -82,6 +83,11 @@ final class ManifestSizes {
         return smallLayers.getOrDefault(new Named(Optional.of(repository), config), List.of());
     }
 
+    /** Whether a cached index, public or private, lists a manifest. */
+    boolean lists(Digest index, Digest manifest) {
+        return indexes.getOrDefault(index, Set.of()).contains(manifest);
+    }
+
     /** Whether the request is for a manifest. A private one is requested as a blob. */
     static boolean isManifest(BlobRequest request) {
         return request.kind() == ContentKind.MANIFEST
@@ -108,6 +114,9 @@ final class ManifestSizes {
             ManifestJson.Parsed parsed = ManifestJson.parse(manifest.digest(), ByteBuffer.wrap(json), "");
             if (!manifest.digest().isPrivate()) {
                 repository.ifPresent(source -> homes.noteParts(source, manifest.digest(), smallParts(parsed)));
+            }
+            if (parsed instanceof ManifestJson.Parsed.Index(var children) && children.size() <= LAYERS_MAX) {
+                indexes.put(manifest.digest().content(), Set.copyOf(smallParts(parsed)));
             }
             if (parsed instanceof ManifestJson.Parsed.Manifest(ContentPart config, var layers)) {
                 if (!manifest.digest().isPrivate()) {

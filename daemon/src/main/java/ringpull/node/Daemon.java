@@ -33,6 +33,7 @@ import ringpull.api.mirror.exchange.ExchangeContext;
 import ringpull.api.mirror.hub.HubContext;
 import ringpull.api.mirror.registry.ContainerdRequests;
 import ringpull.api.mirror.registry.EarlyLayers;
+import ringpull.api.mirror.registry.RecentNames;
 import ringpull.api.mirror.registry.RegistryContext;
 import ringpull.api.page.StatusPage;
 import ringpull.catalog.grant.ClientTags;
@@ -363,9 +364,9 @@ final class Daemon implements AutoCloseable {
                         node.timeouts()),
                 new RegistryContext(
                         new ClientTags(
-                                fetching.pinnedTags,
-                                fetching.privateImages.grants(),
-                                fetching.registries::hasOneEndpoint),
+                                fetching.images, fetching.privateImages.grants(), fetching.registries::hasOneEndpoint),
+                        new RecentNames(fetching.fetcher::isListed, node.clock()),
+                        fetching::isManifest,
                         fetching.registries,
                         fetching.privateImages,
                         fetching.names,

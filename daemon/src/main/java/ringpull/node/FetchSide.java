@@ -23,12 +23,14 @@ import ringpull.catalog.resolve.Abbreviations;
 import ringpull.catalog.resolve.Catalog;
 import ringpull.catalog.signature.SignatureSources;
 import ringpull.catalog.signature.Signatures;
-import ringpull.catalog.tag.OriginTags;
 import ringpull.catalog.tag.PinRecords;
 import ringpull.catalog.tag.PinnedNames;
 import ringpull.catalog.tag.PinnedTags;
 import ringpull.catalog.tag.RecordedOrigin;
+import ringpull.catalog.tag.RecordedTags;
+import ringpull.catalog.tag.RegistryTags;
 import ringpull.catalog.tag.RepositoryAccess;
+import ringpull.catalog.tag.ServedManifests;
 import ringpull.catalog.tag.SharedTags;
 import ringpull.catalog.tag.StoredGrantors;
 import ringpull.catalog.tag.Verdicts;
@@ -36,6 +38,7 @@ import ringpull.catalog.url.FirstRead;
 import ringpull.catalog.url.UrlFiles;
 import ringpull.cluster.attest.Attestations;
 import ringpull.cluster.blame.PendingEvidence;
+import ringpull.cluster.home.HomeAnswers;
 import ringpull.cluster.home.SmallBlobs;
 import ringpull.cluster.peer.BatchClient;
 import ringpull.cluster.peer.ChunkRereads;
@@ -92,8 +95,8 @@ final class FetchSide {
     final WrongHandoffs wrongHandoffs;
     final SharedTags tags;
 
-    /** The tags as clients and commands resolve them. */
-    final PinnedTags pinnedTags;
+    /** The names of images, as clients and commands resolve them. */
+    final RegistryTags images;
 
     /** The registries, without gateways or limits. */
     final OciOrigin registries;
@@ -183,10 +186,12 @@ final class FetchSide {
         PinRecords.start(store, records, HubRecords::pinnedVersions);
         PinnedNames pins = new PinnedNames(
                 records, access, store, fetcher::isHeld, config.mirror().tagStaleLimit(), clock);
-        pinnedTags = new PinnedTags(tags, pins, (name, root) -> isInRing(name, root, pins), store::hasLastingPin);
+        PinnedTags pinnedTags =
+                new PinnedTags(tags.records(), pins, (name, root) -> isInRing(name, root, pins), store::hasLastingPin);
+        images = new RegistryTags(tags, pinnedTags, node.timeouts());
         hub = hub(models, hubAccess, pins);
         published = parts.add("published names", new PublishSide(node, members, this));
-        pulls = new ContentPulls(published.and(pinnedTags), blobs, journal, privateImages::name, node.timeouts());
+        pulls = new ContentPulls(published.and(images), blobs, journal, privateImages::name, node.timeouts());
         signatures = signatures();
 
         FirstRead firstRead = new FirstRead(fetcher, store, privateNames, journal);
@@ -197,7 +202,7 @@ final class FetchSide {
         store.verifyUnindexed(ManifestType::of);
         names = parts.add("names", NameRecorder.start(store, clock));
         TenantPull.Services tenants = new TenantPull.Services(
-                registries, attestations, gateways::usesGateway, privateImages, blobs, pulls, pinnedTags);
+                registries, attestations, gateways::usesGateway, privateImages, blobs, pulls, images, pinnedTags);
         catalog = new Catalog(
                 new Catalog.Services(
                         store, members.ring, pulls, hub, urls, shares, () -> tenants, signatures, this::newHolderWait),
@@ -244,8 +249,7 @@ final class FetchSide {
         if (node.config().policies().isEmpty()) {
             return Optional.empty();
         }
-        SignatureSources sources =
-                new SignatureSources(tags, pinnedTags, blobs, privateImages, members.swarm::hasPeers, node.timeouts());
+        SignatureSources sources = new SignatureSources(images, tags.records(), blobs, privateImages, node.timeouts());
         return Optional.of(SignatureSide.start(node, sources, hub, pulls));
     }
 
@@ -265,7 +269,8 @@ final class FetchSide {
                         store.tags(),
                         members.homes,
                         members.swarm::hasPeers,
-                        repository -> registries.credentialId(repository, tls),
+                        repository -> new HomeAnswers.Reader(
+                                registries.credentialId(repository, tls), registries.endpointsId(repository)),
                         node.clock()),
                 registries::forgetTokens,
                 node.timeouts());
@@ -281,18 +286,21 @@ final class FetchSide {
 
     private SharedTags tags(Config config) {
         Predicate<ImageName> isImported = tag -> records.isAnnounced(tag) || fetcher.isStored(NameMark.digest(tag));
-        OriginTags own = node.parts()
-                .add(
-                        "tags",
-                        new OriginTags(
-                                origin, access, isImported, config.mirror().tagStaleMax(), node.timeouts()));
-        return new SharedTags(
-                own,
-                members.homes,
-                members.swarm::hasPeers,
-                config.peer().certified(),
-                System::nanoTime,
-                node.timeouts());
+        RecordedTags recorded = new RecordedTags(
+                access,
+                isImported,
+                new ServedManifests(node.store(), node.store().tags())::isInIndex,
+                config.mirror().tagStaleMax(),
+                config.peer().certified());
+        return node.parts().add("tags", new SharedTags(origin, recorded, System::nanoTime, node.timeouts()));
+    }
+
+    /** Whether this node has stored a blob as a manifest. */
+    boolean isManifest(Digest digest) {
+        return node.store()
+                .find(digest)
+                .filter(blob -> ManifestType.isExact(blob.mediaType()))
+                .isPresent();
     }
 
     /** Members of a ring with a secret share private blobs. Other rings have no common key, so each node has its own. */

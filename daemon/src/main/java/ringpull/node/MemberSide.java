@@ -302,8 +302,7 @@ final class MemberSide implements Place {
                 homes,
                 new ReputationFilter(statements, reputation, System::nanoTime),
                 answers,
-                System::nanoTime,
-                timeouts));
+                System::nanoTime));
         reputation.onQuarantine(swarm::quarantined);
         homes.trustOnly(member -> !reputation.isQuarantined(member));
     }

@@ -13,6 +13,7 @@ import ringpull.catalog.publish.PublishedNames;
 import ringpull.catalog.publish.Solitude;
 import ringpull.catalog.tag.Tags;
 import ringpull.cluster.ring.MemberId;
+import ringpull.core.blob.ImageName;
 import ringpull.core.metrics.ProblemList;
 import ringpull.core.text.Problem;
 
@@ -69,7 +70,17 @@ final class PublishSide implements AutoCloseable {
 
     /** Resolves published names as well as these tags. */
     Tags and(Tags tags) {
-        return name -> name.isPublished() ? names().resolve(name) : tags.resolve(name);
+        return new Tags() {
+            @Override
+            public TagOutcome resolve(ImageName name) throws InterruptedException {
+                return name.isPublished() ? names().resolve(name) : tags.resolve(name);
+            }
+
+            @Override
+            public TagOutcome resolve(ImageName name, Asker asker) throws InterruptedException {
+                return name.isPublished() ? names().resolve(name) : tags.resolve(name, asker);
+            }
+        };
     }
 
     /** Does not create the components. */

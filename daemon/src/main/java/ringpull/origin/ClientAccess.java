@@ -14,6 +14,9 @@ public interface ClientAccess {
      */
     Optional<String> challenge(Repository repository, String reference) throws OriginException, InterruptedException;
 
+    /** Whether the registry asks a client for a login before its first request for content. */
+    boolean hasLogins(Repository repository) throws OriginException, InterruptedException;
+
     /**
      * Looks up a reference with the client's credentials.
      *

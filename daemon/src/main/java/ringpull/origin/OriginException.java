@@ -17,11 +17,13 @@ public abstract sealed class OriginException extends Exception {
     // These are set before the exception is thrown.
     private Duration retryAfter = Duration.ZERO;
     private int status;
+    private boolean isOutage;
+    private transient Explanation explanation = new Explanation("", "");
     private transient @Nullable OriginPause sharedPause;
 
     /** The scope to which a {@link Denied} or {@link NotFound} applies. */
     public enum Extent {
-        /** Nothing: the answer is not known to be the origin's own, so it counts as an outage. */
+        /** Nothing: the answer is not known to be the origin's own. */
         NONE,
 
         /** The tag or digest that was requested. */
@@ -29,6 +31,18 @@ public abstract sealed class OriginException extends Exception {
 
         /** The whole repository. */
         REPOSITORY
+    }
+
+    /**
+     * What the body of a refusal said. It is no part of the message, because it may be meant only for this node's login.
+     *
+     * @param code an error code of the OCI distribution specification; may be empty, like the text
+     */
+    public record Explanation(String code, String text) {
+        /** The text as an addition to a message. */
+        public String inParentheses() {
+            return text.isEmpty() ? "" : " (" + text + ")";
+        }
     }
 
     private OriginException(String message) {
@@ -52,10 +66,33 @@ public abstract sealed class OriginException extends Exception {
     /** The same failure, but one that withdraws nothing. */
     public final OriginException inconclusive() {
         return switch (this) {
-            case Denied _ -> new Denied(String.valueOf(getMessage()), Extent.NONE);
-            case NotFound _ -> new NotFound(String.valueOf(getMessage()), Extent.NONE);
+            case Denied _ -> new Denied(String.valueOf(getMessage()), Extent.NONE).explained(explanation);
+            case NotFound _ -> new NotFound(String.valueOf(getMessage()), Extent.NONE).explained(explanation);
             default -> this;
         };
+    }
+
+    /**
+     * Whether a client on this node would meet the fault too: no connection, a timeout, a 5xx or an expired certificate. Only then may a
+     * recorded answer be used. A 429 is an outage only for the credentials that have met it, so callers decide that.
+     */
+    public final boolean isOutage() {
+        return isOutage;
+    }
+
+    /** Sets {@link #isOutage}, which is otherwise true for {@link Unreachable} alone. */
+    public final OriginException asOutage(boolean is) {
+        isOutage = is;
+        return this;
+    }
+
+    public final Explanation explanation() {
+        return explanation;
+    }
+
+    public final OriginException explained(Explanation said) {
+        explanation = said;
+        return this;
     }
 
     public final Reason reason() {
@@ -87,6 +124,7 @@ public abstract sealed class OriginException extends Exception {
     public final OriginException withMessage(String message) {
         OriginException failure = status == 0 ? new Unreachable(message, this) : ofStatus(status, message, retryAfter);
         failure.retryAfter = retryAfter;
+        failure.isOutage = isOutage;
         failure.sharedPause = sharedPause;
         if (failure instanceof Unreachable copy) {
             copy.isUnanswered = isUnanswered();
@@ -119,21 +157,23 @@ public abstract sealed class OriginException extends Exception {
         return Optional.ofNullable(sharedPause);
     }
 
-    /** No connection, a timeout or a 5xx. A recorded tag may be used instead. */
+    /** No connection, a timeout or a 5xx. */
     public static final class Unreachable extends OriginException {
         private boolean isUnanswered;
 
         public Unreachable(String message) {
-            super(message);
+            this(message, Duration.ZERO);
         }
 
         public Unreachable(String message, Duration retryAfter) {
             super(message);
+            super.isOutage = true;
             super.retryAfter = retryAfter;
         }
 
         public Unreachable(String message, Throwable cause) {
             super(message, cause);
+            super.isOutage = true;
         }
 
         /** Marks this as {@link #isUnanswered}. */
@@ -166,7 +206,7 @@ public abstract sealed class OriginException extends Exception {
         }
     }
 
-    /** 401 or 403, or this node's credentials cannot be used. */
+    /** 401 or 403, a registry's 412 or 451, or this node's credentials cannot be used. */
     public static final class Denied extends OriginException {
         public Denied(String message) {
             this(message, Extent.REPOSITORY);
@@ -207,12 +247,16 @@ public abstract sealed class OriginException extends Exception {
         }
     }
 
+    /** The failure of a request that the daemon's stop has ended. */
+    public static OriginException stopping(Throwable cause) {
+        return new Unreachable("the daemon is stopping", cause).asOutage(false);
+    }
+
     /** Converts the failure of a task on a pool of the daemon, which interrupts its tasks when it stops. */
     public static OriginException ofTask(Throwable failure) {
         return switch (failure) {
             case OriginException expected -> expected;
-            case InterruptedException _, RejectedExecutionException _ ->
-                new Unreachable("the daemon is stopping", failure);
+            case InterruptedException _, RejectedExecutionException _ -> stopping(failure);
             default -> throw new IllegalStateException(failure);
         };
     }

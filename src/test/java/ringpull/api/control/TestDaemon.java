@@ -21,7 +21,6 @@ import ringpull.catalog.name.NameRecorder;
 import ringpull.catalog.resolve.Abbreviations;
 import ringpull.catalog.resolve.Catalog;
 import ringpull.catalog.tag.LocalTags;
-import ringpull.catalog.tag.OriginTags;
 import ringpull.catalog.url.FirstRead;
 import ringpull.catalog.url.UrlFiles;
 import ringpull.cluster.blame.Reputation;
@@ -80,7 +79,7 @@ public final class TestDaemon implements AutoCloseable {
 
     private final MemoryBlobStore neighbours = MemoryBlobStore.create();
     private final MemoryTransport transport = new MemoryTransport();
-    private final OriginTags tags;
+    private final LocalTags tags;
     private final Fetcher fetcher;
     private final Verifier verifier;
     private final ControlServer server;

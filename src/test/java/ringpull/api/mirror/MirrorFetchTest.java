@@ -18,6 +18,7 @@ import ringpull.api.mirror.exchange.AccessLog;
 import ringpull.api.mirror.exchange.ExchangeContext;
 import ringpull.api.mirror.hub.HubContext;
 import ringpull.api.mirror.registry.EarlyLayers;
+import ringpull.api.mirror.registry.RecentNames;
 import ringpull.api.mirror.registry.RegistryContext;
 import ringpull.catalog.grant.HubGrants;
 import ringpull.catalog.grant.PrivateImages;
@@ -168,6 +169,8 @@ class MirrorFetchTest {
                         fetcher, new ScriptedBlobs(), handoff, meters, journal, AccessLog.OFF, Timeouts.STRETCHED),
                 new RegistryContext(
                         new ScriptedTags(),
+                        new RecentNames((_, _) -> false, InstantSource.system()),
+                        _ -> false,
                         new ScriptedLists(),
                         images,
                         new NoArrivals(),

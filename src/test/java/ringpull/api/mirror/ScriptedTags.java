@@ -6,10 +6,11 @@ import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import ringpull.catalog.tag.Tags;
+import ringpull.core.blob.Digest;
 import ringpull.core.blob.ImageName;
 import ringpull.core.blob.Reason;
 
-/** Resolves the tags that the test has added. */
+/** Resolves the names that the test has added, and any other digest. */
 public final class ScriptedTags implements Tags {
     private final Map<String, Source> sources = new ConcurrentHashMap<>();
     private final List<ImageName> asked = new CopyOnWriteArrayList<>();
@@ -37,6 +38,11 @@ public final class ScriptedTags implements Tags {
     public TagOutcome resolve(ImageName tag) throws InterruptedException {
         asked.add(tag);
         Source source = sources.get(tag.toString());
-        return source == null ? new TagOutcome.Unresolved(Reason.NOT_FOUND, "no such tag") : source.resolve();
+        if (source != null) {
+            return source.resolve();
+        }
+        return Digest.tryParse(tag.reference())
+                .<TagOutcome>map(digest -> new TagOutcome.Resolved(digest, "", -1, Optional.empty()))
+                .orElse(new TagOutcome.Unresolved(Reason.NOT_FOUND, "no such tag"));
     }
 }

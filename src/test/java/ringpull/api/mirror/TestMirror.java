@@ -19,6 +19,7 @@ import ringpull.api.mirror.exchange.AccessLog;
 import ringpull.api.mirror.exchange.ExchangeContext;
 import ringpull.api.mirror.hub.HubContext;
 import ringpull.api.mirror.registry.EarlyLayers;
+import ringpull.api.mirror.registry.RecentNames;
 import ringpull.api.mirror.registry.RegistryContext;
 import ringpull.catalog.grant.HubGrants;
 import ringpull.catalog.grant.PrivateImages;
@@ -92,6 +93,8 @@ public final class TestMirror implements AutoCloseable {
                 shared,
                 new RegistryContext(
                         tags,
+                        new RecentNames((_, _) -> false, now::get),
+                        _ -> false,
                         lists,
                         images,
                         new NoArrivals(),

@@ -19,8 +19,8 @@ import ringpull.catalog.hub.Hub;
 import ringpull.catalog.hub.HubFailed;
 import ringpull.catalog.hub.ScriptedHub;
 import ringpull.core.blob.Digest;
-import ringpull.core.blob.Reason;
 import ringpull.core.limits.Timeouts;
+import ringpull.origin.OriginException;
 import ringpull.origin.hub.HubAnswer;
 import ringpull.origin.hub.HubPath;
 import ringpull.origin.hub.HubRead;
@@ -87,7 +87,7 @@ class HubGrantsTest {
 
     private void check() throws HubFailed {
         if (gone) {
-            throw new HubFailed(Reason.UNREACHABLE, "no hub");
+            throw new HubFailed(new OriginException.Unreachable("no hub"));
         }
     }
 

@@ -54,6 +54,11 @@ public class ScriptedAccess implements ClientAccess {
     }
 
     @Override
+    public boolean hasLogins(Repository repository) {
+        return challenge.isPresent();
+    }
+
+    @Override
     public synchronized TagAnswer find(Repository repository, ContentKind kind, String reference, String authorization)
             throws OriginException {
         asked.add(repository.path() + " " + reference);

@@ -26,9 +26,7 @@ public final class GatedOrigin implements Origin {
     private void admit(Source repository) throws OriginException {
         requests.incrementAndGet();
         if (outage != 0) {
-            throw outage == 429
-                    ? new OriginException.Busy("429", Duration.ZERO)
-                    : new OriginException.Unreachable("503");
+            throw OriginException.ofStatus(outage, Integer.toString(outage), Duration.ZERO);
         }
         if (denied.contains(repository)) {
             throw new OriginException.Denied("401");

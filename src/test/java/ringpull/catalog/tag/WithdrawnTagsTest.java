@@ -59,23 +59,21 @@ class WithdrawnTagsTest {
     private final Digest manifest =
             registry.content.put(REPOSITORY, ContentKind.MANIFEST, "application/x", new byte[1]);
 
-    /** A member that is never a tag's home, so that a test decides which node asks the registry. */
+    /** A member that is no witness, so that a test decides which node asks the registry. */
     private final class Node extends SilentHome implements StatementFilter, ServerInterceptor {
         final MemoryTags records = new MemoryTags();
         final Set<Repository> loggedOut = ConcurrentHashMap.newKeySet();
         final RingNode ring;
         final SwarmNode swarm;
         final RepositoryAccess access;
-        final SharedTags tags;
+        final LocalTags tags;
+        final RecordedTags recorded;
 
         /** Misses all notices, like a member that is down. */
         volatile boolean deaf;
 
         /** Rejects the next notice, like a member that is overloaded. */
         volatile boolean busy;
-
-        /** Knows neither notices nor refusals, like a member of an earlier release. */
-        volatile boolean old;
 
         Node(String credential) throws IOException {
             ControlPort port =
@@ -100,16 +98,13 @@ class WithdrawnTagsTest {
             swarm = SwarmNode.start(ring, "test", effect -> {});
             HomeClient homes = new HomeClient(ring, swarm, "test", System::nanoTime);
             access = new RepositoryAccess(
-                    new Verdicts(records, homes, () -> true, _ -> credential, () -> now),
+                    new Verdicts(records, homes, () -> true, _ -> new Reader(credential, ""), () -> now),
                     loggedOut::add,
                     Timeouts.STRETCHED);
-            OriginTags own =
-                    new OriginTags(registry, access, imported::contains, Duration.ofDays(1), Timeouts.STRETCHED);
-            tags = new SharedTags(
-                    own, homes, () -> true, true, () -> now.getEpochSecond() * 1_000_000_000, Timeouts.STRETCHED);
-            open.addAll(List.of(ring, swarm, own, homes));
-            HomeService service =
-                    new HomeService("test", swarm, homes, this, this, System::nanoTime, Timeouts.STRETCHED);
+            recorded = new RecordedTags(access, imported::contains, _ -> false, Duration.ofDays(1), true);
+            tags = new LocalTags(registry, recorded, Timeouts.STRETCHED);
+            open.addAll(List.of(ring, swarm, tags, homes));
+            HomeService service = new HomeService("test", swarm, homes, this, this, System::nanoTime);
             port.add(() -> ServerInterceptors.intercept(service, this));
         }
 
@@ -126,18 +121,18 @@ class WithdrawnTagsTest {
 
         @Override
         public Optional<Recalled> recall(ImageName tag) {
-            return tags.recall(tag);
+            return recorded.forMember(tag);
         }
 
         @Override
-        public Optional<Recalled> recall(ImageName name, String credential) {
-            return old ? recall(name) : tags.recall(name, credential);
+        public Optional<Recalled> recall(ImageName name, Reader reader) {
+            return recorded.forMember(name, reader);
         }
 
         @Override
         public void receive(Notice notice) {
-            if (!deaf && !old) {
-                tags.receive(notice);
+            if (!deaf) {
+                recorded.receive(notice);
             }
         }
 
@@ -210,17 +205,17 @@ class WithdrawnTagsTest {
     void aDeletedTagStaysDeletedAndTheOthersStay(int status) throws Exception {
         ring("", "", "");
         nodes.get(1).deaf = true;
-        nodes.get(2).old = true;
+
         registry.deleted.add("v1");
         assertThat(nodes.getFirst().serves(V1)).isFalse();
 
         outage(status);
 
-        for (Node node : nodes.subList(0, 2)) {
+        for (Node node : nodes) {
             Await.until(() -> "the tag to be refused by " + node.describe(), () -> !node.serves(V1));
             assertThat(node.serves(V2)).isTrue();
-            assertThat(node.tags.recall(V1))
-                    .as("what an earlier release is told")
+            assertThat(node.recorded.forMember(V1))
+                    .as("what a member is told that asks for no refusals")
                     .isEmpty();
         }
     }
@@ -257,7 +252,7 @@ class WithdrawnTagsTest {
                 "all to know",
                 () -> nodes.stream()
                         .allMatch(node -> node.access.status(REPOSITORY) == RepositoryAccess.Status.WITHDRAWN
-                                && node.tags.recall(V1).isEmpty()));
+                                && node.recorded.forMember(V1).isEmpty()));
     }
 
     @Test

@@ -3,43 +3,42 @@ package ringpull.cluster.home;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
-import java.util.concurrent.atomic.AtomicInteger;
-import java.util.stream.Stream;
+import java.util.Optional;
 import org.junit.jupiter.api.Test;
+import ringpull.cluster.home.HomeAnswers.Asking;
 import ringpull.cluster.home.HomeAnswers.NoDigest;
 import ringpull.cluster.home.HomeAnswers.TagResolution;
+import ringpull.core.limits.ResponseWatch;
+import ringpull.core.limits.RunningTime;
 
+/** A caller polls a home that waits for the origin. */
 class HomeClientTest {
+    private final ResponseWatch watch = new ResponseWatch(RunningTime.PROCESS, false);
+
     @Test
-    void aHomeThatWaitsIsAskedAgain() throws InterruptedException {
-        Iterator<TagResolution> says = List.<TagResolution>of(NoDigest.ASKING, NoDigest.ASKING, NoDigest.ABSENT)
+    void eachPollJoinsTheSameLookupAndReportsTheOriginsResponses() throws InterruptedException {
+        Iterator<TagResolution> says = List.<TagResolution>of(
+                        new Asking(7, Optional.empty()), new Asking(7, Optional.of(Duration.ZERO)), NoDigest.ABSENT)
                 .iterator();
+        List<Long> asked = new ArrayList<>();
 
-        assertThat(HomeClient.inTurns(Duration.ofHours(1), System::nanoTime, says::next))
-                .isEqualTo(NoDigest.ABSENT);
-    }
-
-    @Test
-    void afterTheTimeItStillWaits() throws InterruptedException {
-        assertThat(HomeClient.inTurns(Duration.ZERO, System::nanoTime, () -> NoDigest.ASKING))
-                .isEqualTo(NoDigest.ASKING);
-    }
-
-    /** Or it would keep its askers busy with questions for as long as they wait. */
-    @Test
-    void aHomeThatSaysAtOnceThatItWaitsIsLeft() throws InterruptedException {
-        AtomicInteger asked = new AtomicInteger();
-        Iterator<TagResolution> says =
-                Stream.<TagResolution>generate(() -> NoDigest.ASKING).limit(100).iterator();
-
-        TagResolution meaning = HomeClient.inTurns(Duration.ofHours(1), System::nanoTime, () -> {
-            asked.incrementAndGet();
+        TagResolution meaning = HomeClient.inTurns(watch, since -> {
+            asked.add(since);
             return says.next();
         });
 
-        assertThat(meaning).isEqualTo(NoDigest.UNKNOWN);
-        assertThat(asked).hasValueLessThan(10);
+        assertThat(meaning).isEqualTo(NoDigest.ABSENT);
+        assertThat(asked).containsExactly(0L, 7L, 7L);
+        assertThat(watch.lastResponse()).isPresent();
+    }
+
+    @Test
+    void aHomeThatAlwaysWaitsIsGivenUp() throws InterruptedException {
+        assertThat(HomeClient.inTurns(watch, _ -> new Asking(7, Optional.empty())))
+                .isEqualTo(NoDigest.UNKNOWN);
+        assertThat(watch.lastResponse()).isEmpty();
     }
 }

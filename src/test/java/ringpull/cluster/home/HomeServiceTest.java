@@ -10,11 +10,11 @@ import io.grpc.stub.StreamObserver;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
@@ -72,8 +72,7 @@ class HomeServiceTest {
                     new HomeClient(ring, swarm, "test", System::nanoTime),
                     new AcceptsAll(),
                     answers,
-                    System::nanoTime,
-                    Timeouts.STRETCHED);
+                    System::nanoTime);
             port.add(service);
             Await.until("it to be the home of all", () -> swarm.isHome(Digest.of(new byte[1])));
             questions.accept(
@@ -217,7 +216,7 @@ class HomeServiceTest {
 
     private static final class Defect extends SilentHome {
         @Override
-        public TagResolution tag(ImageName tag, Duration within) {
+        public TagResolution lookUp(ImageName tag, OptionalLong since) {
             throw UncaughtExceptions.expected(new IllegalStateException("a defect, as the test wants it"));
         }
     }

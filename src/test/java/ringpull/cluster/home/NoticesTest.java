@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -42,7 +43,13 @@ class NoticesTest {
     }
 
     private static Notice notice(int tag) {
-        return new Notice(ImageName.parse("registry.example/app:" + tag), OriginVerdict.FOUND, Duration.ZERO, "", true);
+        return new Notice(
+                ImageName.parse("registry.example/app:" + tag),
+                OriginVerdict.FOUND,
+                Optional.empty(),
+                Duration.ZERO,
+                new HomeAnswers.Reader("", ""),
+                true);
     }
 
     private List<Call> retry() throws InterruptedException {
@@ -95,7 +102,15 @@ class NoticesTest {
         down.add(LATE);
         notices.send(notice(0), List.of(LATE));
         for (int tag = 1; tag <= Notices.WAITING_MAX; tag++) {
-            notices.send(new Notice(notice(tag).name(), OriginVerdict.FOUND, Duration.ZERO, "", false), List.of(LATE));
+            notices.send(
+                    new Notice(
+                            notice(tag).name(),
+                            OriginVerdict.FOUND,
+                            Optional.empty(),
+                            Duration.ZERO,
+                            new HomeAnswers.Reader("", ""),
+                            false),
+                    List.of(LATE));
         }
 
         down.clear();

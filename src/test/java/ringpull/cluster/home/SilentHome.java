@@ -1,21 +1,13 @@
 package ringpull.cluster.home;
 
-import java.time.Duration;
 import java.util.Optional;
 import ringpull.cluster.home.HomeAnswers.Inline;
-import ringpull.cluster.home.HomeAnswers.NoDigest;
-import ringpull.cluster.home.HomeAnswers.TagResolution;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.ImageName;
 import ringpull.core.blob.Source;
 
 /** A home that says nothing of what it is not asked about in a test. */
 public abstract class SilentHome implements HomeAnswers {
-    @Override
-    public TagResolution tag(ImageName tag, Duration within) {
-        return NoDigest.UNKNOWN;
-    }
-
     @Override
     public Optional<Recalled> recall(ImageName tag) {
         return Optional.empty();

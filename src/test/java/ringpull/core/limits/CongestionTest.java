@@ -27,7 +27,7 @@ class CongestionTest {
 
         assertThat(timeouts.of(Wait.PEER_STALL)).hasSeconds(seconds);
         assertThat(timeouts.fixed().of(Wait.PEER_STALL)).hasSeconds(3);
-        assertThat(timeouts.of(Wait.TAG)).as("a client's limit").hasSeconds(8);
+        assertThat(timeouts.of(Wait.HUB_SILENCE)).as("a client's limit").hasSeconds(9);
     }
 
     @Test

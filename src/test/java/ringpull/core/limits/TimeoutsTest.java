@@ -25,11 +25,12 @@ class TimeoutsTest {
         DIAL_BACK_RESULT           | PORT_CHECK            | the check ends before the command fails
         HOME_ANSWER                | HOME_CALL             | a busy home responds before the call fails
         HOME_PIECE                 | RANGE_BEGIN           | the origin can still be asked
-        HOME_RECALL TAG_ORIGIN_MIN | TAG                   | both are parts of it
+        HOME_RECALL REGISTRY_SILENCE | CLIENT_HEADERS      | a record is found before the client leaves
+        WITNESS                    | HOME_CALL             | a witness answers in time
         HUB_BODY                   | HUB                   | a slow body is not an outage
         REREAD_TURN                | REREAD                | the holder responds before the call fails
         DISK_COPY                  | DISK_LEASE            | the holder responds before the call fails
-        ORIGIN_REPEAT              | TAG                   | a lost request is repeated before the tag fails
+        ORIGIN_REPEAT              | HUB_SILENCE           | a lost request is repeated before a record is used
         ORIGIN_ANSWER              | ORIGIN_OVERDUE        | a request that fails by itself is not reported as waiting
         ORIGIN_CONTENT_REPEAT      | ORIGIN_OVERDUE        | one lost request is not reported
         ORIGIN_STALL               | GATEWAY_STALL         | the gateway reports the cause first

@@ -20,7 +20,6 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import ringpull.catalog.tag.LocalTags;
-import ringpull.catalog.tag.OriginTags;
 import ringpull.catalog.tag.RecordedOrigin;
 import ringpull.catalog.tag.RepositoryAccess;
 import ringpull.catalog.tag.Tags;
@@ -50,9 +49,9 @@ class RefusalTest extends HostileFixture {
     }
 
     /** The tag v1 has been resolved once. */
-    private OriginTags tags(Config.Registry registry) throws Exception {
+    private LocalTags tags(Config.Registry registry) throws Exception {
         RecordedOrigin origin = new RecordedOrigin(origin(registry), access);
-        OriginTags tags = closing(new OriginTags(origin, access, _ -> false, Duration.ofDays(1), Timeouts.STRETCHED));
+        LocalTags tags = closing(LocalTags.of(origin, access, Duration.ofDays(1), Timeouts.STRETCHED));
         assertThat(resolves(tags, "v1")).isTrue();
         return tags;
     }
@@ -61,8 +60,13 @@ class RefusalTest extends HostileFixture {
         return tags.resolve(new ImageName(repository(NAME), tag)) instanceof Tags.TagOutcome.Resolved;
     }
 
+    /** The lookup fails, because this is no outage. */
     private void assertWithdrawn(Tags tags, boolean tag, boolean repository) throws InterruptedException {
-        assertThat(resolves(tags, "v1")).isEqualTo(!tag);
+        assertThat(resolves(tags, "v1")).isFalse();
+        assertRecorded(tags, tag, repository);
+    }
+
+    private void assertRecorded(Tags tags, boolean tag, boolean repository) throws InterruptedException {
         assertThat(access.status(repository(NAME)).isRefusal()).isEqualTo(repository);
         handler = (_, out) -> send(out, 503, "Retry-After: 60");
         assertThat(resolves(tags, "v1")).as("in an outage").isEqualTo(!tag);
@@ -110,14 +114,15 @@ class RefusalTest extends HostileFixture {
     }
 
     @ParameterizedTest
-    @CsvSource({"503, 401", "429, 404"})
-    void anOutageOfOneEndpointIsNoRefusalByAnother(int first, int last) throws Exception {
+    @CsvSource({"503, 401, true", "429, 404, false"})
+    void anOutageOfOneEndpointIsNoRefusalByAnother(int first, int last, boolean isOutage) throws Exception {
         Tags tags =
                 tags(registry(NAME, server(), plain((_, out) -> send(out, last)).url()));
 
         handler = (_, out) -> send(out, first);
 
-        assertWithdrawn(tags, false, false);
+        assertThat(resolves(tags, "v1")).isEqualTo(isOutage);
+        assertRecorded(tags, false, false);
     }
 
     @ParameterizedTest
@@ -128,7 +133,8 @@ class RefusalTest extends HostileFixture {
         handler = withRealm(
                 plain((_, out) -> send(out, status, "Content-Type: " + type)).url());
 
-        assertWithdrawn(tags, counts, counts);
+        assertThat(resolves(tags, "v1")).as("only the 404 is an outage").isEqualTo(status == 404);
+        assertRecorded(tags, counts, counts);
     }
 
     @Test
@@ -164,8 +170,21 @@ class RefusalTest extends HostileFixture {
             }
         };
 
-        assertWithdrawn(tags, true, false);
+        assertThat(resolves(tags, "v1")).isFalse();
         assertThat(resolves(tags, "v2")).isTrue();
+        assertRecorded(tags, true, false);
+        assertThat(resolves(tags, "v2")).isTrue();
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {412, 451})
+    void aBlockedImageIsWithdrawnByItsDigestToo(int status) throws Exception {
+        Tags tags = tags(registry(NAME, server()));
+
+        handler = (_, out) -> send(out, status);
+
+        assertWithdrawn(tags, true, false);
+        assertThat(resolves(tags, MANIFEST_DIGEST.toString())).isFalse();
     }
 
     @Test
@@ -182,7 +201,7 @@ class RefusalTest extends HostileFixture {
 
     @Test
     void aLookupWhileTheDaemonStopsFailsWithoutAWithdrawal() throws Exception {
-        OriginTags tags = tags(registry(NAME, server()));
+        LocalTags tags = tags(registry(NAME, server()));
         tags.close();
 
         assertThat(resolves(tags, "v1")).isFalse();

@@ -27,6 +27,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
+import ringpull.core.blob.ContentKind;
 import ringpull.core.config.TestConfig;
 import ringpull.origin.Origin;
 import ringpull.origin.OriginException;
@@ -105,13 +106,23 @@ class TokenTest extends HostileFixture {
         HostileServer server = both(granting(",\"expires_in\":100"));
         Origin origin = origin(registry(NAME, server.url()));
         for (int i = 0; i < 3; i++) {
-            origin.resolve(repository(NAME), "v1");
+            origin.open(repository(NAME), ContentKind.MANIFEST, MANIFEST_DIGEST, 0)
+                    .close();
         }
         assertThat(server.requests()).hasSize(1 + 1 + 3); // refused once, then never again
         now = now.plusSeconds(89);
-        origin.resolve(repository(NAME), "v1");
+        origin.open(repository(NAME), ContentKind.MANIFEST, MANIFEST_DIGEST, 0).close();
         assertThat(tokenRequests(server)).hasSize(1);
         now = now.plusSeconds(2);
+        origin.open(repository(NAME), ContentKind.MANIFEST, MANIFEST_DIGEST, 0).close();
+        assertThat(tokenRequests(server)).hasSize(2);
+    }
+
+    @Test
+    void eachLookupGetsANewTokenAsAClientWould() throws Exception {
+        HostileServer server = both(granting(",\"expires_in\":100"));
+        Origin origin = origin(registry(NAME, server.url()));
+        origin.resolve(repository(NAME), "v1");
         origin.resolve(repository(NAME), "v1");
         assertThat(tokenRequests(server)).hasSize(2);
     }
@@ -416,7 +427,7 @@ class TokenTest extends HostileFixture {
         Origin origin = origin(registry(NAME, server.url()));
 
         assertThat(origin.resolve(repository(NAME), "v1").digest()).isEqualTo(MANIFEST_DIGEST);
-        origin.resolve(repository(NAME), "v1");
+        origin.open(repository(NAME), ContentKind.MANIFEST, MANIFEST_DIGEST, 0).close();
 
         assertThat(tokenRequests(server)).as("kept for the next request").hasSize(1);
     }

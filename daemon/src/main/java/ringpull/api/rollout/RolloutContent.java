@@ -14,6 +14,7 @@ import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Supplier;
 import ringpull.api.admin.NodeAdmin;
 import ringpull.catalog.image.PullFailed;
+import ringpull.catalog.resolve.CallerIdentity;
 import ringpull.catalog.resolve.Catalog;
 import ringpull.catalog.resolve.Permit;
 import ringpull.catalog.resolve.Resolved;
@@ -87,7 +88,10 @@ final class RolloutContent implements Rollout.Content, AutoCloseable {
             if (failure == null) {
                 try {
                     Resolved resolved = runner.resolve(
-                            Reference.parseName(item.reference().orElseThrow()), with(platform), "", login);
+                            Reference.parseName(item.reference().orElseThrow()),
+                            with(platform),
+                            "",
+                            new CallerIdentity.Node(login.orElse(""), true));
                     RolloutItem other = item(resolved, item.content().name());
                     byPlatform.put(platform, other);
                     return other;
@@ -132,13 +136,14 @@ final class RolloutContent implements Rollout.Content, AutoCloseable {
         String platform = Platform.host().toString();
         Resolved resolved;
         try {
-            resolved = runner.resolve(reference, options, hubToken, login);
+            resolved = runner.resolve(reference, options, hubToken, new CallerIdentity.Node(name.getDockerConfig()));
         } catch (PullFailed e) {
             if (e.reason() != Reason.NO_PLATFORM || !options.getPlatform().isEmpty()) {
                 throw e;
             }
             platform = "all";
-            resolved = runner.resolve(reference, with(platform), hubToken, login);
+            resolved = runner.resolve(
+                    reference, with(platform), hubToken, new CallerIdentity.Node(name.getDockerConfig()));
         }
         Optional<String> lack = resolved.lack();
         if (lack.isPresent()) {

@@ -85,8 +85,8 @@ public record TaskRunner(
             List<TaskFailed> failures = new ArrayList<>();
             for (RolloutTask.Name name : task.getNamesList()) {
                 attempt(failures, () -> {
-                    Resolved resolved =
-                            resolve(Reference.parseName(name.getReference()), options, "", Optional.empty());
+                    Resolved resolved = resolve(
+                            Reference.parseName(name.getReference()), options, "", new CallerIdentity.Node("", true));
                     contents.add(resolved.named(name.getName(), Permit.forAll(resolved, Permit.NONE), clock.instant()));
                     names.add(resolved);
                 });
@@ -177,13 +177,12 @@ public record TaskRunner(
         }
     }
 
-    /** @param login the caller's Docker configuration, for an image that the registry refuses to this node */
-    Resolved resolve(Reference name, TaskOptions options, String hubToken, Optional<String> login)
+    Resolved resolve(Reference name, TaskOptions options, String hubToken, CallerIdentity identity)
             throws PullFailed, InterruptedException {
         return catalog.resolve(
                 name,
                 new Caller(
-                        new CallerIdentity.Node(login.orElse("")),
+                        identity,
                         Caller.platform(options.getPlatform()),
                         Catalog.parsed(() -> new PathFilter(options.getIncludeList(), options.getExcludeList())),
                         hubToken,

@@ -8,10 +8,12 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.locks.Lock;
+import java.util.concurrent.locks.ReentrantLock;
 import ringpull.catalog.tag.RepositoryAccess;
 import ringpull.core.blob.ContentKind;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.Grant;
+import ringpull.core.blob.ImageName;
 import ringpull.core.blob.Reason;
 import ringpull.core.blob.Repository;
 import ringpull.core.limits.Caches;
@@ -95,6 +97,11 @@ public final class AccessGrants {
                         .isPresent();
     }
 
+    /** Like {@link #isPrivate}, but false if this node may read the repository. Its clients then log in only while it meets a rate limit. */
+    public boolean isClosed(Repository repository, Optional<String> authorization) {
+        return isPrivate(repository, authorization) && access.status(repository) != RepositoryAccess.Status.ALLOWED;
+    }
+
     /**
      * Requests access to content that the registry denies to this node. Blocks.
      *
@@ -103,15 +110,68 @@ public final class AccessGrants {
      */
     public Answer ask(Repository repository, ContentKind kind, String reference, Optional<String> authorization)
             throws InterruptedException {
+        return ask(repository, kind, reference, authorization, true);
+    }
+
+    /** The same for the name that a client pulls. An earlier answer counts only in an outage. */
+    public Answer check(ImageName name, Optional<String> authorization) throws InterruptedException {
+        return ask(name.repository(), ContentKind.MANIFEST, name.reference(), authorization, false);
+    }
+
+    /**
+     * Finds out whether a rate limit that this node has met applies to a client too. If so, the result is a refusal with {@link Reason#BUSY}.
+     * Blocks.
+     *
+     * @param logsInHere whether the client answers a challenge of a mirror
+     */
+    public Answer checkLimit(ImageName name, Optional<String> authorization, boolean logsInHere)
+            throws InterruptedException {
+        if (authorization.isPresent()) {
+            return check(name, authorization);
+        }
+        Repository repository = name.repository();
+        Answer unknown = new Answer.Refused(Reason.UNREACHABLE, "the client may have a login with a higher limit");
+        try {
+            try {
+                if (logsInHere) {
+                    Optional<Answer> known = Optional.ofNullable(challenges.get(repository));
+                    return known.isPresent()
+                            ? known.get()
+                            : registries
+                                    .challenge(repository, name.reference())
+                                    .<Answer>map(Answer.Challenge::new)
+                                    .orElse(unknown);
+                }
+            } catch (OriginException.Forbidden e) {
+                // The client cannot log in here, like any other client.
+            }
+            return registries.hasLogins(repository) ? unknown : new Answer.Refused(Reason.BUSY, "there are no logins");
+        } catch (OriginException e) {
+            return e.status() == 429 ? refusal(e) : unknown;
+        }
+    }
+
+    /** The registry has said this to the client's own credentials, so the client may read it. */
+    private static Answer refusal(OriginException e) {
+        return new Answer.Refused(e.reason(), e.getMessage() + e.explanation().inParentheses());
+    }
+
+    private Answer ask(
+            Repository repository,
+            ContentKind kind,
+            String reference,
+            Optional<String> authorization,
+            boolean mayBeCached)
+            throws InterruptedException {
         try {
             return authorization.isPresent()
-                    ? granted(repository, kind, reference, authorization.get())
+                    ? granted(repository, kind, reference, authorization.get(), mayBeCached)
                     : challenge(repository, reference);
         } catch (OriginException e) {
             Optional<Answer> renewal = e instanceof OriginException.Denied
                     ? renewal(repository, reference, authorization).map(Answer.Challenge::new)
                     : Optional.empty();
-            return renewal.orElse(new Answer.Refused(e.reason(), String.valueOf(e.getMessage())));
+            return renewal.orElse(refusal(e));
         }
     }
 
@@ -167,7 +227,9 @@ public final class AccessGrants {
             (answer instanceof Answer.Refused ? obstacles : challenges).put(repository, answer);
         }
         if (answer instanceof Answer.Refused(Reason _, String why)) {
-            logins.turnedAway(repository, why);
+            if (access.status(repository) != RepositoryAccess.Status.ALLOWED) { // otherwise one image is blocked
+                logins.turnedAway(repository, why);
+            }
         } else {
             noteRefusal(repository);
             logins.challenged(repository);
@@ -204,17 +266,31 @@ public final class AccessGrants {
         accepted.remove(Credential.of(grant.from(), grant.authorization()));
     }
 
-    private Answer granted(Repository repository, ContentKind kind, String reference, String authorization)
+    private Answer granted(
+            Repository repository, ContentKind kind, String reference, String authorization, boolean mayBeCached)
             throws OriginException, InterruptedException {
         Credential credential = Credential.of(repository, authorization);
         Optional<Digest> digest = Digest.tryParse(reference);
-        Lock turn = turns.get(List.of(repository, reference));
+        // A check shares nothing, so it waits for no other.
+        Lock turn = mayBeCached ? turns.get(List.of(repository, reference)) : new ReentrantLock();
         turn.lockInterruptibly();
         try {
             boolean mayBeKnown = digest.isPresent() && accepted.contains(credential);
             Origin.TagAnswer known = mayBeKnown ? contents.get(new Place(repository, digest.get())) : null;
-            Origin.TagAnswer content =
-                    known != null ? known : registries.find(repository, kind, reference, authorization);
+            Origin.TagAnswer content;
+            try {
+                content = known != null && mayBeCached
+                        ? known
+                        : registries.find(repository, kind, reference, authorization);
+            } catch (OriginException e) {
+                if (e.extent() != OriginException.Extent.NONE) {
+                    digest.ifPresent(refused -> contents.remove(new Place(repository, refused)));
+                }
+                if (known == null || !(e.isOutage() || e.status() == 429)) {
+                    throw e;
+                }
+                content = known;
+            }
             Grant grant = checked(repository, kind, reference, content, authorization);
             if (known == null) {
                 once.add(credential);

@@ -4,28 +4,38 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Future;
 import java.util.function.Predicate;
-import ringpull.catalog.tag.PinnedTags;
 import ringpull.catalog.tag.Tags;
 import ringpull.core.blob.ImageName;
 import ringpull.core.blob.Reason;
 import ringpull.core.blob.Repository;
 import ringpull.core.limits.Tasks;
+import ringpull.core.limits.Wait;
 
 /**
- * Resolves tags for clients of the mirror, which can log in. If the registry will probably deny this node's own lookup, the client does
+ * Resolves names for clients of the mirror, which can log in. If the registry will probably deny this node's own lookup, the client does
  * not wait for it, and gets the registry's challenge at once. That grants nothing, because the registry then decides with the client's
  * credentials. The lookup continues in the background, so the node notices a repository that has become public. Thread-safe.
  */
 public final class ClientTags implements Tags {
-    private final PinnedTags tags;
+    private final Tags tags;
     private final AccessGrants grants;
     private final Predicate<Repository> hasOneEndpoint;
 
     /** @param hasOneEndpoint whether this node asks only the registry itself. A cache may serve what the registry denies */
-    public ClientTags(PinnedTags tags, AccessGrants grants, Predicate<Repository> hasOneEndpoint) {
+    public ClientTags(Tags tags, AccessGrants grants, Predicate<Repository> hasOneEndpoint) {
         this.tags = tags;
         this.grants = grants;
         this.hasOneEndpoint = hasOneEndpoint;
+    }
+
+    @Override
+    public boolean hasRecord(ImageName name) throws InterruptedException {
+        return tags.hasRecord(name);
+    }
+
+    @Override
+    public TagOutcome despiteLimit(ImageName name, TagOutcome.Unresolved limit) throws InterruptedException {
+        return tags.despiteLimit(name, limit);
     }
 
     @Override
@@ -42,7 +52,8 @@ public final class ClientTags implements Tags {
         });
         Future<Boolean> lookup = Tasks.start("client-tag", () -> {
             try {
-                return outcome.complete(tags.resolve(tag, denialExpected::countDown));
+                return outcome.complete(
+                        tags.resolve(tag, new Asker(Wait.ORIGIN_FAULT_RUNTIME, true, denialExpected::countDown)));
             } catch (InterruptedException | RuntimeException | Error e) {
                 return outcome.completeExceptionally(e);
             }

@@ -36,9 +36,6 @@ import ringpull.origin.hub.HubWrite;
  * Thread-safe.
  */
 public final class HubGrants {
-    /** How long an answer for a branch such as {@code main} is reused. */
-    private static final Duration FRESH = Duration.ofSeconds(3);
-
     private static final int FILES_MAX = 16_384;
     private static final int RANGE_NOT_SATISFIABLE = 416;
 
@@ -170,8 +167,7 @@ public final class HubGrants {
             return continued.get();
         }
         Optional<Given> known = given(path, authorization);
-        if (known.isPresent()
-                && (path.isFixed() || (age(known.get()).compareTo(FRESH) < 0 && !hub.wasJustWritten(path)))) {
+        if (known.isPresent() && path.isFixed()) {
             return granted(path, known.get().answer, authorization, Optional.empty());
         }
         if (known.isEmpty() && !forClients.contains(path.folder())) {
@@ -185,7 +181,9 @@ public final class HubGrants {
                 }
             } catch (HubFailed e) {
                 if (!e.isBusy()) {
-                    return earlier(path, authorization).orElseThrow(() -> e);
+                    return earlier(path, authorization)
+                            .filter(_ -> mayUseRecord(path, e))
+                            .orElseThrow(() -> e);
                 }
                 preferToken(path);
             }
@@ -232,7 +230,7 @@ public final class HubGrants {
 
     /** Replaces a failed request with this client's earlier grant, or with the last public answer. */
     private Answer recall(HubRead read, HubFailed failure) throws HubFailed, InterruptedException {
-        if (failure.isPermanent()
+        if (!mayUseRecord(read.path(), failure)
                 || hub.wasJustWritten(read.path())
                 || !read.path().isSharable()) {
             throw failure;
@@ -247,6 +245,10 @@ public final class HubGrants {
                         || response.answer().source(read.path()).isPresent())
                 .map(Answer.Open::new)
                 .orElseThrow(() -> failure);
+    }
+
+    private static boolean mayUseRecord(HubPath path, HubFailed failure) {
+        return failure.isOutage() || (path.isFixed() && !failure.isPermanent());
     }
 
     private HubReply relay(HubRead read) throws HubFailed, InterruptedException {

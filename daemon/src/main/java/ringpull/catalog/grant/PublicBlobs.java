@@ -313,11 +313,6 @@ public final class PublicBlobs implements Blobs {
         return source instanceof Repository ? Optional.of(source) : HubScope.ofFile(source);
     }
 
-    /** Whether the registry confirms that this repository has the blob. In an outage, its last answer counts. */
-    public boolean isIn(Repository repository, ContentKind kind, Digest digest) throws InterruptedException {
-        return isElsewhere(List.of(repository), List.of(), kind, digest);
-    }
-
     private boolean isElsewhere(List<Source> open, List<Source> recorded, ContentKind kind, Digest digest)
             throws InterruptedException {
         long untilNanos = System.nanoTime() + timeouts.nanos(Wait.ACCESS_CHECK);

@@ -1,8 +1,8 @@
 package ringpull.catalog.grant;
 
-import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import ringpull.cluster.home.HomeAnswers;
 import ringpull.core.blob.ByteRange;
 import ringpull.core.blob.ContentKind;
@@ -63,8 +63,18 @@ public final class PublicHomeAnswers implements HomeAnswers {
     }
 
     @Override
-    public TagResolution tag(ImageName tag, Duration within) throws InterruptedException {
-        return home.tag(tag, within);
+    public TagResolution lookUp(ImageName tag, OptionalLong since) throws InterruptedException {
+        return home.lookUp(tag, since);
+    }
+
+    @Override
+    public Optional<String> witness(ImageName name, Reader reader) throws InterruptedException {
+        return home.witness(name, reader);
+    }
+
+    @Override
+    public void logIn(ImageName name) throws InterruptedException {
+        home.logIn(name);
     }
 
     @Override
@@ -73,8 +83,8 @@ public final class PublicHomeAnswers implements HomeAnswers {
     }
 
     @Override
-    public Optional<Recalled> recall(ImageName name, String credential) throws InterruptedException {
-        return home.recall(name, credential);
+    public Optional<Recalled> recall(ImageName name, Reader reader) throws InterruptedException {
+        return home.recall(name, reader);
     }
 
     @Override

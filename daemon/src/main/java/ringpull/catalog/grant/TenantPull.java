@@ -81,6 +81,7 @@ public final class TenantPull implements AutoCloseable {
             PrivateImages privateImages,
             PublicBlobs blobs,
             ContentPulls pulls,
+            Tags tags,
             PinnedTags pins) {}
 
     public interface Routes {
@@ -190,10 +191,8 @@ public final class TenantPull implements AutoCloseable {
                 failure = e;
             }
         }
-        Optional<Attestations.Served> last = lastAnswer(subject(ContentKind.MANIFEST, name.reference()), anonymous);
-        if (isOutage && ImageName.isTag(name.reference())) {
-            last = orPinned(last);
-        }
+        Optional<Attestations.Served> last =
+                failure.extent() == OriginException.Extent.NONE ? lastVersion(anonymous) : Optional.empty();
         if (last.isEmpty()) {
             throw failure;
         }
@@ -202,6 +201,22 @@ public final class TenantPull implements AutoCloseable {
         Tags.Earlier earlier = new Tags.Earlier(last.get().age(), "", String.valueOf(anonymous.getMessage()));
         return walk.from(
                 last.get().digest(), ImageName.isTag(name.reference()) ? Optional.of(earlier) : Optional.empty());
+    }
+
+    /** The node's own lookup tells whether there is an outage. If it gets an answer, for example from a cache, no other version counts. */
+    private Optional<Attestations.Served> lastVersion(OriginException anonymous) throws InterruptedException {
+        PublicContent.Subject subject = subject(ContentKind.MANIFEST, name.reference());
+        Optional<Attestations.Served> last = lastAnswer(subject, anonymous);
+        if (!isOutage || services.attestations.lastOfAnyAge(subject).isEmpty()) {
+            return Optional.empty();
+        }
+        Tags.TagOutcome now = services.tags.resolve(name, new Tags.Asker(Wait.ORIGIN_FAULT_BRIEF, false));
+        if (now.isOutage()
+                || (now instanceof Tags.TagOutcome.Unresolved failed && failed.cause() == Tags.Cause.LIMIT)) {
+            return ImageName.isTag(name.reference()) ? orPinned(last) : last;
+        }
+        return last.filter(served -> now instanceof Tags.TagOutcome.Resolved current
+                && current.digest().equals(served.digest()));
     }
 
     /** A pin chooses only the version. The tag and each blob must still have been served anonymously. */

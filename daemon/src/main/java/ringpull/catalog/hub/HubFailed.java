@@ -9,6 +9,7 @@ public sealed class HubFailed extends Exception {
 
     private final Reason reason;
     private final Duration retryAfter;
+    private final boolean isOutage;
 
     /** The revision exists, but has no file that the name selects. */
     public static final class NoFile extends HubFailed {
@@ -36,13 +37,23 @@ public sealed class HubFailed extends Exception {
     }
 
     public HubFailed(Reason reason, String detail, Duration retryAfter) {
+        this(reason, detail, retryAfter, false);
+    }
+
+    HubFailed(Reason reason, String detail, Duration retryAfter, boolean isOutage) {
         super(detail);
         this.reason = reason;
         this.retryAfter = retryAfter;
+        this.isOutage = isOutage;
     }
 
-    HubFailed(OriginException why) {
-        this(why.reason(), String.valueOf(why.getMessage()), why.retryAfter());
+    public HubFailed(OriginException why) {
+        this(why.reason(), String.valueOf(why.getMessage()), why.retryAfter(), why.isOutage() || why.status() == 429);
+    }
+
+    /** Whether a client with the same token, or lack of one, would meet this fault too. Only then may a record take the answer's place. */
+    public boolean isOutage() {
+        return isOutage;
     }
 
     /** The delay that the hub requested before a retry; zero if it stated none. */

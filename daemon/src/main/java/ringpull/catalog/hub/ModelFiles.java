@@ -112,7 +112,7 @@ public record ModelFiles(
             if (e.isPermanent()) {
                 throw e;
             }
-            if (!e.isBusy() && !e.isNotFound()) {
+            if (e.isOutage() && !e.isBusy()) {
                 return withToken.recalled().orElseThrow(() -> e);
             }
         }
@@ -120,7 +120,7 @@ public record ModelFiles(
             return withToken.run();
         } catch (HubFailed e) {
             Optional<ModelFiles> recalled = withToken.recalled();
-            if (recalled.isEmpty() || e.isNotFound()) {
+            if (recalled.isEmpty() || !e.isOutage()) {
                 throw e;
             }
             return recalled.get();

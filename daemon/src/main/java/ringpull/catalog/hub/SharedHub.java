@@ -3,11 +3,10 @@ package ringpull.catalog.hub;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Function;
 import java.util.function.Predicate;
 import ringpull.catalog.image.ManifestReader;
+import ringpull.catalog.tag.SharedTags;
 import ringpull.catalog.tag.Tags;
 import ringpull.catalog.tag.Tags.TagOutcome;
 import ringpull.cluster.home.HomeAnswers;
@@ -16,8 +15,8 @@ import ringpull.core.blob.Digest;
 import ringpull.core.blob.ImageName;
 import ringpull.core.blob.Reason;
 import ringpull.core.limits.FoldedLog;
+import ringpull.core.limits.ResponseWatch;
 import ringpull.core.limits.Retry;
-import ringpull.core.limits.Tasks;
 import ringpull.core.limits.Timeouts;
 import ringpull.core.limits.Wait;
 import ringpull.origin.OriginException;
@@ -46,9 +45,9 @@ public final class SharedHub implements Hub {
     private static final long OUTAGE_LASTS_NANOS = TimeUnit.SECONDS.toNanos(30);
 
     private final HubOrigin origin;
-    private final Timeouts timeouts;
+
     private final HubAccess access;
-    private final Tags tags;
+    private final SharedTags tags;
     private final HubRecords records;
     private final Predicate<Digest> isHeld;
     private final AnswerReader reader;
@@ -65,13 +64,13 @@ public final class SharedHub implements Hub {
     public SharedHub(
             HubOrigin origin,
             HubAccess access,
-            Tags tags,
+            SharedTags tags,
             HomeAnswers homes,
             ManifestReader documents,
             HubRecords records,
             Predicate<Digest> isHeld,
             Timeouts timeouts) {
-        this.timeouts = timeouts;
+
         this.origin = origin;
         this.access = access;
         this.tags = tags;
@@ -165,40 +164,39 @@ public final class SharedHub implements Hub {
         if (atCommit.isPresent()) {
             return atCommit.get();
         }
-        Future<TagOutcome> asked = Tasks.start("hub", () -> resolve(path));
-        Function<Throwable, RuntimeException> defect = e -> new IllegalStateException("resolving " + path, e);
-        Optional<TagOutcome> inTime =
-                Tasks.within(isFailing ? timeouts.of(Wait.HUB_IN_OUTAGE) : timeouts.of(Wait.HUB), asked, defect);
-        if (inTime.isPresent()) {
-            return answer(path, inTime.get());
-        }
-        Optional<Response> recalled = outage.recall(path);
-        return recalled.isPresent() && !asked.isDone() ? recalled.get() : answer(path, Tasks.result(asked, defect));
-    }
+        TagOutcome outcome = tags.resolve(tag(path), new SharedTags.Caller() {
+            @Override
+            public boolean mayChange() {
+                return !path.isFixed();
+            }
 
-    /** Returns only a current answer of the hub. */
-    private TagOutcome resolve(HubPath path) throws InterruptedException {
-        TagOutcome outcome = tags.current(tag(path));
-        if (outcome instanceof TagOutcome.Resolved resolved
-                && resolved.earlier().isPresent()) {
-            outcome = new TagOutcome.Unresolved(
-                    Reason.UNREACHABLE, resolved.earlier().get().why());
-        }
-        if (outcome instanceof TagOutcome.Unresolved failed && failed.reason() == Reason.UNREACHABLE) {
+            @Override
+            public boolean hasRecord() throws InterruptedException {
+                try {
+                    return outage.recall(path).isPresent();
+                } catch (HubFailed e) {
+                    return false; // no memory
+                }
+            }
+        });
+        if (outcome.isOutage()) {
             outageUntilNanos = System.nanoTime() + OUTAGE_LASTS_NANOS;
-        } else if (!path.isFixed()) {
+        } else if (outcome.isAnswer() && !path.isFixed()) {
             outageUntilNanos = System.nanoTime();
             recovery.hubHasAnswered();
+            ResponseWatch.current().ifPresent(lookup -> lookup.responded(Duration.ZERO));
         }
-        return outcome;
+        return answer(path, outcome);
     }
 
     private Response answer(HubPath path, TagOutcome outcome) throws HubFailed, InterruptedException {
         return switch (outcome) {
-            case TagOutcome.Unresolved(Reason reason, String why, Duration retryAfter) -> {
-                HubFailed failure =
-                        new HubFailed(reason, why, reason == Reason.BUSY ? origin.pause(path, retryAfter) : retryAfter);
-                if (reason != Reason.UNREACHABLE && reason != Reason.BUSY) {
+            case TagOutcome.Unresolved(Reason reason, String why, Duration retryAfter, Tags.Cause cause) -> {
+                boolean isOutage = cause == Tags.Cause.OUTAGE || cause == Tags.Cause.LIMIT;
+                HubFailed failure = new HubFailed(
+                        reason, why, reason == Reason.BUSY ? origin.pause(path, retryAfter) : retryAfter, isOutage);
+                // The answer for a commit cannot change, so any fault may use its record.
+                if (!isOutage && (!path.isFixed() || failure.isPermanent())) {
                     throw failure;
                 }
                 Response response = outage.recall(path).orElseThrow(() -> failure);

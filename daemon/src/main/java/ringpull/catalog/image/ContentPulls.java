@@ -185,15 +185,32 @@ public final class ContentPulls {
     }
 
     /**
-     * Downloads the manifests of an image. {@link #pullLayers} downloads the rest. No signature policy applies here.
+     * Asks the registry about an image's name, and downloads its manifests. {@link #pullLayers} downloads the rest. No signature policy applies here.
      *
      * @throws PullFailed if the manifests cannot be read
      */
     public Pulled pullManifests(ImageName name, Optional<Platform> platform, Consumer<PartProgress> progress)
             throws PullFailed, InterruptedException {
-        ImageWalk walk = walk(name, platform, blobs, progress, this::resolveDespitePauses);
+        return pullManifests(name, platform, Check.WITHOUT_LOGIN, progress);
+    }
 
+    /** The same with a choice of the check. */
+    public Pulled pullManifests(
+            ImageName name, Optional<Platform> platform, Check check, Consumer<PartProgress> progress)
+            throws PullFailed, InterruptedException {
+        Tags.Asker asker = new Tags.Asker(Wait.ORIGIN_FAULT, check == Check.BEFORE_LOGIN);
+        boolean checksDigest = check != Check.DONE && name.source() instanceof Repository;
+        ImageWalk walk = walk(name, platform, blobs, progress, asked -> tags.resolve(asked, asker), checksDigest);
         return new Pulled(walk.image(), walk.manifests());
+    }
+
+    /** How a pull asks the registry about its name. */
+    public enum Check {
+        /** The caller has a login, which it tries if this node meets a rate limit. */
+        BEFORE_LOGIN,
+        WITHOUT_LOGIN,
+        /** Another member has just checked this digest. */
+        DONE
     }
 
     /**
@@ -345,11 +362,7 @@ public final class ContentPulls {
     private ImageWalk walk(
             ImageName name, Optional<Platform> platform, BlobSupplier from, Consumer<PartProgress> progress)
             throws PullFailed, InterruptedException {
-        return walk(name, platform, from, progress, tags);
-    }
-
-    private Tags.TagOutcome resolveDespitePauses(ImageName tag) throws InterruptedException {
-        return Tags.outlastingPauses(tags, tag, Wait.ORIGIN_FAULT, timeouts);
+        return walk(name, platform, from, progress, tags, false);
     }
 
     private ImageWalk walk(
@@ -357,16 +370,17 @@ public final class ContentPulls {
             Optional<Platform> platform,
             BlobSupplier from,
             Consumer<PartProgress> progress,
-            Tags resolver)
+            Tags resolver,
+            boolean checksDigest)
             throws PullFailed, InterruptedException {
         Optional<Digest> digest = Digest.tryParse(name.reference());
         ImageWalk walk = new ImageWalk(name, platform, new ManifestReader(from, wait), journal, progress);
-        if (digest.isPresent()) {
+        if (digest.isPresent() && !checksDigest) {
             walk.begin(digest.get(), Optional.empty());
         } else {
             switch (resolver.resolve(name)) {
                 case Tags.TagOutcome.Resolved tag -> walk.begin(tag.digest(), tag.earlier());
-                case Tags.TagOutcome.Unresolved(Reason reason, String detail, var _) ->
+                case Tags.TagOutcome.Unresolved(Reason reason, String detail, var _, var _) ->
                     throw name.isPublished()
                             ? PullFailed.withoutAdvice(name.toString(), reason, detail)
                             : PullFailed.of(name.toString(), reason, detail);

@@ -1,7 +1,7 @@
 package ringpull.catalog.image;
 
-import java.time.Duration;
 import java.util.Optional;
+import java.util.OptionalLong;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import ringpull.catalog.tag.SharedTags;
@@ -52,23 +52,33 @@ public final class LocalHomeAnswers implements HomeAnswers {
     }
 
     @Override
-    public TagResolution tag(ImageName tag, Duration within) throws InterruptedException {
-        return tags.answerPeer(tag, within);
+    public TagResolution lookUp(ImageName tag, OptionalLong since) throws InterruptedException {
+        return tags.lookUp(tag, since);
+    }
+
+    @Override
+    public Optional<String> witness(ImageName name, Reader reader) throws InterruptedException {
+        return tags.reachesRegistry(name, reader) ? Optional.of("") : Optional.empty();
+    }
+
+    @Override
+    public void logIn(ImageName name) throws InterruptedException {
+        tags.logIn(name);
     }
 
     @Override
     public Optional<Recalled> recall(ImageName tag) {
-        return tags.recall(tag);
+        return tags.records().forMember(tag);
     }
 
     @Override
-    public Optional<Recalled> recall(ImageName name, String credential) {
-        return tags.recall(name, credential);
+    public Optional<Recalled> recall(ImageName name, Reader reader) {
+        return tags.records().forMember(name, reader);
     }
 
     @Override
     public void receive(Notice notice) {
-        tags.receive(notice);
+        tags.records().receive(notice);
     }
 
     @Override

@@ -10,8 +10,16 @@ public sealed interface CallerIdentity {
         return !(this instanceof Node);
     }
 
-    /** An administrator, or the daemon itself. The login is used for an image that the registry refuses to this node. */
-    record Node(String dockerConfig) implements CallerIdentity {
+    /**
+     * An administrator, or the daemon itself. The login is used for an image that the registry refuses to this node.
+     *
+     * @param isChecked whether the sender of a rollout has just asked the registry about the name
+     */
+    record Node(String dockerConfig, boolean isChecked) implements CallerIdentity {
+        public Node(String dockerConfig) {
+            this(dockerConfig, false);
+        }
+
         @Override
         public String toString() {
             return "this node";

@@ -5,6 +5,7 @@ import java.util.Optional;
 import java.util.stream.Stream;
 import ringpull.catalog.grant.TenantPull;
 import ringpull.catalog.image.ContentPulls;
+import ringpull.catalog.image.ContentPulls.Check;
 import ringpull.catalog.image.Image;
 import ringpull.catalog.image.PullFailed;
 import ringpull.core.blob.ImageName;
@@ -39,14 +40,32 @@ final class ImageResolver {
                             identity instanceof CallerIdentity.User),
                     caller);
         }
-        return withFallback(
-                name,
-                identity.dockerConfig(),
-                () -> admit(
-                        services.pulls().pullManifests(name, caller.platform(), caller.progress()),
-                        Optional.empty(),
-                        caller),
-                pull -> resolve(pull, caller));
+        String login = identity.dockerConfig();
+        Check check = login.isEmpty() ? Check.WITHOUT_LOGIN : Check.BEFORE_LOGIN;
+        boolean isChecked = identity instanceof CallerIdentity.Node node && node.isChecked();
+        try {
+            return withFallback(
+                    name,
+                    login,
+                    () -> asNode(name, isChecked ? Check.DONE : check, caller),
+                    pull -> resolve(pull, caller));
+        } catch (PullFailed e) {
+            // The login has met the rate limit too, so the registry's last answer counts.
+            if (e.reason() == Reason.BUSY
+                    && check == Check.BEFORE_LOGIN
+                    && services.tenants().get().tags().hasRecord(name)) {
+                return asNode(name, Check.WITHOUT_LOGIN, caller);
+            }
+            throw e;
+        }
+    }
+
+    private Resolved.Artifact asNode(ImageName name, Check check, Caller caller)
+            throws PullFailed, InterruptedException {
+        return admit(
+                services.pulls().pullManifests(name, caller.platform(), check, caller.progress()),
+                Optional.empty(),
+                caller);
     }
 
     /** Closes the pull, or passes it on in its result. */
@@ -148,7 +167,10 @@ final class ImageResolver {
         Optional<String> stale = image.earlier()
                 .map(earlier -> image.name().isPublished()
                         ? "there may be a newer version: " + earlier.why()
-                        : "the tag may have moved since it was last resolved: " + earlier);
+                        : (ImageName.isTag(image.name().reference())
+                                        ? "the tag may have moved since it was last resolved: "
+                                        : "the image may have been withdrawn since it was last checked: ")
+                                + earlier);
         Optional<String> signature =
                 services.signatures().flatMap(policies -> policies.note(image.name(), image.root()));
         return Stream.concat(stale.stream(), signature.stream()).toList();

@@ -10,7 +10,6 @@ import java.util.concurrent.Future;
 import org.jspecify.annotations.Nullable;
 import ringpull.catalog.image.PullFailed;
 import ringpull.catalog.signature.SignatureVerdict.State;
-import ringpull.core.blob.ContentKind;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.Grant;
 import ringpull.core.blob.ImageName;
@@ -47,9 +46,6 @@ public final class ImageSignatures {
 
     /** Runs the tables that only warn. Their results are read through a {@link Result}. */
     private final RecentChecks<Key, SignatureVerdict> warnings = new RecentChecks<>(RESULTS_MAX, _ -> Duration.ZERO);
-
-    private final RecentChecks<Repository, Boolean> denied =
-            new RecentChecks<>(RESULTS_MAX, _ -> Duration.ofMinutes(1));
 
     private record Key(Repository repository, Digest root, Optional<Platform> platform, List<Rule> rules) {}
 
@@ -103,31 +99,6 @@ public final class ImageSignatures {
                 }
             });
         }
-    }
-
-    /**
-     * Whether an image can be verified only with a client's credentials. The mirror must then ask for them, also if it has the same
-     * manifest from a public repository.
-     */
-    public boolean needsCredentials(Repository repository, Digest root) throws InterruptedException {
-        try {
-            return Rule.enforce(rules.of(repository))
-                    && await(
-                            denied.get(repository, () -> sources.isDenied(repository, root)),
-                            timeouts.of(Wait.ACCESS_CHECK));
-        } catch (Unfinished e) {
-            return false;
-        }
-    }
-
-    /**
-     * Whether a digest is named under a repository that a table excepts, and its registry has not confirmed it. The store serves a blob
-     * under any name, so any unsigned image could otherwise run under that one.
-     */
-    public boolean isUnconfirmedException(Repository repository, ContentKind kind, Digest digest)
-            throws InterruptedException {
-        return rules.any(policy -> policy.enforces() && policy.exceptsImage(repository.registry(), repository.path()))
-                && !sources.isIn(repository, kind, digest);
     }
 
     /** Answers containerd's verifier. Empty if no policy covers the image. */
@@ -308,21 +279,13 @@ public final class ImageSignatures {
             throws InterruptedException {
         SignatureSource image = authorization
                 .map(header -> sources.granted(key.repository, header))
-                .orElseGet(() -> sources.shared(key.repository));
+                .orElseGet(() -> sources.current(key.repository));
         Repository stored = rule.policy().signatureRepository().orElse(key.repository);
         if (authorization.isPresent() && stored.equals(key.repository)) {
             return search(key, rule, image, image);
         }
-        SignatureVerdict verdict = search(key, rule, image, fresh ? sources.shared(stored) : sources.recorded(stored));
-        if (!verdict.isValid() && !fresh) {
-            verdict = search(key, rule, image, sources.shared(stored));
-        }
-        Optional<SignatureSource> direct = sources.direct(stored);
-        if (verdict.isValid() || !(fresh || verdict.refuses()) || direct.isEmpty()) {
-            return verdict;
-        }
-        SignatureVerdict own = search(key, rule, image, direct.get());
-        return own.state() == State.UNAVAILABLE ? verdict : own;
+        SignatureVerdict verdict = search(key, rule, image, fresh ? sources.current(stored) : sources.recorded(stored));
+        return verdict.isValid() || fresh ? verdict : search(key, rule, image, sources.current(stored));
     }
 
     private SignatureVerdict search(Key key, Rule rule, SignatureSource image, SignatureSource signatures)

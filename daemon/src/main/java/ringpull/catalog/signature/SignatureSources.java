@@ -2,14 +2,13 @@ package ringpull.catalog.signature;
 
 import java.time.Duration;
 import java.util.Optional;
-import java.util.function.BooleanSupplier;
 import ringpull.catalog.grant.AccessGrants;
 import ringpull.catalog.grant.GrantedBlob;
 import ringpull.catalog.grant.PrivateImages;
 import ringpull.catalog.grant.PublicBlobs;
 import ringpull.catalog.image.ManifestReader;
 import ringpull.catalog.image.PullFailed;
-import ringpull.catalog.tag.SharedTags;
+import ringpull.catalog.tag.RecordedTags;
 import ringpull.catalog.tag.Tags;
 import ringpull.catalog.tag.Tags.TagOutcome;
 import ringpull.core.blob.ContentKind;
@@ -20,7 +19,6 @@ import ringpull.core.blob.Reason;
 import ringpull.core.blob.Repository;
 import ringpull.core.blob.Source;
 import ringpull.core.limits.Timeouts;
-import ringpull.origin.SignatureTags;
 
 /** The ways to read an image's signatures. Thread-safe. */
 public final class SignatureSources {
@@ -30,13 +28,13 @@ public final class SignatureSources {
     /** A record of this age is still used, but the registry is asked in the background whether the signature still exists. */
     private static final Duration RECHECK = Duration.ofMinutes(15);
 
-    private final SharedTags tags;
-    private final Tags withPins;
+    private final Tags tags;
+    private final RecordedTags records;
     private final Timeouts timeouts;
-    private final PublicBlobs blobs;
+
     private final ManifestReader reader;
     private final PrivateImages privateImages;
-    private final BooleanSupplier hasPeers;
+
     private final RecentChecks<ImageName, TagOutcome> rechecks = new RecentChecks<>(1_024, _ -> Duration.ofMinutes(1));
 
     private interface Resolver {
@@ -44,61 +42,30 @@ public final class SignatureSources {
     }
 
     public SignatureSources(
-            SharedTags tags,
-            Tags withPins,
-            PublicBlobs blobs,
-            PrivateImages privateImages,
-            BooleanSupplier hasPeers,
-            Timeouts timeouts) {
+            Tags tags, RecordedTags records, PublicBlobs blobs, PrivateImages privateImages, Timeouts timeouts) {
         this.timeouts = timeouts;
         this.tags = tags;
-        this.withPins = withPins;
-        this.blobs = blobs;
+        this.records = records;
         this.reader = new ManifestReader(blobs, timeouts);
         this.privateImages = privateImages;
-        this.hasPeers = hasPeers;
     }
 
     /** What the ring has recorded. A signature proves itself, so a pull need not wait for the registry to confirm it. */
     SignatureSource recorded(Repository repository) {
         return source(repository, tag -> {
-            Optional<TagOutcome.Resolved> known = tags.recorded(tag);
+            Optional<TagOutcome.Resolved> known = records.recorded(tag);
             if (known.flatMap(TagOutcome.Resolved::earlier)
                     .filter(earlier -> earlier.age().compareTo(RECHECK) > 0)
                     .isPresent()) {
-                var _ = rechecks.get(tag, () -> recheck(tag));
+                var _ = rechecks.get(tag, () -> tags.resolve(tag));
             }
             return known.isPresent() ? known.get() : new TagOutcome.Unresolved(Reason.NOT_FOUND, "");
         });
     }
 
-    /** Only the registry itself can say that a signature is gone. */
-    private TagOutcome recheck(ImageName tag) throws InterruptedException {
-        TagOutcome shared = tags.resolve(tag);
-        return shared instanceof TagOutcome.Unresolved && hasPeers.getAsBoolean() ? tags.withoutPeers(tag) : shared;
-    }
-
-    /** The registry, which one member asks for all. */
-    SignatureSource shared(Repository repository) {
-        return source(repository, withPins::resolve);
-    }
-
-    /** Whether the registry refuses to show this node an image's signatures, and offers clients a way to log in. */
-    boolean isDenied(Repository repository, Digest root) throws InterruptedException {
-        return tags.resolve(new ImageName(repository, SignatureTags.layers(root)))
-                        instanceof TagOutcome.Unresolved refused
-                && refused.reason() == Reason.DENIED
-                && privateImages.grants().ask(repository, ContentKind.MANIFEST, root.toString(), Optional.empty())
-                        instanceof AccessGrants.Answer.Challenge;
-    }
-
-    boolean isIn(Repository repository, ContentKind kind, Digest digest) throws InterruptedException {
-        return blobs.isIn(repository, kind, digest);
-    }
-
-    /** The registry itself, in case the member that asked it lies, or runs a release that knows no bundles. */
-    Optional<SignatureSource> direct(Repository repository) {
-        return hasPeers.getAsBoolean() ? Optional.of(source(repository, tags::withoutPeers)) : Optional.empty();
+    /** The registry, asked by this node. */
+    SignatureSource current(Repository repository) {
+        return source(repository, tags::resolve);
     }
 
     private SignatureSource source(Repository repository, Resolver resolver) {
@@ -108,7 +75,7 @@ public final class SignatureSources {
                 return switch (resolver.resolve(new ImageName(repository, tag))) {
                     case TagOutcome.Resolved resolved -> Optional.of(resolved.digest());
                     case TagOutcome.Unresolved missing when missing.reason() == Reason.NOT_FOUND -> Optional.empty();
-                    case TagOutcome.Unresolved(Reason reason, String detail, var _) ->
+                    case TagOutcome.Unresolved(Reason reason, String detail, var _, var _) ->
                         throw new PullFailed(
                                 reason,
                                 reason == Reason.DENIED

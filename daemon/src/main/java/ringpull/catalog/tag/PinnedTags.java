@@ -3,6 +3,8 @@ package ringpull.catalog.tag;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Predicate;
+import ringpull.catalog.tag.Tags.Earlier;
+import ringpull.catalog.tag.Tags.TagOutcome;
 import ringpull.cluster.home.HomeAnswers;
 import ringpull.cluster.records.SharedRecords;
 import ringpull.core.blob.Digest;
@@ -11,11 +13,11 @@ import ringpull.core.blob.Reason;
 import ringpull.origin.SignatureTags;
 
 /**
- * Keeps pinned tags usable in an outage. Such a tag resolves to its last known digest if the ring has that image whole, and otherwise
- * to the pinned one. Refusals count as for any tag. Thread-safe.
+ * Chooses the answer for an outage. A pinned tag resolves to its last known digest if the ring has that image whole, and otherwise to the
+ * pinned one. Refusals count as for any tag. Thread-safe.
  */
-public final class PinnedTags implements Tags {
-    private final SharedTags tags;
+public final class PinnedTags {
+    private final RecordedTags records;
     private final PinnedNames pins;
     private final WholeImages images;
     private final Predicate<Digest> isPinned;
@@ -26,52 +28,53 @@ public final class PinnedTags implements Tags {
     }
 
     /** @param isPinned whether this node has pinned a blob */
-    public PinnedTags(SharedTags tags, PinnedNames pins, WholeImages images, Predicate<Digest> isPinned) {
-        this.tags = tags;
+    public PinnedTags(RecordedTags records, PinnedNames pins, WholeImages images, Predicate<Digest> isPinned) {
+        this.records = records;
         this.pins = pins;
         this.images = images;
         this.isPinned = isPinned;
     }
 
-    @Override
-    public TagOutcome resolve(ImageName tag) throws InterruptedException {
-        return resolve(tag, () -> {});
+    /** Notes the registry's current answer. */
+    void answered(ImageName name, TagOutcome answer) throws InterruptedException {
+        pins.answered(name.source());
+        if (answer instanceof TagOutcome.Unresolved gone
+                && gone.reason() == Reason.NOT_FOUND
+                && !records.isImported(name)) {
+            pins.deleted(name);
+        }
     }
 
-    /** @param denialExpected runs before the lookup has ended, if the origin will probably deny it. Must not block */
-    public TagOutcome resolve(ImageName tag, Runnable denialExpected) throws InterruptedException {
-        TagOutcome outcome = tags.resolve(tag, denialExpected);
-        OriginTags origin = tags.origin();
-        Optional<String> why = origin.outage(tag, outcome);
-        if (origin.isImported(tag)) {
+    /** Whether {@link #instead} may have an answer. */
+    boolean hasRecord(ImageName name) throws InterruptedException {
+        return records.last(name)
+                        .filter(last -> !last.verdict().isRefusal() || SignatureTags.isAttachment(name.reference()))
+                        .isPresent()
+                || !pins.find(name).isEmpty();
+    }
+
+    /** Puts the last answer or a pinned version in the place of a failure, if there is one. */
+    TagOutcome instead(TagOutcome.Unresolved failure, ImageName tag) throws InterruptedException {
+        Optional<HomeAnswers.Recalled> last = records.last(tag);
+        TagOutcome outcome =
+                last.map(known -> records.instead(failure, tag, known)).orElse(failure);
+        if (records.isImported(tag) || !Verdicts.isTag(tag)) {
             return outcome;
         }
-        if (why.isEmpty()) {
-            pins.answered(tag.source());
-            if (outcome instanceof TagOutcome.Unresolved gone && gone.reason() == Reason.NOT_FOUND) {
-                pins.deleted(tag);
-            }
-            return outcome;
-        }
-        // An unresolved outcome may say that the last answer is too old, which does not apply here.
-        String cause = outcome instanceof TagOutcome.Resolved
-                ? why.get()
-                : tag.source().noun() + " is unavailable";
         boolean signsPin =
                 SignatureTags.subject(tag.reference()).filter(isPinned).isPresent();
         List<SharedRecords.Found> pinned = pins.find(tag);
         if (pinned.isEmpty() && !signsPin) {
             return outcome;
         }
-        Optional<HomeAnswers.Recalled> last = tags.last(tag);
         if (last.isPresent()
-                ? origin.refusal(tag, last.get()).isPresent()
-                : origin.access().status(tag.source()).isRefusal()) {
+                ? records.refusal(tag, last.get()).isPresent()
+                : records.access().status(tag.source()).isRefusal()) {
             return outcome;
         }
-        Optional<TagOutcome.Resolved> known =
-                last.filter(answer -> pins.isUsable(answer.age())).map(answer -> OriginTags.resolved(answer, cause));
-        Optional<TagOutcome.Resolved> chosen = signsPin ? known : choose(tag, pinned, known, cause);
+        Optional<TagOutcome.Resolved> known = last.filter(answer -> pins.isUsable(answer.age()))
+                .map(answer -> RecordedTags.resolved(tag, answer, failure.detail()));
+        Optional<TagOutcome.Resolved> chosen = signsPin ? known : choose(tag, pinned, known, failure.detail());
         return chosen.isPresent() ? chosen.get() : outcome;
     }
 
@@ -95,7 +98,9 @@ public final class PinnedTags implements Tags {
             return last;
         }
         for (SharedRecords.Found version : pinned) {
-            if (pins.isUsable(version.age()) && images.has(tag, version.digest())) {
+            if (pins.isUsable(version.age())
+                    && !records.isRefused(tag.source(), version.digest())
+                    && images.has(tag, version.digest())) {
                 pins.reportUse(tag, tag.toString(), version.digest().brief());
                 return Optional.of(new TagOutcome.Resolved(
                         version.digest(), "", -1, Optional.of(new Earlier(version.age(), version.member(), why))));

@@ -14,7 +14,7 @@ import ringpull.origin.OriginException.Extent;
 import ringpull.origin.OriginStream;
 import ringpull.store.TagRecords.TagRecord;
 
-/** Registries whose answers to downloads are recorded in {@link RepositoryAccess}. {@link OriginTags} records those for tags. */
+/** Registries whose answers to downloads are recorded in {@link RepositoryAccess}. {@link RecordedTags} records those for tags. */
 public final class RecordedOrigin implements Origin {
     private static final int OTHER_MANIFESTS_MAX = 2;
 

@@ -15,6 +15,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
+import ringpull.cluster.home.HomeAnswers;
 import ringpull.cluster.home.HomeAnswers.Notice;
 import ringpull.cluster.home.HomeAnswers.Recalled;
 import ringpull.core.blob.ImageName;
@@ -185,16 +186,14 @@ public final class RepositoryAccess {
         }
     }
 
-    /** Records an answer that a tag's home may have cached for a second. Does not block. */
+    /** Records an answer of the hub that a path's home may have cached for a second. Does not block. */
     public void reported(Source repository, boolean allowed) {
         Status before = status(repository);
         boolean contradicts = before != Status.UNKNOWN && before.isRefusal() == allowed;
         if (contradicts && allowed && !isOlder(repository, RECENT)) {
             markSuspect(repository); // the success may be older than the refusal
-        } else if (contradicts || !(repository instanceof Repository)) {
-            record(repository, allowed);
         } else {
-            store(repository, allowed); // the home has already notified the ring
+            record(repository, allowed);
         }
     }
 
@@ -247,9 +246,10 @@ public final class RepositoryAccess {
     public void takeOver(ImageName name, TagRecord record, String credential) {
         if (record.verdict().isRefusal() || Verdicts.isRepository(name)) {
             Duration age = Duration.between(record.resolvedAt(), verdicts.now());
-            receive(new Notice(name, record.verdict(), age, credential, false));
+            receive(new Notice(
+                    name, record.verdict(), Optional.empty(), age, new HomeAnswers.Reader(credential, ""), false));
         } else {
-            verdicts.takeOver(name, record);
+            verdicts.recordIfLatest(name, record);
         }
     }
 

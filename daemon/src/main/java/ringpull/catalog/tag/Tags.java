@@ -5,50 +5,109 @@ import java.util.Optional;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.ImageName;
 import ringpull.core.blob.Reason;
-import ringpull.core.limits.Retry;
-import ringpull.core.limits.Timeouts;
 import ringpull.core.limits.Wait;
+import ringpull.origin.OriginException;
 
-/** Resolves tags at their origin. While the origin is unreachable, its last known answer is used. */
+/** Says what a tag or a manifest's digest means at its origin now. In an outage, the origin's last answer is used. Calls block. */
 public interface Tags {
-    /** Blocks on the origin; call it on a virtual thread. */
-    TagOutcome resolve(ImageName tag) throws InterruptedException;
+    /** Resolves a name for a caller that waits briefly, and has no login of its own. */
+    TagOutcome resolve(ImageName name) throws InterruptedException;
 
-    /** Like {@link #resolve}, for a caller that has its own answer for outages and rate limits. It should not use an earlier one. */
-    default TagOutcome current(ImageName tag) throws InterruptedException {
-        return resolve(tag);
+    default TagOutcome resolve(ImageName name, Asker asker) throws InterruptedException {
+        return resolve(name);
     }
 
-    /** Resolves a tag again while its origin is paused and no earlier answer can be used, for at most this time. */
-    static TagOutcome outlastingPauses(Tags tags, ImageName tag, Wait limit, Timeouts timeouts)
-            throws InterruptedException {
-        Retry retry = new Retry(timeouts);
-        while (true) {
-            TagOutcome outcome = tags.resolve(tag);
-            if (!(outcome instanceof TagOutcome.Unresolved failed)) {
-                return outcome;
-            }
-            Wait within = failed.reason() == Reason.BUSY
-                    ? Wait.ORIGIN_FAULT_RUNTIME
-                    : limit; // a login may avoid a rate limit
-            if (!retry.await(Retry.Temporary.ifPaused(within, failed.retryAfter()), Thread::sleep)) {
-                return outcome;
-            }
+    /** Whether an outage would not fail the name. The origin is not asked. */
+    default boolean hasRecord(ImageName name) throws InterruptedException {
+        return false;
+    }
+
+    /** Returns the last answer in place of a rate limit that the caller's own login has met too. */
+    default TagOutcome despiteLimit(ImageName name, TagOutcome.Unresolved limit) throws InterruptedException {
+        return limit;
+    }
+
+    /**
+     * What a caller can do if the lookup fails.
+     *
+     * @param patience how long it waits for the end of the origin's pause
+     * @param mayLogIn whether it may have a login with a higher rate limit. If so, this node's 429 is no outage
+     * @param denialExpected runs before the lookup has ended, if the origin will probably deny it. Must not block
+     */
+    record Asker(Wait patience, boolean mayLogIn, Runnable denialExpected) {
+        public Asker(Wait patience, boolean mayLogIn) {
+            this(patience, mayLogIn, () -> {});
         }
     }
 
     /** The result of resolving a tag. */
     sealed interface TagOutcome {
+        /** Whether the origin has said this just now. */
+        boolean isAnswer();
+
+        /** Whether the origin has failed in a way that a client would meet too. */
+        boolean isOutage();
+
         /** @param earlier present if the origin did not answer, and an earlier answer is used */
         record Resolved(Digest digest, String mediaType, long sizeBytes, Optional<Earlier> earlier)
-                implements TagOutcome {}
+                implements TagOutcome {
+            @Override
+            public boolean isAnswer() {
+                return earlier.isEmpty();
+            }
 
-        /** @param retryAfter when another lookup may succeed; zero unless the origin is paused or slow */
-        record Unresolved(Reason reason, String detail, Duration retryAfter) implements TagOutcome {
-            public Unresolved(Reason reason, String detail) {
-                this(reason, detail, Duration.ZERO);
+            @Override
+            public boolean isOutage() {
+                return earlier.isPresent();
             }
         }
+
+        /** @param retryAfter when another lookup may succeed; zero unless the origin is paused */
+        record Unresolved(Reason reason, String detail, Duration retryAfter, Cause cause) implements TagOutcome {
+            public Unresolved(Reason reason, String detail) {
+                this(reason, detail, Duration.ZERO, Cause.OTHER);
+            }
+
+            static Unresolved of(OriginException failure) {
+                Cause cause;
+                if (failure.extent() != OriginException.Extent.NONE) {
+                    cause = Cause.REFUSAL;
+                } else if (failure.status() == 429) {
+                    cause = Cause.LIMIT;
+                } else {
+                    cause = failure.isOutage() ? Cause.OUTAGE : Cause.OTHER;
+                }
+                return new Unresolved(
+                        failure.reason(), String.valueOf(failure.getMessage()), failure.retryAfter(), cause);
+            }
+
+            /** Returns this failure with an addition to its text. */
+            Unresolved because(String more) {
+                return new Unresolved(reason, detail + "; " + more, retryAfter, cause);
+            }
+
+            @Override
+            public boolean isAnswer() {
+                return cause == Cause.REFUSAL;
+            }
+
+            @Override
+            public boolean isOutage() {
+                return cause == Cause.OUTAGE;
+            }
+        }
+    }
+
+    /** Why a name does not resolve, which decides whether a record may take the place of the answer. */
+    enum Cause {
+        /** The origin's own answer. */
+        REFUSAL,
+        /** See {@link OriginException#isOutage}. */
+        OUTAGE,
+        /** A 429, which is an outage only for the credentials that have met it. */
+        LIMIT,
+        /** A fault that a client may not meet. */
+        OTHER
     }
 
     /**

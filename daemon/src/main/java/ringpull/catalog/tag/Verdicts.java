@@ -13,19 +13,22 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import ringpull.cluster.home.HomeAnswers;
 import ringpull.cluster.home.HomeAnswers.Notice;
+import ringpull.cluster.home.HomeAnswers.Reader;
 import ringpull.cluster.home.HomeAnswers.Recalled;
+import ringpull.cluster.records.SharedRecords;
 import ringpull.core.blob.ImageName;
 import ringpull.core.blob.OriginVerdict;
+import ringpull.core.blob.Repository;
 import ringpull.core.blob.Source;
 import ringpull.core.limits.FoldedLog;
 import ringpull.store.TagRecords;
 import ringpull.store.TagRecords.TagRecord;
 
 /**
- * The origin's last verdict on each tag and repository, stored and shared with the ring. The later of two verdicts wins. Members
+ * The origin's last verdict on each tag, digest and repository, stored and shared with the ring. The later of two verdicts wins. Members
  * exchange ages, so their clocks need not agree. Thread-safe.
  *
- * <p>A withdrawal, and the end of one, is sent to all members. Other changes of a repository go to the few members that are asked
+ * <p>A withdrawal, and the end of one, is sent to all members. Other answers go to the few members that are asked
  * in a recall: they know whether anyone was served before, and broadcast a refusal if so.
  */
 public final class Verdicts {
@@ -37,7 +40,7 @@ public final class Verdicts {
     private final TagRecords records;
     private final HomeAnswers peers;
     private final BooleanSupplier hasPeers;
-    private final Function<Source, String> credentials;
+    private final Function<Source, Reader> readers;
     private final InstantSource clock;
     private final Map<Pending, CountDownLatch> pending = new ConcurrentHashMap<>();
     private final Semaphore broadcasts = new Semaphore(SENDING_MAX);
@@ -45,22 +48,30 @@ public final class Verdicts {
 
     private record Pending(ImageName name, boolean broadcast) {}
 
-    /** @param credentials identifies this node's own credentials for a repository; empty if it has none */
+    /** @param readers describes how this node reads a repository */
     public Verdicts(
             TagRecords records,
             HomeAnswers peers,
             BooleanSupplier hasPeers,
-            Function<Source, String> credentials,
+            Function<Source, Reader> readers,
             InstantSource clock) {
         this.records = records;
         this.peers = peers;
         this.hasPeers = hasPeers;
-        this.credentials = credentials;
+        this.readers = readers;
         this.clock = clock;
     }
 
     static boolean isRepository(ImageName name) {
         return name.reference().equals(TagRecords.REPOSITORY);
+    }
+
+    static boolean isTag(ImageName name) {
+        return ImageName.isTag(name.reference());
+    }
+
+    HomeAnswers peers() {
+        return peers;
     }
 
     TagRecords records() {
@@ -75,17 +86,44 @@ public final class Verdicts {
         return hasPeers.getAsBoolean();
     }
 
-    String credential(Source repository) {
-        return credentials.apply(repository);
+    Reader reader(Source repository) {
+        return readers.apply(repository);
     }
 
-    /** Stores an answer that the origin gave just now, and returns the record that it replaces. */
-    synchronized Optional<TagRecord> record(ImageName name, TagRecord answer) {
+    String credential(Source repository) {
+        return reader(repository).credential();
+    }
+
+    /** Stores an answer of the origin. A registry that denies a tag has blocked the manifest that it named, too. */
+    synchronized void record(ImageName name, TagRecord answer) {
         Optional<TagRecord> before = records.find(name);
         OriginVerdict verdict =
                 before.map(old -> answer.verdict().after(old.verdict())).orElse(answer.verdict());
         records.record(name, verdict.isRefusal() ? TagRecord.of(verdict, answer.resolvedAt()) : answer);
-        return before;
+        if (verdict.isDenial() && isTag(name) && name.source() instanceof Repository) {
+            before.filter(old -> !old.verdict().isRefusal())
+                    .ifPresent(old -> recordIfLatest(
+                            new ImageName(name.source(), old.digest().toString()),
+                            TagRecord.of(verdict, answer.resolvedAt())));
+        }
+    }
+
+    /** The same, unless this node knows a later answer. A record from the future is none: the wall clock went back. */
+    synchronized void recordIfLatest(ImageName name, TagRecord answer) {
+        if (records.find(name)
+                .filter(own -> own.resolvedAt().isAfter(answer.resolvedAt())
+                        && !own.resolvedAt().isAfter(now()))
+                .isEmpty()) {
+            record(name, answer);
+        }
+    }
+
+    /** The key of a member's answer. One for a tag from other endpoints is kept apart from this node's own. */
+    private ImageName key(ImageName name, Reader member) {
+        boolean isOwn = !isTag(name)
+                || member.endpoints().isEmpty()
+                || member.endpoints().equals(reader(name.source()).endpoints());
+        return isOwn ? name : SharedRecords.key(member.endpoints() + " " + name.wireName(), TagRecords.ANONYMOUS);
     }
 
     /** This node's record, however old. */
@@ -100,9 +138,9 @@ public final class Verdicts {
         });
     }
 
-    /** This node's record, if it applies to a member with this credential. */
-    Optional<Recalled> find(ImageName name, String credential) {
-        return find(name).filter(known -> applies(name, known.verdict(), credential));
+    /** This node's record, if it applies to this member. */
+    Optional<Recalled> find(ImageName name, Reader member) {
+        return find(key(name, member)).filter(known -> applies(name, known.verdict(), member.credential()));
     }
 
     private boolean applies(ImageName name, OriginVerdict verdict, String credential) {
@@ -111,23 +149,31 @@ public final class Verdicts {
 
     /** Asks members for the latest verdict, and adopts it. Blocks for about a second at most. */
     Optional<Recalled> recall(ImageName name) throws InterruptedException {
-        return recall(name, peers);
-    }
-
-    Optional<Recalled> recall(ImageName name, HomeAnswers members) throws InterruptedException {
         Instant asked = now();
-        Optional<Recalled> recalled = members.recall(name, credential(name.source()));
+        Optional<Recalled> recalled = peers.recall(name, reader(name.source()));
         recalled.ifPresent(latest -> adopt(name, latest.verdict(), asked.minus(latest.age())));
         return recalled;
     }
 
     void receive(Notice notice) {
         ImageName name = notice.name();
-        if (!applies(name, notice.verdict(), notice.credential())) {
+        if (!applies(name, notice.verdict(), notice.reader().credential())) {
+            return;
+        }
+        Instant at = now().minus(notice.age());
+        ImageName key = key(name, notice.reader());
+        if (!notice.verdict().isRefusal() && !isRepository(name)) {
+            notice.digest()
+                    .filter(_ -> name.source() instanceof Repository && !at.isBefore(Instant.EPOCH))
+                    .ifPresent(digest -> recordIfLatest(key, new TagRecord(digest, "", -1, at)));
+            return;
+        }
+        if (!key.equals(name)) {
+            adopt(key, notice.verdict(), at);
             return;
         }
         boolean wasFound = verdict(name).equals(Optional.of(OriginVerdict.FOUND));
-        adopt(name, notice.verdict(), now().minus(notice.age()));
+        adopt(name, notice.verdict(), at);
         if (!verdict(name)
                 .map(OriginVerdict::isRefusal)
                 .equals(Optional.of(notice.verdict().isRefusal()))) {
@@ -140,23 +186,11 @@ public final class Verdicts {
         }
     }
 
-    /** Stores the digest that a drained member has for a tag, unless this node knows a later answer. */
-    synchronized void takeOver(ImageName tag, TagRecord handed) {
-        if (records.find(tag)
-                .filter(own -> !handed.resolvedAt().isAfter(own.resolvedAt()))
-                .isEmpty()) {
-            record(tag, handed);
-        }
-    }
-
     Optional<OriginVerdict> verdict(ImageName name) {
         return records.find(name).map(TagRecord::verdict);
     }
 
-    /**
-     * Stores another member's verdict. A tag's digest is not adopted: a member reports only digests that it resolved
-     * itself, through the tag's home, or that a drain gave it.
-     */
+    /** Stores another member's refusal, or its verdict on a repository. */
     private synchronized void adopt(ImageName name, OriginVerdict recalled, Instant at) {
         if ((!recalled.isRefusal() && !isRepository(name)) || at.isBefore(Instant.EPOCH)) {
             return;
@@ -180,7 +214,7 @@ public final class Verdicts {
         if (!slots.tryAcquire()) {
             pending.remove(notice);
             log.warn(
-                    "cannot notify other nodes that access to {} changed: {} notices are already being sent",
+                    "cannot tell other nodes what {} has answered: {} notices are already being sent",
                     name.source(),
                     SENDING_MAX);
             return;
@@ -207,7 +241,12 @@ public final class Verdicts {
         Optional<Recalled> own = find(name);
         if (own.isPresent()) {
             peers.announce(new Notice(
-                    name, own.get().verdict(), own.get().age(), credential(name.source()), notice.broadcast()));
+                    name,
+                    own.get().verdict(),
+                    Optional.of(own.get().tag().digest()).filter(digest -> !digest.equals(TagRecords.NO_DIGEST)),
+                    own.get().age(),
+                    reader(name.source()),
+                    notice.broadcast()));
         }
     }
 }

@@ -89,7 +89,7 @@ public final class AttestClient {
                 .setAgeMillisMax(ageMax.toMillis())
                 .build();
         long startNanos = System.nanoTime();
-        return call(home, ring.timeouts().of(Wait.TAG), stub -> {
+        return call(home, ring.timeouts().of(Wait.ATTESTATION), stub -> {
             AttestReply reply = stub.ask(question);
             Duration delay = Duration.ofNanos(System.nanoTime() - startNanos);
             Optional<Answer> last = reply.hasLast()

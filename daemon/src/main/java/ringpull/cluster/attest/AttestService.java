@@ -48,7 +48,7 @@ public final class AttestService extends AttestGrpc.AttestImplBase {
             }
             var _ = CompletableFuture.supplyAsync(
                             () -> refresh(subject, ageMax), Thread.ofVirtual().name("attest")::start)
-                    .completeOnTimeout(AttestReply.newBuilder(), timeouts.nanos(Wait.TAG), TimeUnit.NANOSECONDS)
+                    .completeOnTimeout(AttestReply.newBuilder(), timeouts.nanos(Wait.ATTESTATION), TimeUnit.NANOSECONDS)
                     .thenAccept(reply -> {
                         attestations
                                 .answers

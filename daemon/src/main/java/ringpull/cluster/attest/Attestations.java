@@ -18,7 +18,7 @@ import ringpull.origin.PublicContent.Subject;
  * <p>The records have no marker in the inventory, because that would double its size. They do not move in a drain.
  */
 public final class Attestations implements PublicContent.Observer {
-    /** An answer of this age is shared as the current one, like a tag's. */
+    /** A home shares a refusal of this age as the current one. */
     static final Duration CURRENT = Duration.ofSeconds(1);
 
     /** A download has many requests. The same answer is recorded and reported once in this time. */
@@ -40,9 +40,19 @@ public final class Attestations implements PublicContent.Observer {
         this.tagStaleMax = tagStaleMax;
     }
 
-    /** Returns the digest that the registry serves now. Blocks. */
+    /** Asks the registry from this node, with a request that begins now. Blocks. */
     public Digest current(Subject subject) throws OriginException, InterruptedException {
-        return confirm(subject, homes.hasPeers() ? CURRENT : Duration.ZERO);
+        try {
+            Digest digest = registries.findPublic(subject);
+            if (!subject.admits(digest)) {
+                throw new OriginException.Malformed("the registry sent a wrong digest for " + subject.name());
+            }
+            record(subject, new Answer(OriginVerdict.FOUND, digest, Duration.ZERO));
+            return digest;
+        } catch (OriginException e) {
+            failed(subject, e);
+            throw e;
+        }
     }
 
     /** Returns the digest that the registry has served within this time. A home's refusal or rate limit is verified: its network may be the cause. */
@@ -85,20 +95,7 @@ public final class Attestations implements PublicContent.Observer {
     Digest askRegistry(Subject subject, Duration ageMax) throws OriginException, InterruptedException {
         return asking.run(subject, () -> {
             Optional<Answer> meanwhile = findServed(subject, ageMax);
-            if (meanwhile.isPresent()) {
-                return meanwhile.get().digest();
-            }
-            try {
-                Digest digest = registries.findPublic(subject);
-                if (!subject.admits(digest)) {
-                    throw new OriginException.Malformed("the registry sent a wrong digest for " + subject.name());
-                }
-                record(subject, new Answer(OriginVerdict.FOUND, digest, Duration.ZERO));
-                return digest;
-            } catch (OriginException e) {
-                failed(subject, e);
-                throw e;
-            }
+            return meanwhile.isPresent() ? meanwhile.get().digest() : current(subject);
         });
     }
 

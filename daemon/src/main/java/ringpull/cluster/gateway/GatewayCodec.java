@@ -30,6 +30,7 @@ final class GatewayCodec {
                         .setConclusive(e.extent() != Extent.NONE)
                         .setWholeRepository(e.extent() == Extent.REPOSITORY)
                         .setStatus(e.status())
+                        .setOutage(e.isOutage())
                         .setRetryAfterMillis(Math.clamp(e.retryAfter().toMillis(), 0, Integer.MAX_VALUE)))
                 .build();
     }
@@ -46,11 +47,15 @@ final class GatewayCodec {
             case DENIED ->
                 new OriginException.Denied(
                         message, failure.getWholeRepository() ? Extent.REPOSITORY : Extent.REFERENCE);
-            case BUSY -> new OriginException.Busy(message, retryAfter);
+            case BUSY ->
+                failure.getStatus() == 429
+                        ? OriginException.ofStatus(429, message, retryAfter)
+                        : new OriginException.Busy(message, retryAfter);
             case FORBIDDEN -> new OriginException.Forbidden(message);
             case MALFORMED -> new OriginException.Malformed(message);
         };
-        return failure.getConclusive() ? e : e.inconclusive();
+        OriginException decoded = failure.getConclusive() ? e : e.inconclusive();
+        return failure.hasOutage() ? decoded.asOutage(failure.getOutage()) : decoded;
     }
 
     /** Limits the length of a text from another member. */

@@ -151,7 +151,8 @@ public final class GatewayService extends GatewayGrpc.GatewayImplBase {
     }
 
     private static OriginException overloaded() {
-        return new OriginException.Unreachable("it has too many requests from other nodes", Duration.ofSeconds(1));
+        return new OriginException.Unreachable("it has too many requests from other nodes", Duration.ofSeconds(1))
+                .asOutage(false);
     }
 
     private static StatusException busy() {

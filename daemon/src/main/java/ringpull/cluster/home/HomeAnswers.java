@@ -3,6 +3,7 @@ package ringpull.cluster.home;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 import ringpull.cluster.ring.MemberId;
 import ringpull.core.blob.ByteRange;
 import ringpull.core.blob.ContentKind;
@@ -10,7 +11,9 @@ import ringpull.core.blob.Digest;
 import ringpull.core.blob.ImageName;
 import ringpull.core.blob.OriginVerdict;
 import ringpull.core.blob.Source;
+import ringpull.core.limits.ResponseWatch;
 import ringpull.core.limits.Timeouts;
+import ringpull.core.limits.Wait;
 import ringpull.origin.Pauses;
 
 /**
@@ -33,11 +36,6 @@ public interface HomeAnswers {
     /** For a node without a ring. */
     HomeAnswers NONE = new HomeAnswers() {
         @Override
-        public TagResolution tag(ImageName tag, Duration within) {
-            return NoDigest.UNKNOWN;
-        }
-
-        @Override
         public Optional<Recalled> recall(ImageName tag) {
             return Optional.empty();
         }
@@ -52,7 +50,7 @@ public interface HomeAnswers {
     sealed interface TagResolution {}
 
     /**
-     * The digest that a tag resolved to less than a second ago.
+     * The digest that the origin has just returned for a tag.
      *
      * @param credential identifies the credentials that the home used; empty if it has none
      */
@@ -72,12 +70,26 @@ public interface HomeAnswers {
      */
     record Denied(String credential) implements TagResolution {}
 
+    /**
+     * The home is still waiting for the origin.
+     *
+     * @param since lets the caller's next question join the same request
+     * @param lastResponse how long ago the origin responded to a part of that request, if it has
+     */
+    record Asking(long since, Optional<Duration> lastResponse) implements TagResolution {}
+
+    /**
+     * How a member reads a registry. Denials apply only to members with the same credentials, and a tag's answer only to those with the same
+     * endpoints, because a cache may have an old one.
+     *
+     * @param credential empty if the member has none
+     * @param endpoints empty if they are unknown
+     */
+    record Reader(String credential, String endpoints) {}
+
     /** Other reasons why a home returns no digest. */
     enum NoDigest implements TagResolution {
-        /** The home is waiting for the origin, so the caller should not send a request of its own. */
-        ASKING,
-
-        /** The origin answered 404 less than a second ago. */
+        /** The origin has just answered 404. */
         ABSENT,
         /** The origin has failed the home. {@link #pauses} has the pause, if it applies to this node's credentials too. */
         PAUSED,
@@ -95,13 +107,20 @@ public interface HomeAnswers {
     record Recalled(Tag tag, Duration age, String member, OriginVerdict verdict) {}
 
     /**
-     * A member's report that the origin's verdict on a name has changed.
+     * A member's report of the origin's answer for a name.
      *
+     * @param digest what a tag or a digest has resolved to
      * @param age since the origin answered
-     * @param credential identifies the credentials that received the verdict
+     * @param reader describes the member that received the answer
      * @param broadcast whether it goes to all members, and not only to those that {@link #recall} asks
      */
-    record Notice(ImageName name, OriginVerdict verdict, Duration age, String credential, boolean broadcast) {}
+    record Notice(
+            ImageName name,
+            OriginVerdict verdict,
+            Optional<Digest> digest,
+            Duration age,
+            Reader reader,
+            boolean broadcast) {}
 
     /** The bytes of a manifest or a small blob. The caller must verify them. */
     @SuppressWarnings("ArrayRecordComponent") // handed over, never compared
@@ -135,14 +154,38 @@ public interface HomeAnswers {
     @SuppressWarnings("ArrayRecordComponent") // handed over, never compared
     record Piece(byte[] bytes, long sizeBytes) {}
 
-    /** @param within how long to wait for the origin; an unresponsive home has a separate timeout */
-    TagResolution tag(ImageName tag, Duration within) throws InterruptedException;
+    /**
+     * Asks a tag's home, until it has an answer or has failed.
+     *
+     * @param mayChange whether the home's request to the origin must begin after this call
+     * @param watch receives the origin's responses to the home
+     */
+    default TagResolution tag(ImageName tag, boolean mayChange, ResponseWatch watch) throws InterruptedException {
+        return NoDigest.UNKNOWN;
+    }
+
+    /**
+     * Answers one question as a tag's home, within {@link Wait#HOME_ANSWER}.
+     *
+     * @param since from {@link Asking}; 0 for a request that begins now, and empty if a recent one will do
+     */
+    default TagResolution lookUp(ImageName tag, OptionalLong since) throws InterruptedException {
+        return NoDigest.UNKNOWN;
+    }
+
+    /** Returns the name of a member with these endpoints to which the registry answers a lookup now. For this node, the name is empty. */
+    default Optional<String> witness(ImageName name, Reader reader) throws InterruptedException {
+        return Optional.empty();
+    }
+
+    /** Lets the home of an image's name log in at the registry. */
+    default void logIn(ImageName name) throws InterruptedException {}
 
     /** The latest known answer of the origin, for use during an outage. Empty if there is none, or members do not share it. */
     Optional<Recalled> recall(ImageName tag) throws InterruptedException;
 
-    /** As {@link #recall(ImageName)}, but including the refusals that apply to this credential. */
-    default Optional<Recalled> recall(ImageName name, String credential) throws InterruptedException {
+    /** As {@link #recall(ImageName)}, but including the refusals that apply to this reader. */
+    default Optional<Recalled> recall(ImageName name, Reader reader) throws InterruptedException {
         return recall(name);
     }
 

@@ -1,8 +1,10 @@
 package ringpull.cluster.home;
 
+import com.google.protobuf.ByteString;
 import io.grpc.StatusRuntimeException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
@@ -31,11 +33,14 @@ import ringpull.core.blob.Digest;
 import ringpull.core.blob.ImageName;
 import ringpull.core.blob.NameMark;
 import ringpull.core.blob.Source;
+import ringpull.core.limits.Hedge;
+import ringpull.core.limits.ResponseWatch;
 import ringpull.core.limits.Tasks;
 import ringpull.core.limits.Wait;
 import ringpull.origin.OriginException;
 import ringpull.origin.Pauses;
 import ringpull.origin.RequestKind;
+import ringpull.store.TagRecords;
 import ringpull.v1.SwarmBytes;
 import ringpull.v1.SwarmGrpc;
 import ringpull.v1.SwarmNotice;
@@ -49,11 +54,11 @@ import ringpull.v1.SwarmWish;
 /** Calls the homes of tags and blobs. Returns no answer if this node is the home, or no home responds. */
 public final class HomeClient implements HomeAnswers, AutoCloseable {
 
-    /**
-     * The maximum number of polls, normally two seconds each. Bounds the calls to a home that always answers at once that it is
-     * waiting.
-     */
-    private static final int TURNS_MAX = 8;
+    /** The limit for polls, which normally take two seconds each. It ends the calls to a home that always answers at once that it is waiting. */
+    private static final int TURNS_MAX = 64;
+
+    /** The number of members that are asked whether they reach a registry. */
+    private static final int WITNESSES = 3;
 
     /** The number of members that a recall asks: the tag's home and the next in rank. */
     private static final int MEMBERS_RECALLING = 4;
@@ -110,40 +115,62 @@ public final class HomeClient implements HomeAnswers, AutoCloseable {
 
     /** Polls, to distinguish a home that is waiting for the origin from one that hangs. */
     @Override
-    public TagResolution tag(ImageName tag, Duration within) throws InterruptedException {
-        SwarmTag question = question(tag);
-        AtomicBoolean isPaused = new AtomicBoolean();
-        long startNanos = nanoClock.getAsLong();
+    public TagResolution tag(ImageName tag, boolean mayChange, ResponseWatch watch) throws InterruptedException {
         return homeCalls
                 .askPromptly(homes(tag), home -> {
-                    TagResolution meaning = inTurns(
-                            within.minusNanos(nanoClock.getAsLong() - startNanos),
-                            nanoClock,
-                            () -> home.ask(Wait.HOME_CALL, true, on -> meaning(home, on.resolve(question)))
-                                    .orElse(NoDigest.UNKNOWN));
-                    if (meaning == NoDigest.PAUSED) {
-                        isPaused.set(true);
-                    }
+                    TagResolution meaning = inTurns(watch, since -> {
+                        SwarmTag question = mayChange
+                                ? question(tag).toBuilder().setSince(since).build()
+                                : question(tag);
+                        return home.ask(Wait.HOME_CALL, true, on -> meaning(home, on.resolve(question)))
+                                .orElse(NoDigest.UNKNOWN);
+                    });
                     return meaning == NoDigest.UNKNOWN || meaning == NoDigest.PAUSED
                             ? Optional.empty()
                             : Optional.of(meaning);
                 })
-                .orElse(isPaused.get() ? NoDigest.PAUSED : NoDigest.UNKNOWN);
+                .orElse(NoDigest.UNKNOWN);
     }
 
     interface Turn {
-        TagResolution take() throws InterruptedException;
+        TagResolution take(long since) throws InterruptedException;
     }
 
-    static TagResolution inTurns(Duration within, LongSupplier nanoClock, Turn turn) throws InterruptedException {
-        long startNanos = nanoClock.getAsLong();
+    static TagResolution inTurns(ResponseWatch watch, Turn turn) throws InterruptedException {
+        long since = 0;
         for (int turns = 0; turns < TURNS_MAX; turns++) {
-            TagResolution meaning = turn.take();
-            if (meaning != NoDigest.ASKING || nanoClock.getAsLong() - startNanos >= within.toNanos()) {
+            TagResolution meaning = turn.take(since);
+            if (!(meaning instanceof Asking asking)) {
                 return meaning;
             }
+            since = asking.since();
+            asking.lastResponse().ifPresent(watch::responded);
         }
         return NoDigest.UNKNOWN;
+    }
+
+    @Override
+    public Optional<String> witness(ImageName name, Reader reader) throws InterruptedException {
+        SwarmTag question = question(name, reader);
+        List<Hedge.Attempt<String, RuntimeException>> attempts = new ArrayList<>();
+        for (Member member : keepers(name)
+                .flatMap(id -> members.find(id).stream())
+                .limit(WITNESSES)
+                .toList()) {
+            attempts.add(Hedge.Attempt.silentIf(
+                    () -> true,
+                    () -> ask(member, Wait.HOME_CALL, true, on -> on.witness(question))
+                            .map(_ -> member.name())));
+        }
+        return Hedge.first(attempts, ring.timeouts());
+    }
+
+    @Override
+    public void logIn(ImageName name) throws InterruptedException {
+        Optional<Member> home = home(order(name));
+        if (home.isPresent()) {
+            var _ = ask(home.get(), Wait.HOME_CALL, false, on -> on.logIn(question(name)));
+        }
     }
 
     private static TagResolution meaning(HomeCalls.Home home, SwarmTagAnswer answer) {
@@ -153,7 +180,10 @@ public final class HomeClient implements HomeAnswers, AutoCloseable {
         }
         return switch (answer.getState()) {
             case TOLD -> answer(answer);
-            case ASKING -> NoDigest.ASKING;
+            case ASKING ->
+                new Asking(
+                        answer.getSince(),
+                        Optional.of(VerdictCodec.age(answer.getAgeMillis())).filter(_ -> answer.getHasResponded()));
             case BUSY -> new Busy(Duration.ofMillis(Integer.toUnsignedLong(answer.getRetryAfterMillis())));
             case ABSENT -> NoDigest.ABSENT;
             case DENIED -> new Denied(VerdictCodec.credential(answer.getCredential()));
@@ -179,8 +209,17 @@ public final class HomeClient implements HomeAnswers, AutoCloseable {
     }
 
     @Override
-    public Optional<Recalled> recall(ImageName name, String credential) throws InterruptedException {
-        return recall(name, question(name, credential));
+    public Optional<Recalled> recall(ImageName name, Reader reader) throws InterruptedException {
+        Optional<Digest> manifest =
+                Digest.tryParse(name.reference()).filter(digest -> !digest.equals(TagRecords.NO_DIGEST));
+        if (manifest.isEmpty()) {
+            return recall(name, question(name, reader));
+        }
+        Stream<MemberId> holders = ring.find(manifest.get(), true).stream()
+                .map(holder -> holder.member().id());
+        return recall(
+                question(name, reader),
+                Stream.concat(keepers(name), some(holders)).distinct());
     }
 
     /** Asks the home, the next members in rank and the first few of these members at once. */
@@ -200,8 +239,11 @@ public final class HomeClient implements HomeAnswers, AutoCloseable {
                 .limit(MEMBERS_RECALLING);
     }
 
-    private SwarmTag question(ImageName name, String credential) {
-        return question(name).toBuilder().setCredential(credential).build();
+    private SwarmTag question(ImageName name, Reader reader) {
+        return question(name).toBuilder()
+                .setCredential(reader.credential())
+                .setEndpoints(reader.endpoints())
+                .build();
     }
 
     private Optional<Recalled> recall(ImageName tag, SwarmTag question) throws InterruptedException {
@@ -269,7 +311,8 @@ public final class HomeClient implements HomeAnswers, AutoCloseable {
     /** The age includes the time that the notice has waited here. */
     private SwarmNotice encode(Notice notice, long sinceNanos) {
         return SwarmNotice.newBuilder()
-                .setName(question(notice.name(), notice.credential()))
+                .setName(question(notice.name(), notice.reader()))
+                .setDigest(notice.digest().map(SwarmEncoder::bytes).orElse(ByteString.EMPTY))
                 .setVerdict(VerdictCodec.encode(notice.verdict()))
                 .setAgeMillis(notice.age()
                         .plusNanos(nanoClock.getAsLong() - sinceNanos)

@@ -7,6 +7,7 @@ import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import java.time.Duration;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.Semaphore;
 import java.util.function.LongSupplier;
@@ -27,8 +28,6 @@ import ringpull.core.blob.ImageName;
 import ringpull.core.blob.OriginPause;
 import ringpull.core.blob.Source;
 import ringpull.core.limits.Caches;
-import ringpull.core.limits.Timeouts;
-import ringpull.core.limits.Wait;
 import ringpull.origin.Pauses;
 import ringpull.origin.RequestKind;
 import ringpull.v1.SwarmBytes;
@@ -60,7 +59,7 @@ public final class HomeService extends SwarmGrpc.SwarmImplBase {
     private static final int PIECES_KIB_MAX = 32 << 10;
 
     private final String cluster;
-    private final Timeouts timeouts;
+
     private final Semaphore openQuestions = new Semaphore(QUESTIONS_MAX);
     private final Semaphore pieces = new Semaphore(PIECES_KIB_MAX);
     private final SmallBlobBudget smallBlobs = new SmallBlobBudget();
@@ -88,9 +87,7 @@ public final class HomeService extends SwarmGrpc.SwarmImplBase {
             HomeClient homes,
             StatementFilter filter,
             HomeAnswers answers,
-            LongSupplier nanoClock,
-            Timeouts timeouts) {
-        this.timeouts = timeouts;
+            LongSupplier nanoClock) {
         this.cluster = cluster;
         this.node = node;
         this.filter = filter;
@@ -107,12 +104,19 @@ public final class HomeService extends SwarmGrpc.SwarmImplBase {
 
     @Override
     public void resolve(SwarmTag question, StreamObserver<SwarmTagAnswer> responses) {
-        answer(question.getCluster(), question.getSender(), responses, () -> switch (answers.tag(
-                tag(question), timeouts.of(Wait.HOME_ANSWER))) {
+        answer(question.getCluster(), question.getSender(), responses, () -> switch (answers.lookUp(
+                tag(question), question.hasSince() ? OptionalLong.of(question.getSince()) : OptionalLong.empty())) {
             case HomeAnswers.Tag found -> {
                 meanings.add(found.digest());
                 yield Optional.of(answer(found).build());
             }
+            case HomeAnswers.Asking(long since, Optional<Duration> lastResponse) ->
+                Optional.of(SwarmTagAnswer.newBuilder()
+                        .setState(SwarmTagAnswer.State.ASKING)
+                        .setSince(since)
+                        .setHasResponded(lastResponse.isPresent())
+                        .setAgeMillis(lastResponse.orElse(Duration.ZERO).toMillis())
+                        .build());
             case HomeAnswers.Busy(Duration retryAfter) ->
                 Optional.of(paused(tag(question))
                         .orElseGet(SwarmTagAnswer::newBuilder)
@@ -153,7 +157,6 @@ public final class HomeService extends SwarmGrpc.SwarmImplBase {
 
     private static Optional<SwarmTagAnswer.State> state(HomeAnswers.NoDigest noDigest) {
         return switch (noDigest) {
-            case ASKING -> Optional.of(SwarmTagAnswer.State.ASKING);
             case ABSENT -> Optional.of(SwarmTagAnswer.State.ABSENT);
             case PAUSED, UNKNOWN -> Optional.empty();
         };
@@ -166,7 +169,7 @@ public final class HomeService extends SwarmGrpc.SwarmImplBase {
                 question.getSender(),
                 responses,
                 () -> (question.hasCredential()
-                                ? answers.recall(tag(question), VerdictCodec.credential(question.getCredential()))
+                                ? answers.recall(tag(question), reader(question))
                                 : answers.recall(tag(question)))
                         .map(found -> answer(found.tag())
                                 .setVerdict(VerdictCodec.encode(found.verdict()))
@@ -182,12 +185,37 @@ public final class HomeService extends SwarmGrpc.SwarmImplBase {
                 answers.receive(new HomeAnswers.Notice(
                         tag(name),
                         VerdictCodec.decode(notice.getVerdict()),
+                        Optional.of(notice.getDigest())
+                                .filter(bytes -> !bytes.isEmpty())
+                                .map(SwarmDecoder::digest),
                         VerdictCodec.age(notice.getAgeMillis()),
-                        VerdictCodec.credential(name.getCredential()),
+                        reader(name),
                         notice.getBroadcast()));
             }
             return Optional.of(SwarmNoticed.getDefaultInstance());
         });
+    }
+
+    @Override
+    public void witness(SwarmTag question, StreamObserver<SwarmNoticed> responses) {
+        answer(
+                question.getCluster(),
+                question.getSender(),
+                responses,
+                () -> answers.witness(tag(question), reader(question)).map(_ -> SwarmNoticed.getDefaultInstance()));
+    }
+
+    @Override
+    public void logIn(SwarmTag question, StreamObserver<SwarmNoticed> responses) {
+        answer(question.getCluster(), question.getSender(), responses, () -> {
+            answers.logIn(tag(question));
+            return Optional.of(SwarmNoticed.getDefaultInstance());
+        });
+    }
+
+    private static HomeAnswers.Reader reader(SwarmTag question) {
+        return new HomeAnswers.Reader(
+                VerdictCodec.credential(question.getCredential()), VerdictCodec.credential(question.getEndpoints()));
     }
 
     @Override

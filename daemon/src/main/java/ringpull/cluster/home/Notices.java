@@ -82,7 +82,7 @@ final class Notices implements AutoCloseable {
 
     private synchronized void keep(Delivery delivery) {
         Notice notice = delivery.notice;
-        Key key = new Key(notice.name(), notice.credential(), notice.broadcast());
+        Key key = new Key(notice.name(), notice.reader().credential(), notice.broadcast());
         Delivery old = waiting.get(key);
         if (old == null || delivery.sinceNanos - old.sinceNanos >= 0) {
             waiting.putLast(key, delivery);

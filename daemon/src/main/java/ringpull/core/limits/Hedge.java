@@ -216,7 +216,8 @@ public final class Hedge<T, E extends Exception> implements AutoCloseable {
             this.startNanos = nowNanos;
             this.quietSinceNanos = nowNanos;
             this.pingedForNanos = nowNanos - 1;
-            this.thread = Thread.ofVirtual().name("hedge").unstarted(ClientShare.inherit(this::call));
+            this.thread =
+                    Thread.ofVirtual().name("hedge").unstarted(ClientShare.inherit(ResponseWatch.inherit(this::call)));
         }
 
         private void call() {

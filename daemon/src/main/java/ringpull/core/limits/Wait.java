@@ -210,7 +210,7 @@ public enum Wait {
     ORIGIN_CONNECT(ofSeconds(5)),
     /** The response headers, and again a small body. */
     ORIGIN_ANSWER(ofSeconds(30)),
-    /** Replaces {@link #ORIGIN_ANSWER} while another endpoint is left to try. */
+    /** Replaces {@link #ORIGIN_ANSWER} for a probe of whether a site responds. */
     ORIGIN_EARLY(ofSeconds(4)),
     /** The response headers or the next byte of a small body, before the request is sent again in parallel. */
     ORIGIN_REPEAT(ofSeconds(5)),
@@ -254,16 +254,20 @@ public enum Wait {
 
     // Names and access
 
-    /** Resolving a tag. Clients must get their response headers within 10 s. */
-    TAG(ofSeconds(8)),
-    /** The origin's part of that time, however long the tag's home took. */
-    TAG_ORIGIN_MIN(ofSeconds(2)),
+    /** A registry's silence, before it counts as an outage. containerd waits 30 s for a response. */
+    REGISTRY_SILENCE(ofSeconds(24)),
+    /** The same for the hub. Loaders wait 10 s. */
+    HUB_SILENCE(ofSeconds(9)),
+    /** Replaces both for an origin that has been silent, and has not answered since. */
+    KNOWN_SILENCE(ofSeconds(1)),
+    /** Another member's own lookup of a name, which shows whether this node's failure is an outage. */
+    WITNESS(ofSeconds(4)),
+    /** The home's answer on whether content is public. */
+    ATTESTATION(ofSeconds(8)),
     /** The origin's answer on who may read. The check then continues without the client. */
     ACCESS_CHECK(ofSeconds(2)),
-    /** The hub's answer, before the records are used. Loaders wait 10 s. */
+    /** The hub's answer about a commit, which cannot change, before the records are used. */
     HUB(ofSeconds(4)),
-    /** The same for a branch while the hub is known to be failing. */
-    HUB_IN_OUTAGE(ofSeconds(1)),
     /** The body of an answer that is shared, or a file without a digest. It must still be relayed after this time. */
     HUB_BODY(ofSeconds(3)),
     /** Memory for reading an answer of the hub. */

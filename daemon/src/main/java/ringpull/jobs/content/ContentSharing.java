@@ -20,10 +20,12 @@ import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import ringpull.catalog.name.Arrivals;
+import ringpull.catalog.tag.ServedManifests;
 import ringpull.cluster.records.SharedRecords;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.DigestMismatch;
 import ringpull.core.blob.ImageName;
+import ringpull.core.blob.Source;
 import ringpull.core.config.Config;
 import ringpull.core.limits.Background;
 import ringpull.core.limits.Periodic;
@@ -288,6 +290,10 @@ public final class ContentSharing implements AutoCloseable {
                 if (verified.isEmpty()) {
                     return;
                 }
+            }
+            if (blob.manifest()) {
+                verified.forEach(source -> Source.ofWire(source)
+                        .ifPresent(repository -> ServedManifests.record(store.tags(), repository, digest)));
             }
             if (store.adoptContainerdFile(digest, verified, ManifestType::of)) {
                 String what = wasHere

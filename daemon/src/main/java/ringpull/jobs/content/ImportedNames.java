@@ -13,7 +13,7 @@ import ringpull.store.TagRecords.TagRecord;
 
 /**
  * Records the tags of images that were imported into containerd from files. These records are served like cached
- * registry responses while the registry is unreachable. Often that registry does not exist at all.
+ * registry responses while the registry is unreachable. Often that registry does not exist at all. Their digests need no registry.
  */
 final class ImportedNames {
     /** The age at which a record is refreshed. */
@@ -36,13 +36,17 @@ final class ImportedNames {
 
     /** Records the tags of an image that is complete on this node. */
     void note(ContainerdBlob image) {
-        if (!image.sources().isEmpty() || staleMax.isZero()) {
-            return; // the image came from a registry, or stale records are never served
+        if (!image.sources().isEmpty()) {
+            return; // the image came from a registry
         }
         for (String name : image.names()) {
             try {
                 ImageName tag = ImageName.parse(name);
-                if (ImageName.isTag(tag.reference())) {
+                announce(
+                        SharedRecords.imported(
+                                new ImageName(tag.source(), image.digest().toString())),
+                        image);
+                if (ImageName.isTag(tag.reference()) && !staleMax.isZero()) {
                     record(tag, image);
                     announce(SharedRecords.imported(tag), image);
                 }

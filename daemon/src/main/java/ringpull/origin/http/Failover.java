@@ -8,8 +8,8 @@ import java.util.Optional;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 import ringpull.core.limits.Hedge;
+import ringpull.core.limits.ResponseWatch;
 import ringpull.core.limits.Retry;
 import ringpull.core.limits.Wait;
 import ringpull.origin.OriginException;
@@ -52,16 +52,20 @@ public final class Failover<E extends HttpEndpoint> {
     /** Tries every endpoint, unless such requests are paused. */
     public <T> T once(RequestKind kind, Predicate<E> isSuspect, EndpointCall<E, T> attempt)
             throws OriginException, InterruptedException {
+        if (ResponseWatch.current().filter(ResponseWatch::claimUnpausedAttempt).isPresent()) {
+            return tryEach(isSuspect, attempt);
+        }
         return httpEnvironment.pauses().attempt(kind, () -> tryEach(isSuspect, attempt));
     }
 
-    /** A refusal is inconclusive if another endpoint, which may have the content, did not answer. */
     private <T> T tryEach(Predicate<E> isSuspect, EndpointCall<E, T> attempt)
             throws OriginException, InterruptedException {
+        Optional<ResponseWatch> lookup = ResponseWatch.current();
+        lookup.ifPresent(ResponseWatch::sent);
         Map<Integer, OriginException> failures = new ConcurrentSkipListMap<>();
         List<Hedge.Attempt<T, RuntimeException>> attempts = new ArrayList<>();
         for (E endpoint : inOrder(isSuspect)) {
-            int position = attempts.size();
+            int position = endpoints.indexOf(endpoint);
             attempts.add(() -> {
                 try {
                     return Optional.of(attempt.at(endpoint));
@@ -79,16 +83,25 @@ public final class Failover<E extends HttpEndpoint> {
         if (answer.isPresent()) {
             return answer.get();
         }
-        OriginException failure = null;
-        boolean outage = false;
-        for (OriginException e : failures.values()) {
-            failure = verdict(failure, e);
-            outage |= e instanceof OriginException.Unreachable || e instanceof OriginException.Busy;
-        }
-        if (failure == null) {
-            throw new IllegalStateException("no endpoint to ask");
-        }
-        throw outage ? failure.inconclusive() : failure;
+        OriginException failure = combined(List.copyOf(failures.values()));
+        lookup.filter(_ -> failure.isOutage()).ifPresent(ResponseWatch::failed);
+        throw failure;
+    }
+
+    /**
+     * A refusal is inconclusive if another endpoint, which may have the content, did not answer. There is no outage if an endpoint has failed
+     * for a reason that a client might not meet.
+     */
+    private static OriginException combined(List<OriginException> failures) {
+        OriginException failure = failures.stream().reduce(Failover::verdict).orElseThrow();
+        List<OriginException> unanswered = failures.stream()
+                .filter(e -> e instanceof OriginException.Unreachable || e instanceof OriginException.Busy)
+                .toList();
+        return unanswered.isEmpty()
+                ? failure
+                : failure.inconclusive()
+                        .asOutage(failures.stream()
+                                .allMatch(e -> e.isOutage() || e.extent() != OriginException.Extent.NONE));
     }
 
     private static void release(Object unused) {
@@ -120,7 +133,7 @@ public final class Failover<E extends HttpEndpoint> {
     }
 
     /** The more informative of two failures. */
-    private static OriginException verdict(@Nullable OriginException before, OriginException now) {
+    private static OriginException verdict(OriginException before, OriginException now) {
         return now instanceof OriginException.Unreachable && before instanceof OriginException.Busy ? before : now;
     }
 

@@ -44,6 +44,7 @@ public final class HttpAnswer implements AutoCloseable {
             Pattern.compile("[A-Za-z0-9][A-Za-z0-9!#$&^_.+-]{0,126}/[A-Za-z0-9][A-Za-z0-9!#$&^_.+-]{0,126}");
 
     private static final Pattern MESSAGE = Pattern.compile("\"message\"\\s*:\\s*\"([^\"\\\\]*+)\"");
+    private static final Pattern CODE = Pattern.compile("\"code\"\\s*:\\s*\"([A-Z_]{1,64})\"");
     private static final Pattern PLAIN_WORDS = Pattern.compile("[ -~]{1,300}");
 
     private final HttpPool pool;
@@ -242,18 +243,18 @@ public final class HttpAnswer implements AutoCloseable {
                 .map(text -> RetryAfter.parse(text, now))
                 .orElse(Duration.ZERO);
         return switch (status()) {
-            case 401, 403 -> new OriginException.Denied(message);
-            case 404, 410 -> new OriginException.NotFound(message);
+            case 401, 403 -> new OriginException.Denied(message).explained(explanation());
+            case 404, 410 -> new OriginException.NotFound(message).explained(explanation());
             case 501, 505 -> new OriginException.Unreachable(message); // a missing feature is no overload
             default ->
                 status() == 408 || status() == 429 || status() >= 500
-                        ? OriginException.ofStatus(status(), message + explanation(), wait)
+                        ? OriginException.ofStatus(status(), message + quote(), wait)
                         : new OriginException.Malformed(message);
         };
     }
 
-    /** Returns the message of a registry's or the hub's error in parentheses. It is empty if it might quote a credential. */
-    private String explanation() {
+    /** Reads the body of an error, and returns its message in parentheses. */
+    private String quote() {
         if (!finished && !isClosed) {
             try {
                 discard();
@@ -261,11 +262,21 @@ public final class HttpAnswer implements AutoCloseable {
                 Thread.currentThread().interrupt();
             }
         }
-        return header("X-Error-Message")
-                .or(() -> MESSAGE.matcher(errorBody).results().findFirst().map(found -> found.group(1)))
-                .filter(text -> PLAIN_WORDS.matcher(text).matches() && !question.mayBeQuotedIn(text))
-                .map(text -> " (" + text + ")")
-                .orElse("");
+        return explanation().inParentheses();
+    }
+
+    /** What a registry's or the hub's error says, if its body has been read. The text is empty if it might quote a credential. */
+    public OriginException.Explanation explanation() {
+        return new OriginException.Explanation(
+                inBody(CODE).orElse(""),
+                header("X-Error-Message")
+                        .or(() -> inBody(MESSAGE))
+                        .filter(text -> PLAIN_WORDS.matcher(text).matches() && !question.mayBeQuotedIn(text))
+                        .orElse(""));
+    }
+
+    private Optional<String> inBody(Pattern field) {
+        return field.matcher(errorBody).results().findFirst().map(found -> found.group(1));
     }
 
     /** Converts a failure to read the body. */

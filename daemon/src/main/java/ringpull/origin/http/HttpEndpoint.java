@@ -110,8 +110,7 @@ public class HttpEndpoint {
             authentic &= url.isTls();
             Map<String, String> sent = home ? here(headers) : away(headers, url);
             HttpRequestSpec request = new HttpRequestSpec(method, url, sent, body, maxWait(purpose));
-            HttpAnswer answer =
-                    home || !arrival.logsIn() ? send(request, purpose) : sendAnonymously(request, path, purpose);
+            HttpAnswer answer = home || !arrival.logsIn() ? send(request) : sendAnonymously(request, path, purpose);
             Optional<HttpUrl> next = answer.redirect();
             if (next.isEmpty() || arrival.isReached(answer, home && isHome(next.get()))) {
                 return new EndpointAnswer(answer, this, path, home, authentic);
@@ -126,7 +125,7 @@ public class HttpEndpoint {
     /** Answers the challenges of a redirect's target with anonymous tokens. It tries two, because a cached one may have expired. */
     private HttpAnswer sendAnonymously(HttpRequestSpec request, String path, Purpose purpose)
             throws OriginException, InterruptedException {
-        HttpAnswer answer = send(request, purpose);
+        HttpAnswer answer = send(request);
         String token = "";
         for (int i = 0; i < 2 && answer.status() == 401; i++) {
             Optional<String> next = anonymousToken(path, request.url(), answer, token);
@@ -137,22 +136,18 @@ public class HttpEndpoint {
             Map<String, String> headers = new HashMap<>(request.headers());
             headers.put("Authorization", "Bearer " + token);
             answer = send(
-                    new HttpRequestSpec(request.method(), request.url(), headers, request.body(), maxWait(purpose)),
-                    purpose);
+                    new HttpRequestSpec(request.method(), request.url(), headers, request.body(), maxWait(purpose)));
         }
         return answer;
     }
 
-    /** An endpoint that is left while it keeps a body waiting is asked last for a while, so that a pull waits for it once. */
-    private HttpAnswer send(HttpRequestSpec request, Purpose purpose) throws OriginException, InterruptedException {
+    /** An endpoint that is left while it keeps a request waiting is asked last for a while, so that a pull waits for it once. */
+    private HttpAnswer send(HttpRequestSpec request) throws OriginException, InterruptedException {
         RunningTime.Stopwatch watch = pool.timeouts().clock().start();
         try {
             return pool.send(request);
         } catch (InterruptedException e) {
-            if (purpose == Purpose.CONTENT
-                    && watch.elapsed()
-                                    .compareTo(pool.timeouts().of(Wait.SILENCE).dividedBy(2))
-                            >= 0) {
+            if (watch.elapsed().compareTo(pool.timeouts().of(Wait.SILENCE).dividedBy(2)) >= 0) {
                 foundSlow();
             }
             throw e;
@@ -162,8 +157,7 @@ public class HttpEndpoint {
     private Duration maxWait(Purpose purpose) {
         return switch (purpose) {
             case CONTENT -> pool.timeouts().of(Wait.ORIGIN_CONTENT);
-            case ANSWER ->
-                last ? pool.timeouts().of(Wait.ORIGIN_ANSWER) : pool.timeouts().of(Wait.ORIGIN_EARLY);
+            case ANSWER -> pool.maxWait();
         };
     }
 

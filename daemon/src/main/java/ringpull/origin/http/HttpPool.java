@@ -32,6 +32,7 @@ import org.apache.hc.client5.http.impl.classic.HttpClients;
 import org.apache.hc.client5.http.impl.io.PoolingHttpClientConnectionManager;
 import org.apache.hc.client5.http.protocol.HttpClientContext;
 import org.apache.hc.core5.http.ClassicHttpResponse;
+import org.apache.hc.core5.http.ConnectionRequestTimeoutException;
 import org.apache.hc.core5.http.HttpHost;
 import org.apache.hc.core5.http.MessageConstraintException;
 import org.apache.hc.core5.http.NoHttpResponseException;
@@ -42,6 +43,7 @@ import org.apache.hc.core5.util.TimeValue;
 import org.apache.hc.core5.util.Timeout;
 import ringpull.core.limits.Hedge;
 import ringpull.core.limits.Job;
+import ringpull.core.limits.ResponseWatch;
 import ringpull.core.limits.RunningTime;
 import ringpull.core.limits.Timeouts;
 import ringpull.core.limits.Wait;
@@ -108,23 +110,25 @@ public final class HttpPool {
     public HttpAnswer send(HttpRequestSpec question) throws OriginException, InterruptedException {
         HttpUrl url = question.url();
         egress.check(url);
-        if (!silentSites.mayAsk(url.site())) {
+        Optional<OriginException> silence = silentSites.skip(url.site());
+        if (silence.isPresent()) {
             if (silentSites.mayProbe(url.site())) {
                 Thread.ofVirtual().name("origin-probe").start(() -> probe(question));
             }
-            throw new OriginException.Unreachable(url + " is skipped because it did not answer a moment ago");
+            throw silence.get().withMessage(silence.get().getMessage() + ", a moment ago");
         }
         Instant asked = clock.instant();
         RunningTime.Stopwatch watch = timeouts.clock().start();
         try {
             return question.isRepeatable(timeouts) ? firstAnswer(question) : exchange(question);
-        } catch (OriginException | InterruptedException e) {
-            if (!question.mayStartLate(timeouts) && !watch.wasDelayed()) {
-                silentSites.silent(url.site(), asked);
+        } catch (OriginException e) {
+            // Content may start late, and the timeout of a probe is too short to tell a slow site from a silent one.
+            if (e.isOutage() && question.maxWait().equals(maxWait()) && !watch.wasDelayed()) {
+                silentSites.silent(url.site(), asked, e);
             }
             throw e;
         } catch (RejectedExecutionException e) {
-            throw new OriginException.Unreachable("the daemon is stopping", e);
+            throw OriginException.stopping(e);
         }
     }
 
@@ -248,9 +252,10 @@ public final class HttpPool {
             silentSites.answered(url.site(), !isOfProxy);
             if (isOfProxy) {
                 response.close();
-                throw new OriginException.Unreachable(
-                        url + " is unreachable: the proxy answered " + response.getCode());
+                throw new OriginException.Unreachable(url + " is unreachable: the proxy answered " + response.getCode())
+                        .asOutage(response.getCode() >= 500); // otherwise it refuses this daemon
             }
+            ResponseWatch.current().ifPresent(lookup -> lookup.responded(Duration.ZERO));
             return new HttpAnswer(this, question, request, response);
         } catch (IOException e) {
             if (isLostConnection(e)
@@ -262,7 +267,7 @@ public final class HttpPool {
             throw failure(url, e, request.isCancelled());
         } catch (IllegalStateException e) {
             if (isClosed) {
-                throw new OriginException.Unreachable("the daemon is stopping", e);
+                throw OriginException.stopping(e);
             }
             // The HTTP client may throw this on an interrupt, or on a timeout while it connects.
             if (!(e instanceof CancellationException || request.isCancelled())) {
@@ -356,7 +361,10 @@ public final class HttpPool {
         return switch (e) {
             case Egress.AddressRefused refused -> new OriginException.Forbidden(String.valueOf(refused.getMessage()));
             case UnknownHostException unknown -> new OriginException.Unreachable(site + ": " + unknown.getMessage());
-            case SSLException tls -> new OriginException.Unreachable(new TlsFailure(site, table, tls).message(), tls);
+            case SSLException tls -> new TlsFailure(site, table, tls).toException();
+            case ConnectionRequestTimeoutException busy ->
+                new OriginException.Unreachable("no connection to " + site + " became free in time", busy)
+                        .asOutage(false);
             case MessageConstraintException limits ->
                 new OriginException.Malformed(site + " sent headers that exceed the limit of " + Connections.HEADERS_MAX
                         + " lines of " + Connections.HEADER_LINE_BYTES_MAX + " bytes");

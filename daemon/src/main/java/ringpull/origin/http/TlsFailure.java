@@ -9,6 +9,7 @@ import java.security.cert.CertificateNotYetValidException;
 import javax.net.ssl.SSLException;
 import javax.net.ssl.SSLPeerUnverifiedException;
 import ringpull.core.text.Remedy;
+import ringpull.origin.OriginException;
 
 /**
  * Explains a failure of TLS, with one fix for each cause.
@@ -18,29 +19,36 @@ import ringpull.core.text.Remedy;
 record TlsFailure(HttpUrl site, String table, SSLException failure) {
     private static final String REGISTRY = "[[registry]]";
 
-    String message() {
+    /** A client may trust other CAs, have a certificate, or do without TLS. So only an expired certificate and a broken connection are outages. */
+    OriginException toException() {
         String detail = String.valueOf(Throwables.getRootCause(failure).getMessage());
         if (detail.matches("(?is).*unrecognized SSL message.*")) {
-            return Remedy.after(site + " does not use TLS", usePlainText());
+            return ofThisDaemon(site + " does not use TLS", usePlainText());
         }
         if (has(CertificateExpiredException.class) || has(CertificateNotYetValidException.class)) {
-            return Remedy.after(
-                    site + " has a certificate that is not valid now (" + detail + ")",
-                    "renew it, or correct this node's clock");
+            return new OriginException.Unreachable(
+                    Remedy.after(
+                            site + " has a certificate that is not valid now (" + detail + ")",
+                            "renew it, or correct this node's clock"),
+                    failure);
         }
         if (has(CertPathBuilderException.class) || has(CertPathValidatorException.class)) {
-            return Remedy.after(site + " has a certificate from an untrusted CA", trustCa());
+            return ofThisDaemon(site + " has a certificate from an untrusted CA", trustCa());
         }
         if (has(CertificateException.class) || has(SSLPeerUnverifiedException.class)) {
-            return Remedy.after(
+            return ofThisDaemon(
                     site + " has an unsuitable certificate (" + detail + ")",
                     "use a name that the certificate lists, or replace it");
         }
         if (table.equals(REGISTRY) && detail.matches("(?s).*(certificate_required|bad_certificate).*")) {
-            return Remedy.after(
+            return ofThisDaemon(
                     site + " requires a valid client certificate", "set cert and key in its [[registry]] table");
         }
-        return "the TLS connection to " + site + " failed (" + detail + ")";
+        return new OriginException.Unreachable("the TLS connection to " + site + " failed (" + detail + ")", failure);
+    }
+
+    private OriginException ofThisDaemon(String cause, String remedy) {
+        return new OriginException.Unreachable(Remedy.after(cause, remedy), failure).asOutage(false);
     }
 
     private boolean has(Class<? extends Exception> cause) {

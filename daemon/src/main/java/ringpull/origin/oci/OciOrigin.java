@@ -257,6 +257,11 @@ public final class OciOrigin
     }
 
     @Override
+    public boolean hasLogins(Repository repository) throws OriginException, InterruptedException {
+        return client(repository.registry()).forClients().hasLogins();
+    }
+
+    @Override
     public TagAnswer find(Repository repository, ContentKind kind, String reference, String authorization)
             throws OriginException, InterruptedException {
         return client(repository.registry()).forClients().find(repository, kind, reference, authorization);
@@ -321,17 +326,20 @@ public final class OciOrigin
         return registries.problems();
     }
 
-    /** Identifies the login and the endpoints with which this node reads a source. Empty unless it is a registry. */
-    public String route(Source source) {
+    /** Identifies the endpoints from which this node reads a source, so that members can compare theirs. Empty unless it is a registry. */
+    public String endpointsId(Source source) {
         try {
             return source instanceof Repository repository
-                    ? credentialId(source, false) + "@"
-                            + Integer.toHexString(
-                                    client(repository.registry()).sites().hashCode())
+                    ? Integer.toHexString(client(repository.registry()).sites().hashCode())
                     : "";
         } catch (OriginException e) {
             return ""; // it is never contacted
         }
+    }
+
+    /** Identifies the login and the endpoints with which this node reads a source. Empty unless it is a registry. */
+    public String route(Source source) {
+        return source instanceof Repository ? credentialId(source, false) + "@" + endpointsId(source) : "";
     }
 
     @Override

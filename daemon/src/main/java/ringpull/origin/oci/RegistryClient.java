@@ -111,6 +111,10 @@ final class RegistryClient {
                             path -> (method, headers, purpose) ->
                                     endpoint.ask(method, repository, path, headers, purpose)));
         }
+        if (!SignatureTags.isAttachment(tag)) {
+            // A client would get a new token too, and an old one can outlive the access that it was issued for.
+            all.forEach(endpoint -> endpoint.renewToken(repository));
+        }
         Failover<RegistryEndpoint> able = Digest.tryParse(tag).isPresent() ? endpoints : resolvers;
         return watched(
                 repository,

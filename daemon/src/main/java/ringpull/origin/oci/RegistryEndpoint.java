@@ -12,6 +12,7 @@ import java.util.function.Predicate;
 import java.util.regex.Matcher;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.Repository;
+import ringpull.fetch.swarm.Arrival;
 import ringpull.origin.OriginException;
 import ringpull.origin.http.EndpointAnswer;
 import ringpull.origin.http.HttpAnswer;
@@ -276,8 +277,14 @@ final class RegistryEndpoint extends HttpEndpoint {
                         .noneMatch(challenge -> challenge.scheme().equals("bearer"));
     }
 
-    void forgetToken(Repository repository) {
+    /** Makes the next request log in again. */
+    void renewToken(Repository repository) {
         login.forgetToken(scope(repository));
+    }
+
+    /** The same, and forgets the storage's URLs. */
+    void forgetToken(Repository repository) {
+        renewToken(repository);
         links.forget(repository.path() + "/blobs/");
     }
 

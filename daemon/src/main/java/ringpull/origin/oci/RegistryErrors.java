@@ -16,9 +16,14 @@ final class RegistryErrors {
 
     /** The failure for an error response. Consumes the response. */
     static OriginException failure(EndpointAnswer reached) throws InterruptedException {
-        return isForeign(reached.answer()) || !reached.home()
-                ? reached.failure().inconclusive()
-                : reached.failure();
+        boolean isOwn = !isForeign(reached.answer()) && reached.home();
+        OriginException failure = reached.failure();
+        int status = reached.answer().status();
+        if (status == 412 || status == 451) { // a policy blocks this content, for example after a scan
+            failure = new OriginException.Denied(String.valueOf(failure.getMessage()), OriginException.Extent.REFERENCE)
+                    .explained(reached.answer().explanation());
+        }
+        return isOwn ? failure : failure.inconclusive();
     }
 
     /**

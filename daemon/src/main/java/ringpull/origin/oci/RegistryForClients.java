@@ -69,7 +69,9 @@ final class RegistryForClients {
         if (!endpoint.isConfidential()) {
             throw obstacle("does not use TLS", NEEDS_TLS);
         }
-        return ask(RequestKind.lookup(repository, reference), "", registry -> {
+
+        // A client that gets no challenge asks the registry itself, so it does not wait long here.
+        return asked.ask(RequestKind.lookup(repository, reference).with(Optional.of("")), registry -> {
             try (EndpointAnswer reached = registry.askAs(
                     Optional.empty(),
                     "HEAD",
@@ -87,6 +89,13 @@ final class RegistryForClients {
                         : Optional.empty();
             }
         });
+    }
+
+    /** Whether the root of the API has a challenge. Without one, Docker and podman send no login. */
+    boolean hasLogins() throws OriginException, InterruptedException {
+        try (EndpointAnswer root = endpoint.send("GET", "", Map.of(), Purpose.ANSWER)) {
+            return root.answer().status() == 401;
+        }
     }
 
     private Optional<String> select(List<String> headers) throws OriginException.Forbidden {

@@ -18,7 +18,6 @@ import ringpull.catalog.hub.HubRecords;
 import ringpull.catalog.hub.SharedHub;
 import ringpull.catalog.image.ManifestReader;
 import ringpull.catalog.tag.LocalTags;
-import ringpull.catalog.tag.OriginTags;
 import ringpull.catalog.tag.PinnedNames;
 import ringpull.catalog.tag.RepositoryAccess;
 import ringpull.cluster.home.HomeAnswers;
@@ -48,7 +47,7 @@ abstract class HubFixture {
     HostileServer server;
     TestMirror mirror;
     HubOrigin origin;
-    private OriginTags tags;
+    private LocalTags tags;
     private RocksBlobStore store;
 
     @BeforeEach
@@ -79,7 +78,7 @@ abstract class HubFixture {
         RepositoryAccess records = LocalTags.access(store.tags(), clock);
         HubAccess access = new HubAccess(records);
         origin = new HubOrigin(List.of(server.url()), http, access, HubOrigin.Keeper.NONE);
-        tags = new OriginTags(origin, records, _ -> false, Duration.ofDays(1), timeouts);
+        tags = LocalTags.of(origin, records, Duration.ofDays(1), timeouts);
         BlobSupplier documents = request -> {
             try {
                 return new Delivery.PassThrough(
@@ -99,7 +98,7 @@ abstract class HubFixture {
                 new PinnedNames(shared, records, store, _ -> false, Optional.empty(), clock),
                 clock);
         mirror.hub.delegateTo(
-                new SharedHub(origin, access, tags, HomeAnswers.NONE, reader, lists, _ -> false, timeouts));
+                new SharedHub(origin, access, tags.shared, HomeAnswers.NONE, reader, lists, _ -> false, timeouts));
     }
 
     @AfterEach

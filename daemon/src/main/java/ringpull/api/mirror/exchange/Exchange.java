@@ -40,6 +40,13 @@ public record Exchange(
         return new Exchange(request, reply, context, record, System.nanoTime() + stall.toNanos(), stall);
     }
 
+    /** Returns this exchange with nearly the client's own timeout, for a request that could still be served in an outage. */
+    public Exchange untilClientTimeout() {
+        long moreNanos = context.timeouts().nanos(Wait.CLIENT_HEADERS)
+                - context.handoff().headerWait().toNanos();
+        return new Exchange(request, reply, context, record, headersDueNanos + Math.max(0, moreNanos), patience);
+    }
+
     public String userAgent() {
         return request.headers().get(HttpHeaderNames.USER_AGENT, "");
     }

@@ -9,6 +9,7 @@ import java.io.InputStream;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.Callable;
+import java.util.concurrent.Future;
 import ringpull.api.mirror.exchange.Abort;
 import ringpull.api.mirror.exchange.BlobHeaders;
 import ringpull.api.mirror.exchange.Exchange;
@@ -26,6 +27,7 @@ import ringpull.core.blob.Grant;
 import ringpull.core.blob.Reason;
 import ringpull.core.config.Config;
 import ringpull.core.limits.FoldedLog;
+import ringpull.core.limits.ResponseWatch;
 import ringpull.core.limits.Tasks;
 import ringpull.core.limits.Timeouts;
 import ringpull.core.limits.Wait;
@@ -45,6 +47,7 @@ import ringpull.origin.hub.XetFilter;
 record HubExchange(
         HubRequest request, Optional<XetExchange> xet, Exchange exchange, HubContext hub, Optional<Signed> signed) {
     private static final FoldedLog log = FoldedLog.of(HubExchange.class);
+    private static final Duration POLL = Duration.ofMillis(100);
 
     /** Checks the hub's answer for a file that a signature policy enforces. Blocks. */
     interface Signed {
@@ -126,25 +129,56 @@ record HubExchange(
         if (earlier.isPresent()) {
             earlier = Optional.of(checked(earlier.get()));
         }
-
+        if (request.client().keepAlive() != Loader.KeepAlive.HEADERS) {
+            return unlessSilent(() -> hub.grants().ask(request.read()), exchange.leftNanos(), earlier);
+        }
         // The known loaders do not repeat a request for metadata that fails, so they are kept waiting.
-        if (earlier.isEmpty() && request.client().keepAlive() == Loader.KeepAlive.HEADERS) {
-            Timeouts timeouts = exchange.context().timeouts();
-            try (KeepAliveThread keepAlive = new KeepAliveThread()) {
-                keepAlive.start(System.nanoTime(), timeouts.of(Wait.LAZY_CLIENT), exchange.reply()::sendStatusSlowly);
-                return inTime(
-                        () -> hub.grants().askWithRetries(request.read()), timeouts.nanos(Wait.LOADER_STALL), earlier);
+        Timeouts timeouts = exchange.context().timeouts();
+        try (KeepAliveThread keepAlive = new KeepAliveThread()) {
+            keepAlive.start(System.nanoTime(), timeouts.of(Wait.LAZY_CLIENT), exchange.reply()::sendStatusSlowly);
+            return unlessSilent(
+                    () -> hub.grants().askWithRetries(request.read()), timeouts.nanos(Wait.LOADER_STALL), earlier);
+        }
+    }
+
+    /** The client's earlier grant takes the place of the answer if the hub is silent, but not if it is only slow. */
+    private Answer unlessSilent(Callable<Answer> question, long nanos, Optional<Answer> earlier)
+            throws InterruptedException {
+        if (earlier.isEmpty()) {
+            return inTime(question, nanos, earlier);
+        }
+        Timeouts timeouts = exchange.context().timeouts();
+        Duration limit = timeouts.of(request.path().isFixed() ? Wait.HUB : Wait.HUB_SILENCE);
+        ResponseWatch watch =
+                new ResponseWatch(timeouts.clock(), !request.path().isFixed());
+        long endNanos = System.nanoTime() + nanos;
+        Future<Answer> asked = Tasks.startForClient(
+                "mirror-hub", () -> watch.call(() -> checked(question.call())), HubExchange::discard);
+        Optional<Answer> answer = Optional.empty();
+        try {
+            while (answer.isEmpty() && watch.silence().compareTo(limit) < 0 && endNanos - System.nanoTime() > 0) {
+                answer = Tasks.within(POLL, asked, e -> new IllegalStateException("asking the hub", e));
+            }
+            boolean isSilent = request.path().isFixed()
+                    || watch.lastResponse().isEmpty()
+                    || watch.silence().compareTo(limit) >= 0;
+            return answer.or(() -> earlier.filter(_ -> isSilent)).orElseGet(HubExchange::late);
+        } finally {
+            if (answer.isEmpty() && !asked.cancel(true) && asked.state() == Future.State.SUCCESS) {
+                discard(asked.resultNow());
             }
         }
-        return inTime(
-                () -> hub.grants().ask(request.read()), exchange.leftNanos() / (earlier.isPresent() ? 2 : 1), earlier);
+    }
+
+    private static Answer late() {
+        return new Answer.Failed(new HubFailed(Reason.STALLED, "the hub did not answer in time"));
     }
 
     private Answer inTime(Callable<Answer> question, long nanos, Optional<Answer> fallback)
             throws InterruptedException {
         return Tasks.inTime("mirror-hub", () -> checked(question.call()), HubExchange::discard, nanos)
                 .or(() -> fallback)
-                .orElseGet(() -> new Answer.Failed(new HubFailed(Reason.STALLED, "the hub did not answer in time")));
+                .orElseGet(HubExchange::late);
     }
 
     private Answer checked(Answer answer) throws InterruptedException {

@@ -104,8 +104,7 @@ record ApiRequest(Target target, boolean head, RequestedRange range, Optional<St
             if (path.equals("/v2") || path.equals("/v2/")) {
                 return new ApiRequest(new Target.Ping(), head, new RequestedRange.Whole(), named);
             }
-            boolean docker =
-                    request.headers().get(HttpHeaderNames.USER_AGENT, "").startsWith("docker/");
+            boolean docker = RegistryClientKind.of(request) == RegistryClientKind.DOCKER;
             Optional<String> registry = named.or(() -> docker ? dockerHub(path) : Optional.empty());
             return Ollama.adapt(request, ofContent(path, head, range, registry, query), query);
         } catch (IllegalArgumentException e) {
@@ -120,7 +119,7 @@ record ApiRequest(Target target, boolean head, RequestedRange range, Optional<St
      */
     private static boolean wantsManyStreams(HttpRequest request) {
         return "bytes=0-".equals(request.headers().get(HttpHeaderNames.RANGE))
-                && request.headers().get(HttpHeaderNames.USER_AGENT, "").startsWith("containerd/");
+                && RegistryClientKind.of(request) == RegistryClientKind.CONTAINERD;
     }
 
     /** Proxies send {@code GET http://host/path}. The host is ignored. */

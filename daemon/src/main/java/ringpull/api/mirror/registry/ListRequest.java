@@ -39,7 +39,7 @@ record ListRequest(Repository repository, String list, QueryStringDecoder query)
             }
             return page;
         } catch (OriginException e) {
-            throw Refusal.ofRepository(e.reason(), String.valueOf(e.getMessage()));
+            throw RegistryRefusals.ofList(e);
         }
     }
 

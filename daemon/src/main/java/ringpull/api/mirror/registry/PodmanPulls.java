@@ -3,7 +3,6 @@ package ringpull.api.mirror.registry;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.time.InstantSource;
-import java.util.List;
 import java.util.Set;
 import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
@@ -29,8 +28,6 @@ import ringpull.fetch.Blobs;
  * later error. So this node declines that manifest if it probably cannot finish the pull, and keeps them waiting afterwards. Thread-safe.
  */
 public final class PodmanPulls {
-    private static final List<String> AGENTS = List.of("containers/", "libpod/", "cri-o/", "skopeo/", "Buildah/");
-
     /** A platform's manifest and the signatures are requested right after the first manifest. */
     private static final Duration FURTHER_MANIFESTS = Duration.ofSeconds(30);
 
@@ -43,10 +40,6 @@ public final class PodmanPulls {
     public PodmanPulls(InstantSource clock, BooleanSupplier isStopping) {
         this.begun = Caches.set(REPOSITORIES_MAX, FURTHER_MANIFESTS, clock);
         this.isStopping = isStopping;
-    }
-
-    static boolean isClient(String userAgent) {
-        return AGENTS.stream().anyMatch(userAgent::startsWith);
     }
 
     /** Whether the client has already chosen this mirror. */

@@ -24,7 +24,6 @@ import ringpull.api.mirror.exchange.RequestedRange;
 import ringpull.api.mirror.registry.ApiRequest.Target;
 import ringpull.catalog.grant.AccessGrants;
 import ringpull.catalog.grant.GrantedBlob;
-import ringpull.catalog.signature.ImageSignatures;
 import ringpull.catalog.signature.SignatureVerdict;
 import ringpull.catalog.tag.Tags;
 import ringpull.core.blob.ContentKind;
@@ -42,8 +41,8 @@ import ringpull.jobs.unpack.HeldPulls;
 import ringpull.origin.RegistryLists;
 
 /**
- * Answers a request of the registry API, or of containerd's image verifier. The methods follow the request's course: parse it, find the
- * content by tag or by digest, ask for a grant if it is private, and send it. The steps for single features and clients come after that.
+ * Answers a request of the registry API, or of containerd's image verifier. The methods follow the request's course: parse it, check the
+ * name of a manifest at the registry, ask for a grant if the content is private, and send it. The steps for single features and clients come after that.
  */
 public final class RegistryProtocol implements Exchange.Protocol {
     private static final Duration PAUSE_MIN = Duration.ofMillis(100);
@@ -71,7 +70,7 @@ public final class RegistryProtocol implements Exchange.Protocol {
     public RegistryProtocol(
             Exchange exchange, RegistryContext registry, ContainerdRequests containerd, PodmanPulls podman) {
         this.podman = podman;
-        this.isPodman = PodmanPulls.isClient(exchange.userAgent());
+        this.isPodman = RegistryClientKind.of(exchange.userAgent()) == RegistryClientKind.PODMAN;
         this.containerd = containerd;
         this.exchange = exchange;
         this.request = exchange.request();
@@ -102,56 +101,83 @@ public final class RegistryProtocol implements Exchange.Protocol {
                     sendJson(
                             headers().set("Docker-Distribution-Api-Version", "registry/2.0"),
                             "{}".getBytes(StandardCharsets.US_ASCII));
-                case Target.ByTag(ImageName tag) -> answerTag(tag);
-                case Target.ByDigest(BlobRequest blob) -> answerWhenThereIsCapacity(blob);
+                case Target.ByTag(ImageName tag) -> answerName(tag);
+                case Target.ByDigest(BlobRequest blob) when needsCheck(blob) -> answerManifest(blob);
+                case Target.ByDigest(BlobRequest blob) -> answerWhenThereIsCapacity(blob, Optional.empty());
                 case Target.OfList(ListRequest list) -> answerList(list);
             }
         }
     }
 
-    private void answerTag(ImageName tag) throws Refusal, Abort, IOException, InterruptedException {
-        Repository repository = tag.repository();
-        if (isPrivate(repository)) {
-            answerPrivately(repository, ContentKind.MANIFEST, tag.reference());
-            return;
+    /** Layers need no check, because lazy snapshotters read them days after the pull. */
+    private boolean needsCheck(BlobRequest blob) {
+        if (!(blob.source().orElse(null) instanceof Repository repository)) {
+            return false;
         }
-        Tags.TagOutcome outcome = exchange.inTime(
-                        "mirror-tag", Refusal.class, () -> registry.tags().resolve(tag))
-                .orElseThrow(() -> Refusal.of(
-                        ContentKind.MANIFEST, Reason.STALLED, "the tag could not be resolved in time: " + tag));
-        switch (outcome) {
-            case Tags.TagOutcome.Unresolved(Reason reason, String _, var _)
-            when reason == Reason.DENIED -> answerPrivately(repository, ContentKind.MANIFEST, tag.reference());
-            case Tags.TagOutcome.Unresolved(Reason reason, String detail, var _) ->
-                throw Refusal.of(ContentKind.MANIFEST, reason, detail);
-            case Tags.TagOutcome.Resolved known -> answerResolved(tag, known);
+        if (blob.kind() == ContentKind.MANIFEST) {
+            return head || !registry.recent().isNamed(request, repository, blob.digest());
+        }
+        return head
+                && (registry.recent().wasRefused(repository, blob.digest())
+                        || registry.isManifest().test(blob.digest()));
+    }
+
+    private void answerManifest(BlobRequest blob) throws Refusal, Abort, IOException, InterruptedException {
+        ImageName name =
+                new ImageName(blob.source().orElseThrow(), blob.digest().toString());
+        record.serving(blob.digest());
+        try {
+            answerName(name);
+        } catch (Refusal e) {
+            registry.recent().refused(name);
+            throw e;
         }
     }
 
-    private void answerResolved(ImageName tag, Tags.TagOutcome.Resolved known)
+    private void answerName(ImageName name) throws Refusal, Abort, IOException, InterruptedException {
+        NameCheck check = new NameCheck(name, credentials, exchange, registry);
+        NameCheck.Result result = check.run();
+        exchange = check.exchange();
+        switch (result) {
+            case NameCheck.Result.Open(Tags.TagOutcome.Resolved manifest) -> answerResolved(name, manifest);
+            case NameCheck.Result.ForClient(AccessGrants.Answer answer) -> {
+                if (answer instanceof AccessGrants.Answer.Granted(Grant grant)) {
+                    registry.recent().named(request, name.repository(), grant.digest());
+                }
+                answerPrivately(name.repository(), ContentKind.MANIFEST, name.reference(), answer);
+            }
+        }
+    }
+
+    private void answerResolved(ImageName name, Tags.TagOutcome.Resolved known)
             throws Refusal, Abort, IOException, InterruptedException {
         Digest digest = known.digest();
         Optional<Tags.Earlier> earlier = known.earlier(); // present if the registry did not answer
         if (isPodman && !isInPodmanPull && earlier.isPresent()) {
             PodmanPulls.checkComplete(exchange, digest, earlier.get().why());
         }
-        registry.names().image(tag, digest);
-        startSignatureCheck(tag, digest, Optional.empty());
+        registry.recent().named(request, name.repository(), digest);
+        registry.names().image(name, digest);
+        if (head || ImageName.isTag(name.reference())) {
+            startSignatureCheck(name, digest, Optional.empty());
+        }
         earlier.ifPresent(
-                last -> exchange.context().journal().note(digest, "tag", last.member(), 0, tag + ": " + last));
+                last -> exchange.context().journal().note(digest, "tag", last.member(), 0, name + ": " + last));
         Optional<Duration> age = earlier.map(Tags.Earlier::age);
+        BlobRequest manifest = new BlobRequest(digest, ContentKind.MANIFEST, Optional.of(name.repository()));
         if (head && known.sizeBytes() >= 0 && ManifestType.isExact(known.mediaType())) {
             sendHead(digest, known.mediaType(), known.sizeBytes(), age);
         } else {
-            sendPublic(new BlobRequest(digest, ContentKind.MANIFEST, Optional.of(tag.repository())), age);
+            answerWhenThereIsCapacity(manifest, age);
         }
     }
 
     /** A client without a fallback waits for a download slot, and for space in the store. */
-    private void answerWhenThereIsCapacity(BlobRequest blob) throws Refusal, Abort, IOException, InterruptedException {
+    private void answerWhenThereIsCapacity(BlobRequest blob, Optional<Duration> age)
+            throws Refusal, Abort, IOException, InterruptedException {
         for (Duration pause = PAUSE_MIN; ; pause = Comparators.min(pause.multipliedBy(2), PAUSE_MAX)) {
             try {
-                answerDigest(blob);
+                answerDigest(blob, age);
                 return;
             } catch (Refusal e) {
                 boolean isFull = e.reason() == Reason.OVERLOADED || e.reason() == Reason.STORE_FULL;
@@ -164,17 +190,18 @@ public final class RegistryProtocol implements Exchange.Protocol {
         }
     }
 
-    private void answerDigest(BlobRequest blob) throws Refusal, Abort, IOException, InterruptedException {
+    private void answerDigest(BlobRequest blob, Optional<Duration> age)
+            throws Refusal, Abort, IOException, InterruptedException {
         record.serving(blob.digest());
         Optional<Repository> repository = blob.source().map(Repository.class::cast);
         boolean isPrivate = repository.filter(this::isPrivate).isPresent();
-        if ((isPrivate && !exchange.context().blobs().isHeld(blob.digest())) || signatureNeedsLogin(blob)) {
+        if (isPrivate && !exchange.context().blobs().isHeld(blob.digest())) {
             answerPrivately(repository.get(), blob.kind(), blob.digest().toString());
             return;
         }
         startEarlyLayers(blob, isPrivate);
         try {
-            sendPublic(blob, Optional.empty());
+            sendPublic(blob, age);
         } catch (Refusal e) {
             if (!(isPrivate || e.reason() == Reason.DENIED) || reply.started()) {
                 throw e;
@@ -205,6 +232,12 @@ public final class RegistryProtocol implements Exchange.Protocol {
         AccessGrants.Answer answer = exchange.inTime(
                         "mirror-grant", Refusal.class, () -> grants.ask(repository, kind, reference, credentials))
                 .orElseThrow(() -> Refusal.of(kind, Reason.STALLED, "the registry did not answer in time"));
+        answerPrivately(repository, kind, reference, answer);
+    }
+
+    private void answerPrivately(Repository repository, ContentKind kind, String reference, AccessGrants.Answer answer)
+            throws Refusal, Abort, IOException, InterruptedException {
+        AccessGrants grants = registry.privateImages().grants();
         Grant grant = switch (answer) {
             case AccessGrants.Answer.Challenge(String header) -> throw Refusal.challenge(header);
             case AccessGrants.Answer.Refused(Reason reason, String detail) -> {
@@ -275,16 +308,6 @@ public final class RegistryProtocol implements Exchange.Protocol {
     /** Starts the signature check of an image that the client is about to pull. */
     private void startSignatureCheck(ImageName name, Digest root, Optional<String> login) {
         registry.signatures().ifPresent(policies -> policies.lookAhead(name, root, login, exchange.userAgent()));
-    }
-
-    /** containerd resolves a digest with a HEAD request, and sends its credentials only if it is challenged. */
-    private boolean signatureNeedsLogin(BlobRequest blob) throws InterruptedException {
-        ImageSignatures policies = registry.signatures().orElse(null);
-        if (!head || policies == null || !(blob.source().orElse(null) instanceof Repository repository)) {
-            return false;
-        }
-        return (blob.kind() == ContentKind.MANIFEST && policies.needsCredentials(repository, blob.digest()))
-                || policies.isUnconfirmedException(repository, blob.kind(), blob.digest());
     }
 
     private void notifyHeldPulls() {

@@ -1,0 +1,237 @@
+package ringpull.catalog.tag;
+
+import java.time.Duration;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Future;
+import org.jspecify.annotations.Nullable;
+import ringpull.core.blob.Digest;
+import ringpull.core.blob.ImageName;
+import ringpull.core.blob.Reason;
+import ringpull.core.limits.FoldedLog;
+import ringpull.core.limits.Retry;
+import ringpull.core.limits.Tasks;
+import ringpull.core.limits.Timeouts;
+import ringpull.core.limits.Wait;
+import ringpull.origin.SignatureTags;
+
+/**
+ * Asks the registry about an image's name for every pull, with this node's own endpoints and login. The answer decides, whatever the ring
+ * has. A record takes its place only in an outage, which is a fault that a client would meet too, and that no other member escapes. Thread-safe.
+ */
+public final class RegistryTags implements Tags {
+    private static final FoldedLog log = FoldedLog.of(RegistryTags.class);
+    private static final Duration POLL = Duration.ofMillis(100);
+
+    private final Lookups lookups;
+    private final RecordedTags records;
+    private final Verdicts verdicts;
+    private final PinnedTags outages;
+    private final Timeouts timeouts;
+
+    public RegistryTags(SharedTags shared, PinnedTags outages, Timeouts timeouts) {
+        this.lookups = shared.lookups();
+        this.records = shared.records();
+        this.verdicts = records.access().verdicts();
+        this.outages = outages;
+        this.timeouts = timeouts;
+    }
+
+    @Override
+    public TagOutcome resolve(ImageName name) throws InterruptedException {
+        return resolve(name, new Asker(Wait.ORIGIN_FAULT_RUNTIME, false));
+    }
+
+    @Override
+    public TagOutcome resolve(ImageName name, Asker asker) throws InterruptedException {
+        Optional<Digest> digest = Digest.tryParse(name.reference());
+        if (digest.isPresent() && records.isImported(name)) {
+            return new TagOutcome.Resolved(digest.get(), "", -1, Optional.empty());
+        }
+        prepare(name, asker);
+        TagOutcome outcome;
+        try (Check check = new Check(name, asker)) {
+            outcome = check.run();
+        }
+        return noted(name, outcome);
+    }
+
+    @Override
+    public boolean hasRecord(ImageName name) throws InterruptedException {
+        return outages.hasRecord(name);
+    }
+
+    @Override
+    public TagOutcome despiteLimit(ImageName name, TagOutcome.Unresolved limit) throws InterruptedException {
+        return noted(name, outages.instead(limit, name));
+    }
+
+    private TagOutcome noted(ImageName name, TagOutcome outcome) {
+        if (outcome instanceof TagOutcome.Resolved resolved) {
+            if (Verdicts.isTag(name)) {
+                verdicts.peers().noteRoot(name, resolved.digest());
+            }
+            resolved.earlier().ifPresent(earlier -> log.warn("{}: {}", name, earlier));
+        }
+        return outcome;
+    }
+
+    /** Saves round trips beside the lookup. For a new name, its home logs in, and members say whether the repository is private. */
+    private void prepare(ImageName name, Asker asker) {
+        Runnable expectDenial = () -> {
+            if (records.wasDenied(name)
+                    && records.access().credential(name.source()).isEmpty()) {
+                asker.denialExpected().run();
+            }
+        };
+        expectDenial.run();
+        if (!verdicts.hasPeers() || SignatureTags.isAttachment(name.reference())) {
+            return;
+        }
+        RepositoryAccess.Status status = records.access().status(name.source());
+        if (status == RepositoryAccess.Status.UNKNOWN) {
+            var _ = Tasks.start("recall", () -> {
+                records.access().recall(name.source());
+                expectDenial.run();
+                return true;
+            });
+        }
+        if (!status.isRefusal() && verdicts.verdict(name).isEmpty()) {
+            var _ = Tasks.start("log-in", () -> {
+                verdicts.peers().logIn(name);
+                return true;
+            });
+        }
+    }
+
+    /** The lookups for one caller. Used by one thread. */
+    private final class Check implements AutoCloseable {
+        private final ImageName name;
+        private final Asker asker;
+        private @Nullable Future<Optional<String>> witness;
+        private @Nullable Boolean hasRecord;
+        private boolean hasIgnoredPause;
+
+        Check(ImageName name, Asker asker) {
+            this.name = name;
+            this.asker = asker;
+        }
+
+        TagOutcome run() throws InterruptedException {
+            Retry retry = new Retry(timeouts);
+            while (true) {
+                TagOutcome outcome = ask();
+                if (outcome.isAnswer()) {
+                    outages.answered(name, outcome);
+                } else if (outcome instanceof TagOutcome.Unresolved failure) {
+                    if (failure.cause() == Cause.LIMIT && asker.mayLogIn() && hasRecord()) {
+                        return failure;
+                    }
+                    outcome = recover(failure);
+                }
+                if (!(outcome instanceof TagOutcome.Unresolved failed)) {
+                    return outcome;
+                }
+                Wait limit = failed.reason() == Reason.BUSY ? Wait.ORIGIN_FAULT_RUNTIME : asker.patience();
+                if (!retry.await(Retry.Temporary.ifPaused(limit, failed.retryAfter()), Thread::sleep)) {
+                    return failed;
+                }
+                if (!hasRecord()) { // another member may have got an answer meanwhile
+                    hasRecord = null;
+                    close();
+                }
+            }
+        }
+
+        private TagOutcome ask() throws InterruptedException {
+            Lookups.Lookup lookup = lookups.next(name);
+            TagOutcome outcome = await(lookup);
+            if (lookup.wasHeldBack() && !hasIgnoredPause && hasRecord()) {
+                hasIgnoredPause = true;
+                return await(lookups.despitePause(name));
+            }
+            return outcome;
+        }
+
+        /** Waits for as long as the registry keeps responding. Other members are asked as soon as the lookup is in doubt. */
+        private TagOutcome await(Lookups.Lookup lookup) throws InterruptedException {
+            Duration limit = timeouts.of(Wait.REGISTRY_SILENCE);
+            while (true) {
+                Optional<TagOutcome> outcome = lookup.await(POLL);
+                if (outcome.isPresent()) {
+                    return outcome.get();
+                }
+                Duration silence = lookup.watch.silence();
+                if (lookups.isStillSilent(name.source(), silence) && hasRecord()) {
+                    witness = CompletableFuture.completedFuture(Optional.empty());
+                    return silent("is still silent");
+                }
+                if (lookup.watch.hasFailed() || silence.compareTo(limit.dividedBy(2)) >= 0) {
+                    var _ = askMembers();
+                }
+                if (silence.compareTo(limit) >= 0) {
+                    if (witness().isEmpty()) {
+                        lookups.foundSilent(
+                                name.source(), lookup.watch.lastResponse().isPresent());
+                    }
+                    return silent("did not answer within " + limit.toSeconds() + " s");
+                }
+            }
+        }
+
+        private TagOutcome silent(String how) {
+            return new TagOutcome.Unresolved(
+                    Reason.UNREACHABLE, name.source().noun() + " " + how, Duration.ZERO, Cause.OUTAGE);
+        }
+
+        private TagOutcome recover(TagOutcome.Unresolved failure) throws InterruptedException {
+            if (records.isImported(name) || (failure.cause() == Cause.LIMIT && !asker.mayLogIn())) {
+                return outages.instead(failure, name);
+            }
+            if (!failure.isOutage()) {
+                return failure;
+            }
+            Optional<String> member = witness();
+            if (member.isEmpty()) {
+                return outages.instead(failure, name);
+            }
+            String advice = failure.retryAfter().isPositive()
+                    ? ""
+                    : ". A node without a route needs a gateway: a node in a ring with a secret that has a"
+                            + " [[registry]] table for "
+                            + name.source().wireHost();
+            return new TagOutcome.Unresolved(failure.reason(), failure.detail(), failure.retryAfter(), Cause.OTHER)
+                    .because("this is no outage, because the registry answers " + member.get() + advice);
+        }
+
+        private boolean hasRecord() throws InterruptedException {
+            if (hasRecord == null) {
+                hasRecord = outages.hasRecord(name);
+            }
+            return hasRecord;
+        }
+
+        /** Their answer matters only if there is a record, so a failing registry gets no further request for a new name. */
+        private Future<Optional<String>> askMembers() throws InterruptedException {
+            if (witness == null) {
+                witness = verdicts.hasPeers() && hasRecord() && !records.isImported(name)
+                        ? Tasks.start("witness", () -> verdicts.peers().witness(name, verdicts.reader(name.source())))
+                        : CompletableFuture.completedFuture(Optional.empty());
+            }
+            return witness;
+        }
+
+        /** The name of a member with the same endpoints to which the registry answers. */
+        private Optional<String> witness() throws InterruptedException {
+            return Tasks.result(askMembers(), e -> new IllegalStateException("resolving " + name, e));
+        }
+
+        @Override
+        public void close() {
+            if (witness != null) {
+                witness.cancel(true);
+                witness = null;
+            }
+        }
+    }
+}
