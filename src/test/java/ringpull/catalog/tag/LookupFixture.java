@@ -38,7 +38,7 @@ abstract class LookupFixture {
     static final Digest NEW = Digest.of(new byte[2]);
 
     final TestClock clock = new TestClock(Timeouts.STRETCHED);
-    final AtomicReference<Instant> now = new AtomicReference<>(Instant.parse("2026-01-01T00:00:00Z"));
+    private volatile Instant now = Instant.parse("2026-01-01T00:00:00Z");
     final ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor();
     final AtomicInteger requests = new AtomicInteger();
     final Members members = new Members();
@@ -104,7 +104,7 @@ abstract class LookupFixture {
 
     LocalTags node(boolean mutualTls) {
         RepositoryAccess access = new RepositoryAccess(
-                new Verdicts(new MemoryTags(), members, () -> true, _ -> new HomeAnswers.Reader("", "own"), now::get),
+                new Verdicts(new MemoryTags(), members, () -> true, _ -> new HomeAnswers.Reader("", "own"), () -> now),
                 _ -> {},
                 clock.timeouts());
         opened.add(new LocalTags(
@@ -130,8 +130,8 @@ abstract class LookupFixture {
         return gate;
     }
 
-    void later(Duration time) {
-        now.set(now.get().plus(time));
+    synchronized void later(Duration time) {
+        now = now.plus(time);
     }
 
     static Optional<Digest> digest(Tags.TagOutcome outcome) {

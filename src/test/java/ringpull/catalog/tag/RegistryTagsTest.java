@@ -26,7 +26,7 @@ import ringpull.transport.Await;
 /** The registry's answer decides, and a record takes its place only in an outage. */
 class RegistryTagsTest extends LookupFixture {
     private static final ImageName BY_DIGEST = new ImageName(REPOSITORY, OLD.toString());
-    private static final OriginException DOWN = new OriginException.Unreachable("no route");
+    
 
     private final LocalTags tags = node(true);
 
@@ -50,7 +50,7 @@ class RegistryTagsTest extends LookupFixture {
         var _ = tags.resolve(TAG);
         later(Duration.ofMinutes(20));
         members.remember(NEW, Duration.ofMinutes(minutes));
-        failWith(DOWN);
+        failWith(new OriginException.Unreachable("no route"));
 
         assertThat(digest(tags.resolve(TAG))).contains(others ? NEW : OLD);
     }
@@ -59,7 +59,7 @@ class RegistryTagsTest extends LookupFixture {
     void aTagsRecordExpiresAndItsDigestsDoesNot() throws Exception {
         var _ = tags.resolve(TAG);
         later(Duration.ofMinutes(61));
-        failWith(DOWN);
+        failWith(new OriginException.Unreachable("no route"));
 
         assertThat(tags.resolve(TAG)).asString().contains("61 min ago is too old");
         assertThat(digest(tags.resolve(BY_DIGEST))).contains(OLD);
@@ -71,7 +71,7 @@ class RegistryTagsTest extends LookupFixture {
     void aRingWithoutCertificatesExchangesNoTagsDigest() throws Exception {
         LocalTags plain = node(false);
         members.remember(OLD, Duration.ZERO);
-        failWith(DOWN);
+        failWith(new OriginException.Unreachable("no route"));
 
         assertThat(digest(plain.resolve(TAG))).isEmpty();
         assertThat(digest(plain.resolve(BY_DIGEST))).contains(OLD);
@@ -80,7 +80,7 @@ class RegistryTagsTest extends LookupFixture {
     @Test
     void thereIsNoOutageIfAMemberReachesTheRegistry() throws Exception {
         var _ = tags.resolve(TAG);
-        failWith(DOWN);
+        failWith(new OriginException.Unreachable("no route"));
         members.witness = Optional.of("n2");
 
         assertThat(tags.resolve(TAG))
@@ -133,7 +133,7 @@ class RegistryTagsTest extends LookupFixture {
         later(Duration.ofSeconds(1));
         failWith(new OriginException.Denied("412", OriginException.Extent.REFERENCE));
         var _ = tags.resolve(TAG);
-        failWith(DOWN);
+        failWith(new OriginException.Unreachable("no route"));
 
         for (ImageName name : List.of(TAG, BY_DIGEST, other)) {
             assertThat(digest(tags.resolve(name))).as("%s", name).isEmpty();
@@ -143,11 +143,11 @@ class RegistryTagsTest extends LookupFixture {
     @Test
     void anAbsentSignatureStaysAbsentInAnOutage() throws Exception {
         ImageName signature = new ImageName(REPOSITORY, SignatureTags.layers(OLD));
-        failWith(DOWN);
+        failWith(new OriginException.Unreachable("no route"));
         assertThat(((TagOutcome.Unresolved) tags.resolve(signature)).reason()).isEqualTo(Reason.UNREACHABLE);
         failWith(new OriginException.NotFound("404"));
         var _ = tags.resolve(signature);
-        failWith(DOWN);
+        failWith(new OriginException.Unreachable("no route"));
 
         assertThat(((TagOutcome.Unresolved) tags.resolve(signature)).reason()).isEqualTo(Reason.NOT_FOUND);
     }

@@ -42,9 +42,10 @@ public final class ResponseWatch {
         ScopedValue.where(CURRENT, this).run(task);
     }
 
+
     /** The same for a task with a result. */
-    public <T> T call(Callable<T> task) throws Exception {
-        return ScopedValue.where(CURRENT, this).call(task::call);
+    public <T, E extends Exception> T call(ScopedValue.CallableOp<T, E> task) throws E {
+        return ScopedValue.where(CURRENT, this).call(task);
     }
 
     /** Returns true for the one attempt that a pause does not hold back. */

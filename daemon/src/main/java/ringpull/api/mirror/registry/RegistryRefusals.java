@@ -29,11 +29,6 @@ final class RegistryRefusals {
 
     private static final Set<RegistryClientKind> ALL = EnumSet.allOf(RegistryClientKind.class);
 
-    private static final Predicate<Refusal> DECLINED =
-            why -> why.status().equals(HttpResponseStatus.NOT_FOUND) && why.reason() != Reason.NOT_FOUND;
-
-    private static final UnaryOperator<Refusal> AS_FAILURE = why -> Refusal.failed(why.reason(), why.detail());
-
     /** Changes the refusals that meet a condition, for some clients and paths. */
     private record Row(
             Set<RegistryClientKind> clients, Pattern path, Predicate<Refusal> applies, UnaryOperator<Refusal> change) {}
@@ -41,8 +36,8 @@ final class RegistryRefusals {
     /** All rows that match are applied, in this order. */
     private static final List<Row> TABLE = List.of(
             // After a 404, containerd concludes that there is no signature, and does not ask the registry.
-            new Row(ALL, REFERRERS, DECLINED, AS_FAILURE),
-            new Row(ALL, ATTACHMENT, DECLINED, AS_FAILURE),
+            new Row(ALL, REFERRERS, RegistryRefusals::isDeclined, RegistryRefusals::asFailure),
+            new Row(ALL, ATTACHMENT, RegistryRefusals::isDeclined, RegistryRefusals::asFailure),
             // After other codes, Docker retries a layer for more than a minute before it asks the registry.
             new Row(
                     Set.of(RegistryClientKind.DOCKER),
@@ -58,6 +53,14 @@ final class RegistryRefusals {
                     why -> why.as(why.status(), "BLOB_UNKNOWN")));
 
     private RegistryRefusals() {}
+
+    private static boolean isDeclined(Refusal why) {
+        return why.status().equals(HttpResponseStatus.NOT_FOUND) && why.reason() != Reason.NOT_FOUND;
+    }
+
+    private static Refusal asFailure(Refusal why) {
+        return Refusal.failed(why.reason(), why.detail());
+    }
 
     private static boolean isErrorOfContent(HttpResponseStatus status) {
         return status.equals(HttpResponseStatus.FORBIDDEN)
