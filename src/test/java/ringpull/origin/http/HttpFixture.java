@@ -129,7 +129,7 @@ public abstract class HttpFixture {
                 pools.named(new Trust(Map.of(), httpEnvironment.authorities()::context), httpEnvironment.proxies());
         List<HttpEndpoint> endpoints = new ArrayList<>();
         for (URI url : urls) {
-            endpoints.add(new HttpEndpoint(HttpUrl.of(url), pool, endpoints.size() == urls.length - 1));
+            endpoints.add(new HttpEndpoint(HttpUrl.of(url), pool));
         }
         return new Endpoints(pools, new Failover<>(endpoints, httpEnvironment));
     }

@@ -21,7 +21,7 @@ public class HttpEndpoint {
 
     private final HttpUrl base;
     private final HttpPool pool;
-    private final boolean last;
+    
     private volatile Instant slowUntil = Instant.MIN;
 
     /** Selects the timeout: content may take long to start, other responses may not. */
@@ -30,14 +30,11 @@ public class HttpEndpoint {
         CONTENT
     }
 
-    /**
-     * @param base the base URL; its query is not sent
-     * @param last whether this is the last endpoint to try, which gets a longer timeout
-     */
-    public HttpEndpoint(HttpUrl base, HttpPool pool, boolean last) {
+    /** @param base the base URL; its query is not sent */
+    public HttpEndpoint(HttpUrl base, HttpPool pool) {
         this.base = base;
         this.pool = pool;
-        this.last = last;
+        
     }
 
     /** Scheme, host and port. */

@@ -108,7 +108,7 @@ public final class HubOrigin implements Origin {
         HttpUrl last = HttpUrl.of(urls.getLast());
         Failover<HttpEndpoint> heads = endpoints(urls, pools.named(), httpEnvironment);
         Failover<HttpEndpoint> bodies = endpoints(urls, pools.relaying(), httpEnvironment);
-        HttpEndpoint writable = new HttpEndpoint(last, pools.relaying(), true);
+        HttpEndpoint writable = new HttpEndpoint(last, pools.relaying());
         return new Servers(
                 urls,
                 last.site(),
@@ -119,9 +119,7 @@ public final class HubOrigin implements Origin {
 
     private static Failover<HttpEndpoint> endpoints(List<URI> urls, HttpPool pool, HttpEnvironment httpEnvironment) {
         return new Failover<>(
-                IntStream.range(0, urls.size())
-                        .mapToObj(i -> new HttpEndpoint(HttpUrl.of(urls.get(i)), pool, i == urls.size() - 1))
-                        .toList(),
+                urls.stream().map(url -> new HttpEndpoint(HttpUrl.of(url), pool)).toList(),
                 httpEnvironment);
     }
 

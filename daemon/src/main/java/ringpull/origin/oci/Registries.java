@@ -300,7 +300,7 @@ final class Registries {
                     route.settings,
                     pool,
                     login,
-                    endpoints.size() == routes.size() - 1,
+                    
                     path -> site.grantors().hasRefused(new Repository(registry, path)),
                     httpEnvironment.clock()));
         }

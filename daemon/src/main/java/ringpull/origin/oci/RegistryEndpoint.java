@@ -57,18 +57,15 @@ final class RegistryEndpoint extends HttpEndpoint {
         }
     }
 
-    /**
-     * @param last whether no other endpoint is left to ask after this one
-     * @param wasRefused whether the registry's last answer for a repository's path was a refusal
-     */
+    /** @param wasRefused whether the registry's last answer for a repository's path was a refusal */
     RegistryEndpoint(
             Settings settings,
             HttpPool pool,
             RegistryLogin login,
-            boolean last,
+            
             Predicate<String> wasRefused,
             InstantSource clock) {
-        super(settings.api(), pool, last);
+        super(settings.api(), pool);
         this.wasRefused = wasRefused;
         String path = settings.api().path();
         this.settings = settings;

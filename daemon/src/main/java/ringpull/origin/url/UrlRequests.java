@@ -56,7 +56,7 @@ final class UrlRequests {
             Predicate<FileLink> mayReplace) {
         HttpUrl url = HttpUrl.typed(link.url());
         this.mayReplace = mayReplace;
-        this.endpoint = new HttpEndpoint(url.at("/"), pool, true);
+        this.endpoint = new HttpEndpoint(url.at("/"), pool);
         this.site = new Failover<>(List.of(endpoint), httpEnvironment);
         this.kind = RequestKind.ofWeb(UrlNames.source(url, ""));
         this.renewal = renewal;
