@@ -7,7 +7,7 @@ import picocli.CommandLine.Help;
 import picocli.CommandLine.Help.Column;
 import picocli.CommandLine.Help.TextTable;
 
-/** The list of commands in {@code ringpull --help}, grouped by task. */
+/** The list of commands in the help, grouped by task. */
 final class CommandList {
     /** The title above commands that are in no group. */
     static final String UNGROUPED = "Other commands";
@@ -19,27 +19,38 @@ final class CommandList {
 
     private record Group(String title, List<String> names) {}
 
-    private static final List<Group> GROUPS = List.of(
+    private static final List<Group> FOR_USERS = List.of(
             new Group("Try and set up", List.of("demo", "secret", "join", "leave", "setup", "pki", "train")),
             new Group(
                     "Get and keep images and models",
-                    List.of("pull", "add", "mount", "unmount", "ls", "pin", "unpin", "rm")),
+                    List.of("pull", "add", "tag", "mount", "unmount", "ls", "pin", "unpin", "rm")),
             new Group(
                     "Inspect and troubleshoot",
                     List.of("status", "members", "holders", "trace", "ring", "verify", "doctor", "repair")),
-            new Group("Maintain a node", List.of("reload", "pause", "drain", "resume")),
-            new Group("Services, started by systemd or Kubernetes", SERVICES));
+            new Group("Maintain a node", List.of("reload", "pause", "drain", "resume")));
 
     private CommandList() {}
 
+    /** Lists all commands. */
     static String render(Help help) {
         Map<String, Help> remaining = new LinkedHashMap<>(help.subcommands());
-        StringBuilder text = new StringBuilder();
-        for (Group group : GROUPS) {
-            append(text, help, group.title(), group.names(), remaining);
-        }
+        StringBuilder text = forUsers(help, remaining);
+        append(text, help, "Services, started by systemd or Kubernetes", SERVICES, remaining);
         append(text, help, UNGROUPED, List.copyOf(remaining.keySet()), remaining);
         return text.toString();
+    }
+
+    /** Lists only the commands that users run themselves. */
+    static String renderForUsers(Help help) {
+        return forUsers(help, new LinkedHashMap<>(help.subcommands())).toString();
+    }
+
+    private static StringBuilder forUsers(Help help, Map<String, Help> remaining) {
+        StringBuilder text = new StringBuilder();
+        for (Group group : FOR_USERS) {
+            append(text, help, group.title(), group.names(), remaining);
+        }
+        return text;
     }
 
     /** Appends one group, and removes its commands from {@code remaining}. An empty group is left out. */

@@ -1,9 +1,14 @@
 package ringpull.cli;
 
+import java.io.PrintWriter;
+import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
-import ringpull.cli.common.CommandGroup;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Spec;
+import ringpull.api.client.ExitCode;
+import ringpull.cli.common.CommandOutput;
 
-/** The root of all commands. */
+/** The root of all commands. By itself, it lists those for users. */
 @Command(
         name = "ringpull",
         description = {
@@ -24,4 +29,16 @@ import ringpull.cli.common.CommandGroup;
             "For a summary of its options: ringpull COMMAND -h",
             "\"list\" is another name for ls, and \"version\" for --version."
         })
-final class RingpullCommand extends CommandGroup {}
+final class RingpullCommand implements Callable<Integer> {
+    @Spec
+    private CommandSpec spec = CommandSpec.create();
+
+    @Override
+    public Integer call() {
+        PrintWriter err = CommandOutput.unfiltered(spec.commandLine().getErr());
+        err.println("Usage: ringpull COMMAND [OPTION]...\n");
+        err.println(CommandList.renderForUsers(spec.commandLine().getHelp()));
+        err.println("See: ringpull COMMAND --help, or ringpull --help for all commands");
+        return ExitCode.WRONG_USAGE;
+    }
+}

@@ -21,9 +21,9 @@ import ringpull.volume.squashfs.SquashfsImage;
             "Runs a small demo on loopback, and records the classes and code that it uses in Java AOT caches"
                     + " next to ringpull.jar. The caches roughly halve the startup time.",
             "",
-            "Run this once after each update of Ringpull or Java, as the user who owns the program. It takes"
-                    + " several seconds. Outdated caches are ignored. Exits with code 1 if the caches could not be"
-                    + " recorded."
+            "Run this once after each update of Ringpull or Java, as the user who owns the program. It takes a minute"
+                + " or more on a small machine. Outdated caches are ignored. Exits with code 1 if the caches could not"
+                + " be recorded."
         },
         footer = {"  sudo ringpull train"})
 final class TrainCommand implements Callable<Integer> {

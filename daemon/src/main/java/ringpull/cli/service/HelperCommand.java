@@ -24,7 +24,7 @@ import ringpull.host.helper.HelperServer;
                 + " For NVMe over Fabrics, it exports blobs through the kernel's NVMe target, and connects to the"
                 + " exports of other nodes.",
             "",
-            "The helper accepts requests only from the daemon's user. When the daemon disconnects, the helper"
+            "The helper accepts requests only from root and the daemon's user. When the daemon disconnects, the helper"
                     + " removes the exports and connections that it created. At startup, it removes any that an"
                     + " earlier run left behind."
         },
