@@ -1,9 +1,9 @@
-# shellcheck shell=bash disable=SC2016 # the backticks are Markdown's
-# Prints the help of bench/run, and checks its arguments. Both come from the table in scenarios.md.
+# shellcheck shell=bash disable=SC2016 # the backticks are those of the table
+# Prints the help of bench/run, and checks its arguments. Both come from the table in scenarios.txt.
 
-scenarios() { sed -n 's/^| `\([a-z-]*\)[` ].*/\1/p' bench/scenarios.md | sort -u; }
+scenarios() { sed -n 's/^| `\([a-z-]*\)[` ].*/\1/p' bench/scenarios.txt | sort -u; }
 
-rows_of() { grep "^| \`$1[\` ]" bench/scenarios.md; }
+rows_of() { grep "^| \`$1[\` ]" bench/scenarios.txt; }
 
 usage() {
   echo "usage: bench/run $(scenarios | paste -sd '|') [--json] [--rounds N] [OPTION]..."
@@ -21,7 +21,7 @@ check_usage() {
     exit 1
   elif [[ " $* " =~ " "(-h|--help)" " ]]; then
     rows_of "$1" | tr -d '`' | awk -F ' *[|] *' '{ print "bench/run " $2 ": " $3 "\noptions: " ($4 ? $4 : "none") "\n" }'
-    echo 'bench/scenarios.md also explains --json and --rounds.'
+    echo '--rounds N repeats the measurement. With --json, the last line is a JSON object.'
     exit 0
   fi
   known=$(echo --json --rounds && rows_of "$1" | cut -d '|' -f 2,4 | grep -oE -- '--[a-z-]+' || true)

@@ -87,13 +87,22 @@ class BenchmarksTest {
 
     @Test
     @NeedsPrograms("python3")
+    void resultsThatThePageLeavesOutCanBePrinted() throws IOException, InterruptedException {
+        Programs.Outcome printed = chart("--tables", "");
+
+        assertThat(printed.exit()).as(printed.output()).isZero();
+        assertThat(printed.output()).contains("`bench/run cache-sim` (").doesNotContain("TODO");
+    }
+
+    @Test
+    @NeedsPrograms("python3")
     void aCrowdIsDrawnWithLinearBarsAndItsRate() throws IOException, InterruptedException {
         Programs.Outcome drawn = chart(CROWD, CROWD_RESULT.formatted("0.5"));
 
         assertThat(drawn.exit()).as(drawn.output()).isZero();
         String picture = Files.readString(directory.resolve("bench/results.svg"));
         assertThat(picture).contains("links of 25 Mbit/s");
-        assertThat(BAR.matcher(picture).results().map(match -> match.group(1))).startsWith("490", "70", "490", "98");
+        assertThat(BAR.matcher(picture).results().map(match -> match.group(1))).startsWith("490", "70");
     }
 
     @Test

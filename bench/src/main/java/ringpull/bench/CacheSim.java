@@ -7,7 +7,25 @@ import ringpull.store.sim.CacheSimulation;
 import ringpull.store.sim.Trace;
 import ringpull.store.sim.Workload;
 
-/** Simulates a ring with full stores, and measures origin traffic and local cache hits. */
+/**
+ * Simulates a ring with full stores, and measures origin traffic and local cache hits.
+ *
+ * <p>The nodes evict with the daemon's own class, {@code EvictionOrder}. Each has a store of 200 GB, and starts a Pod
+ * every ten minutes. An image has two of 40 base layers, and one to three of its own, with a median of 400 MB.
+ * containerd keeps a third of the store's size, and requests only the layers that it lacks. A download reads from up to
+ * 12 holders, which counts as a use on each, also with LRU. All blobs have an origin, and announcements arrive at once.
+ * The first third of a run fills the stores, and is not counted. The same seed gives the same figures.
+ *
+ * <ul>
+ *   <li>{@code zipf}: run images of a fixed catalogue, with Zipf popularity (exponent 0.9)
+ *   <li>{@code rollouts}: belong to 200 services. Half of them are part of a rolling update, and one update in ten is a
+ *       rollback
+ *   <li>{@code mixed}: run an image that no other Pod uses. One in ten loads one of 100 models of 4 to 32 GB instead,
+ *       always from the store
+ *   <li>{@code churn}: are those of {@code zipf}. A node is replaced by an empty one after about three days, and a
+ *       tenth of the nodes are silent
+ * </ul>
+ */
 final class CacheSim {
     private static final long STORE_BYTES = 200_000_000_000L;
     private static final double TB = 1e12;

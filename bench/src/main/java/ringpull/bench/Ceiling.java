@@ -15,6 +15,12 @@ import java.util.stream.Collectors;
 /**
  * Measures what a GB costs the warmed-up nodes of a swarm with TLS and the pools of a large machine. A second build can take
  * turns with this one in each round.
+ *
+ * <p>Three nodes with a client each download one blob over loopback: from nginx with TLS ({@code cold}), or from a
+ * fourth node ({@code warm}). The CPU time of all four daemons is divided by three. {@code first-read} counts only the
+ * node whose client reads. Memory for the page cache is touched before each round, and freed as the daemons write,
+ * unless {@code --fresh-pages} is given. With {@code --against}, the builds take turns, and both use this build's JVM
+ * flags.
  */
 final class Ceiling {
     /** In this order, because the holder keeps the blob once it has it. */

@@ -21,6 +21,24 @@ import ringpull.e2e.Skopeo;
 /**
  * Real clients pull an image of ten layers: directly from a registry with TLS, and through daemons that get it from the registry, from
  * a peer or from their own store. The pulls are repeated with the registry's link limited to a quarter of the peer's rate.
+ *
+ * <p>The registry uses TLS.
+ *
+ * <ul>
+ *   <li>{@code direct_s}: a pull from the registry
+ *   <li>{@code cold_s}: a pull through a daemon when no node has the image
+ *   <li>{@code warm_s}: a pull through a daemon when another node has the image
+ *   <li>{@code local_s}: a pull on the node that has the image
+ *   <li>{@code unpack_s}: the time that remains after all bytes are on the host. skopeo only copies, and does not
+ *       unpack
+ *   <li>{@code shaped_…}: the registry's link is limited to one image in 8 s, and the link to the other node to four
+ *       times that rate
+ *   <li>{@code down_ms}: the extra time for each of the pull's {@code requests} when the daemon is down
+ *   <li>{@code lazy_…}: what stargz-snapshotter requests before it can read the first file of a layer
+ *   <li>{@code verifier_…}: the time of containerd's image verifier, from its start to its exit, for an image that is
+ *       new to this node and whose signature another node has: the median, the slowest tenth, and the first check after
+ *       the daemon's start; and the median for an image that no policy covers
+ * </ul>
  */
 final class Clients {
     private static final long BYTES = 1L << 30;

@@ -20,6 +20,23 @@ import ringpull.demo.NodeConfig;
 /**
  * Daemons on separate hosts request the same blob at once. Only the origin has it, or some further daemons too. Measures the time of
  * the slowest, and how many copies the origin and the holders send. All links have the same rate.
+ *
+ * <p>{@code last_s} is the time of the slowest node, and {@code last_over_ideal} that time divided by {@code ideal_s},
+ * the time of one curl for the same bytes over the same links. {@code egress} is the data that the registry sent, and
+ * {@code rack_link_copies} the data that crossed the link between the racks, both in copies of the blob. The keys
+ * {@code direct_…} are for curl on all nodes at once, and are measured once. {@code cpu_s_per_gb} is the CPU time of
+ * all daemons per GB received, and {@code cpu_s_per_gb_rival} that of one curl plus OpenSSL's hash. {@code
+ * cpu_ratio_vs_rival} is the first divided by the second. A node is done when its client has the last byte. Syncs are
+ * not included, because the nodes share one disk. A run is marked noisy if the host's CPUs are more than 80% busy
+ * during the counted rounds ({@code host_busy}).
+ *
+ * <p>With {@code --holders}, a round starts when all other nodes know the holders, and the holders' own downloads are
+ * not counted. {@code holder_egress} is the data that all holders sent, in copies of the blob. It is counted on their
+ * links, and so includes headers and retransmissions. Their CPU time is part of {@code cpu_s_per_gb}, unless they are
+ * killed. With {@code --two-racks}, they are in the registry's rack.
+ *
+ * <p>BitTorrent's seeds are the holders, or the registry's host if there are none. {@code bittorrent_egress} is the
+ * data that the seeds sent. BitTorrent is not run with {@code --kill} or {@code --two-racks}.
  */
 final class ColdStart {
     private static final int ROUNDS = 3;

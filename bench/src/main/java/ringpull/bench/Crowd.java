@@ -18,7 +18,18 @@ import ringpull.cluster.swarm.sim.SwarmSimulation;
 import ringpull.core.pki.RingSecret;
 import ringpull.demo.NodeConfig;
 
-/** Daemons on slow links pull a whole image at once, as containerd does: tag, manifest, config, and then three layers at a time. */
+/**
+ * Daemons on slow links pull a whole image at once, as containerd does: tag, manifest, config, and then three layers at a time.
+ *
+ * <p>The ring has a secret, the registry is nginx without TLS, and the client is curl. It requests the layers in order,
+ * which containerd 2.3 does not always do. The daemons are not warmed up. The ideal is the time of one copy over the
+ * slowest link, with 4.5 % for headers. Copies are counted at the network device, with headers and retransmissions. If
+ * {@code cpu_busy} is near 1, the time measures this machine and not the swarm. The scenario checks for failed requests
+ * and further copies, and has no goal for the time.
+ *
+ * <p>Each shape is also run in the simulation, with the same layers, nodes and rates, and the same share for headers.
+ * The simulation leaves out the tag, the manifest and the config.
+ */
 final class Crowd {
     /** Bytes on the wire for each byte of content. */
     private static final double WIRE_OVERHEAD = 1.045;

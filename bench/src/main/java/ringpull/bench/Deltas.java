@@ -6,7 +6,14 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Collectors;
 
-/** Compares the download of a new version by nodes that have the previous one with a full download. */
+/**
+ * Compares the download of a new version by nodes that have the previous one with a full download.
+ *
+ * <p>{@code seconds} runs from the start of {@code ringpull add} until the last {@code pull --wait} has the files in
+ * its store, and {@code full_seconds} is the same for a version without a base. {@code moved_share} is the traffic of
+ * the busiest link in one direction, with all headers, divided by the size. For {@code zstd-chunked}, it is the copies
+ * of the layer that the registry sent. In {@code unrelated}, the weights are shifted against the previous version.
+ */
 final class Deltas {
     private static final List<String> CASES = List.of("checkpoint", "unrelated", ChunkedPulls.CASE);
 

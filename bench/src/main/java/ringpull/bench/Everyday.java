@@ -10,7 +10,57 @@ import java.util.function.ToDoubleFunction;
 import ringpull.bench.EverydayRing.Comparison;
 import ringpull.bench.Timeline.Pull;
 
-/** One node pulls ordinary images and models from a distant origin, without and with Ringpull. */
+/**
+ * One node pulls ordinary images and models from a distant origin, without and with Ringpull.
+ *
+ * <p>These are the rows. Unless a row names another, its baseline is the same pull from the origin.
+ *
+ * <ul>
+ *   <li>{@code small}: an image of 5 MB in three layers, which no node has
+ *   <li>{@code ordinary}: an image of 176 MB in 15 layers, which no node has
+ *   <li>{@code ordinary-held}: that image, when three other nodes have it
+ *   <li>{@code private}, {@code private-held}: the small image with a Pod's login, when no node has it and when three
+ *       have it
+ *   <li>{@code large}: an image with one layer of 1 GB, which no node has
+ *   <li>{@code small-model}: a model with nine small files and 20 MB of weights, which no node has
+ *   <li>{@code shards}: such a model with four shards of 64 MB
+ *   <li>{@code beside-model}: an image of 5 MB in seven layers, while the node downloads 384 MB of a model. Both have
+ *       one holder, which sends 400 Mbit/s. The baseline is such an image from that holder, before the model's download
+ *   <li>{@code new-daemon}: a small image that another node has, on a sixth node, at the moment when its mirror opens.
+ *       The daemon has not joined the ring yet. It starts from the AOT cache, and containerd is new too. The baseline
+ *       is that node's second pull of such an image
+ *   <li>{@code joined-daemon}: the same, as soon as the daemon has joined the ring, which is when Kubernetes sees it as
+ *       ready
+ * </ul>
+ *
+ * <p>Each row has these keys:
+ *
+ * <ul>
+ *   <li>{@code seconds}, {@code ratio}: the time of the pull, and that time divided by the baseline's
+ *   <li>{@code trips}: the longest chain of round trips to the origin that do not overlap, from all nodes. It is an
+ *       upper bound of the pull's waits, because a large blob requests further ranges while it receives others
+ *   <li>{@code requests}, {@code origin_bytes}: the requests of all nodes to the origin, and the bytes of the
+ *       responses' bodies
+ *   <li>{@code spread}: the largest deviation of a round's time from the median, relative to the median
+ *   <li>{@code direct_…}: the same figures for the baseline
+ *   <li>{@code unpacked_layers}: the layers that the unpacker took, in the round with the fewest
+ *   <li>{@code fallbacks}: the number of rounds in which containerd sent a request to the registry although it had a
+ *       mirror. Such a round does not measure Ringpull alone
+ * </ul>
+ *
+ * <p>With {@code --installed}, one of the five nodes has the guide's installation: the unpacker and the sharing of
+ * containerd's images, both with their defaults. That node repeats each image's pull right after the mirror alone, with
+ * other content of the same size. For {@code new-daemon} and {@code joined-daemon}, a new node with that installation
+ * does so. These rows end in {@code -installed}, and their baseline is the mirror alone. Only {@code ordinary}, {@code
+ * ordinary-held} and {@code large} are large enough to be unpacked. Their layers are not compressed, which is the worst
+ * case for the unpacker. The holders do not share containerd's files, and the image is removed before its layers would
+ * be written into containerd's content store.
+ *
+ * <p>The run is marked noisy if a baseline varies by more than 20%, or if the time limit ends it early. A line of
+ * {@code --timeline} has the start of a round trip and the end of its response, in milliseconds since the start of the
+ * pull, and the node's address. The pulling node is 10.77.0.10 for content that no node has, 10.77.0.14 for content on
+ * other nodes, 10.77.0.13 with the guide's installation, and a higher address for a new daemon.
+ */
 final class Everyday {
     private static final int ROUNDS = 3;
     private static final int MINUTES = 9;

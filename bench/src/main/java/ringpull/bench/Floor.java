@@ -17,6 +17,21 @@ import ringpull.bench.SerialStages.Stage;
 /**
  * Compares the daemons' CPU time for one blob with that of bench/floor/floor.c, round by round, and finds their busiest serial
  * stage. The daemons have the pools of a large node.
+ *
+ * <p>{@code floor/floor.c} receives, verifies and stores the blob with direct I/O, in the same rounds as the daemons.
+ * The figures are the whole process's CPU time. It measures as many rounds as fit into five minutes.
+ *
+ * <ul>
+ *   <li>{@code pull}: downloads; one node runs {@code ringpull pull}
+ *   <li>{@code client}: also sends each buffer to a client; a client reads from one node's mirror
+ *   <li>{@code relay}: also sends it to a peer; four nodes with a client each. The time of all five daemons is divided
+ *       by four
+ * </ul>
+ *
+ * <p>A <em>serial stage</em> is a thread, a virtual thread, the time under one lock, or a pool's time divided by its
+ * width. The width is the number of its threads that have work at once in a further, sampled round. It is a lower
+ * bound: a pool that waits for another stage, or for a processor of an overloaded host, looks narrower than it is. The
+ * goal for a stage is a quarter of the floor's {@code pull}.
  */
 final class Floor {
     /** The scenario may take 400 s. The remainder is for the sampled round. */

@@ -16,6 +16,12 @@ import ringpull.demo.NodeConfig;
  * Measures the resource use of a daemon with TLS: memory while many clients read one blob on one CPU, memory and CPU when idle
  * afterwards, and disk reads when a blob does not fit into memory. A further case times its clients on a slow disk, and
  * {@link InstalledFootprint} adds the root services.
+ *
+ * <p>A daemon in a control group with a limit of {@code memory_limit} bytes downloads a blob of twice that size from
+ * another node. {@code read_back_client} is what it reads from disk meanwhile, divided by the blob's size, if a client
+ * reads the blob. {@code read_back_pull} is the same for {@code ringpull pull}. All three are null if the benchmark
+ * cannot create a control group. {@code --case slow-disk} throttles the disk instead, and times a client that reads
+ * along, a later one, {@code ringpull pull}, and the first read after it.
  */
 final class Footprint {
     private static final int READERS = 8;

@@ -11,7 +11,18 @@ import ringpull.host.helper.HelperRequest;
 import ringpull.host.os.Descriptor;
 import ringpull.host.unpack.UnpackerClient;
 
-/** Measures the idle memory of the guide's installation, whose JVMs size themselves as on a node with 512 GiB. */
+/**
+ * Measures the idle memory of the guide's installation, whose JVMs size themselves as on a node with 512 GiB.
+ *
+ * <p>{@code --case installed} starts the daemon, the helper and the unpacker with {@code -XX:MaxRAM=512g}. kubelet
+ * pulls and unpacks images of real layers from another node, and then three tiny ones, so that containerd has about 40
+ * blobs. The rows {@code pulled} are read 75 s later, when the last large image is also in containerd's content store.
+ * The benchmark then sends the idle daemon's requests without their pauses: for each 15 s, it asks the helper for
+ * containerd's blobs, and for each 30 s, it asks the unpacker whether it works and for its leases. The rows {@code
+ * polled} are read 35 s after that. The daemon itself does not age by a day; {@code soak} watches its memory. {@code
+ * anonymous_mib} is the memory that no file backs. {@code pss_mib} divides each resident page among those of the three
+ * processes that map it, as if the host ran no other JVM.
+ */
 final class InstalledFootprint {
     private static final int GOAL_ANONYMOUS_MIB = 230;
     private static final int PULLS = 3;

@@ -17,6 +17,23 @@ import ringpull.demo.NodeConfig;
 /**
  * Times huggingface_hub as it loads a new model on one host and on all hosts at once, directly and through daemons. Then it loads a
  * model that is already in the store.
+ *
+ * <ul>
+ *   <li>{@code loader}: the version of {@code huggingface_hub}
+ *   <li>{@code direct_s}: the slowest node's time without Ringpull
+ *   <li>{@code ringpull_s}, {@code last_node_s}: the median node's and the slowest node's time with Ringpull
+ *   <li>{@code one_direct_s}, {@code one_cold_s}: the time of a single node, without and with Ringpull
+ *   <li>{@code one_cold_http_s}: the same with Ringpull, for a loader without Xet, which reads along
+ *   <li>{@code direct_egress}, {@code ringpull_egress}: the data that the hub sent to all nodes, in copies of the model
+ *   <li>{@code direct_requests}, {@code ringpull_requests}: the requests of all nodes to the hub. Those to its storage
+ *       do not count
+ *   <li>{@code direct_requests_per_loader}, {@code one_cold_requests}: the same for a single node
+ *   <li>{@code host_busy}: the CPUs' load while all nodes load through Ringpull. Near 1, the result reflects the CPUs
+ *       and not the links
+ *   <li>{@code local_nginx_s}, {@code local_s}, {@code local_http_s}: the median time for {@code stored_bytes} from
+ *       nginx on loopback, and from this node's store with and without Xet
+ *   <li>{@code local_nginx_cpu_s}, {@code local_cpu_s}, {@code local_http_cpu_s}: the loader's CPU time in these three
+ * </ul>
  */
 final class ModelLoads {
     private static final long MIB = 1 << 20;

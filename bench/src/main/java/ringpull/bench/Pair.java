@@ -16,6 +16,16 @@ import java.util.stream.IntStream;
  * One daemon pulls a blob from a peer, until it is verified, written and synced. Each round also times baselines on the same bytes:
  * curl from nginx to a synced file, the same followed by sha256sum, and each step alone. The daemon pulls one blob for a client that
  * reads it, and another for {@code ringpull pull}.
+ *
+ * <p>{@code rival_s} is the time of curl to a file, followed by {@code sync}. {@code rival_sha256_s} adds {@code
+ * sha256sum}. {@code copy_s} (curl without output), {@code hash_s} (one pass of OpenSSL's SHA-256) and {@code write_s}
+ * (the same as {@code rival_s}) are the individual steps, and {@code limit_s} is the slowest of them. {@code proof_s}
+ * is the verification time after the last byte arrived. CPU seconds per GB are reported for the downloading node, for
+ * the serving node, and for curl plus OpenSSL ({@code cpu_s_per_gb_rival}), which do the same work as the downloading
+ * node. In these figures a client reads the blob from the downloading node. {@code pull_s} and {@code
+ * cpu_s_per_gb_pull} are for {@code ringpull pull}, where none does; the CPU time is the daemon's, without that of the
+ * command, but {@code pull_s} includes the command's startup. {@code cpu_ratio_client} and {@code cpu_ratio_pull}
+ * divide the daemon's CPU time by that of curl plus OpenSSL.
  */
 final class Pair {
     private static final Duration TIME = Duration.ofSeconds(170);

@@ -17,7 +17,19 @@ import ringpull.sim.SimNode;
 import ringpull.sim.Traffic;
 import ringpull.sim.Watch;
 
-/** Simulates the product's ring with many nodes, and measures joining, failure detection, blob announcements and traffic. */
+/**
+ * Simulates the product's ring with many nodes, and measures joining, failure detection, blob announcements and traffic.
+ *
+ * <p>{@code join_s} is the time until all nodes see the same ring, and {@code eligible_s} until all have joined
+ * completely. {@code detect_s_…} is the time until a node detects a failure. {@code mass_death_99_s} is the time until
+ * 99% of the nodes have the exact membership after 30% of the nodes failed at once. Traffic is what one node sends,
+ * including frames, headers and TLS handshakes. Empty stores are not announced.
+ *
+ * <p>With {@code --blobs}, every blob has one holder. A sampled node searches once for 1,000 random blobs when it
+ * becomes ready, and counts them 10 s later. One process cannot hold 1,000 indexes, so only the six sampled nodes index
+ * other nodes' blobs. That is the worst case for a search, but understates the traffic of the first repair. {@code
+ * index_mib} is the heap of one further node that has received every inventory. The simulation has no CPU cost.
+ */
 final class RingSim {
     private static final int ANNOUNCEMENTS = 20;
     private static final int VICTIMS = 5;

@@ -8,7 +8,36 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 
-/** containerd pulls the same images through Ringpull and through its rivals. Each round has a new image, which no mirror has cached. */
+/**
+ * containerd pulls the same images through Ringpull and through its rivals. Each round has a new image, which no mirror has cached.
+ *
+ * <p>The image has ten layers and 256 MiB, or 48 MiB for scale-out. The run measures as many rounds as fit into nine
+ * minutes. Each round has a new image, and starts with the next system. Each system has its own containerd on every
+ * node, so none sees another's pulls. Only Ringpull has a warm-up round, because the others have no JIT compiler. The
+ * pull without a mirror is measured once, and its ratios are to the first round.
+ *
+ * <ul>
+ *   <li>{@code seconds}: the time of the slowest node, including unpacking
+ *   <li>{@code ratio_vs_spegel}, {@code ratio_vs_dragonfly}: the ratio of the pull times
+ *   <li>{@code egress}: the data that the registry sent, in copies of the image
+ *   <li>{@code holder_egress}: the same for the node that has the image. It is counted on the node's link, and so
+ *       includes headers and retransmissions
+ *   <li>{@code cpu_s_per_gb}: the CPU time of all of a system's processes, except containerd, per GB that the pulling
+ *       nodes received
+ *   <li>{@code rss_mib}: the memory of one pulling node's mirror
+ *   <li>{@code central_rss_mib}: the memory of Dragonfly's scheduler and seed peer together
+ *   <li>{@code host_busy}: the share of time that the host's CPUs were busy. A cold or scale-out run is marked noisy
+ *       above 80%
+ * </ul>
+ *
+ * <p>The everyday case has the registry and the images of {@code everyday}, no limit on the links, and fifteen minutes.
+ * {@code ctr} pulls by tag. In the rows that end in {@code -held}, the second node pulls 1.2 s after the first has
+ * finished, and {@code egress} shows what the system did not share. Dragonfly's seed peer then has the larger layers
+ * too.
+ *
+ * <p>BitTorrent distributes the layers as one file, which the warm node seeds. Its time includes no unpacking, and its
+ * CPU time and memory are those of aria2.
+ */
 final class Rivals {
     /** When the warm case ends, if the cold one follows it. */
     private static final Duration WARM_END = Duration.ofMinutes(4);

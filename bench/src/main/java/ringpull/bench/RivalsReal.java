@@ -14,6 +14,20 @@ import java.util.OptionalDouble;
 /**
  * kubelet pulls an image of {@link RealLayers} that another node has: through Spegel, through Ringpull's mirror alone, through the
  * guide's installation, and from the registry. No link is limited.
+ *
+ * <ul>
+ *   <li>{@code direct}: only containerd, which pulls from nginx without TLS
+ *   <li>{@code spegel}: Spegel
+ *   <li>{@code ringpull}: the daemon as a mirror
+ *   <li>{@code installed}: the daemon, the unpacker and the helper. The run fails if the unpacker declines a layer
+ * </ul>
+ *
+ * <p>{@code ratio_vs_spegel}, {@code ratio_vs_mirror} and {@code ratio_vs_direct} are the medians of the rounds' ratios
+ * of the times. {@code cpu_s} is the CPU time of a system's processes and of both containerds, each with its children,
+ * until they are idle again. The registry and the kernel's writeback are not included. For {@code installed}, it also
+ * includes {@code later_cpu_s}: the write of the layers into containerd's content store, and their adoption by the
+ * daemon. That write follows a pull by up to a minute, so it is measured once, in a pull of its own, and without the
+ * idle time before it.
  */
 final class RivalsReal {
     private static final int ROUNDS = 3;

@@ -17,7 +17,13 @@ import ringpull.v1.ResolveRequest;
 import ringpull.v1.RolloutEvent;
 import ringpull.v1.RolloutRequest;
 
-/** {@code pull --everywhere} on one node, and a {@code pull} on all nodes at once. This process makes the commands' calls. */
+/**
+ * {@code pull --everywhere} on one node, and a {@code pull} on all nodes at once. This process makes the commands' calls.
+ *
+ * <p>The benchmark's own process makes the calls of the commands, so the baseline does not pay for starting a JVM on
+ * each node. The rollout also syncs the blobs, which the baseline does not. The ring has a secret, each pull has a new
+ * image, and {@code ratio} is the median of the rounds' ratios.
+ */
 final class RolloutBench {
     private static final Duration TIME_MAX = Duration.ofSeconds(270);
 

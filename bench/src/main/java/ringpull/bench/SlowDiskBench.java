@@ -8,7 +8,41 @@ import java.util.function.ToDoubleFunction;
 import java.util.stream.IntStream;
 import ringpull.bench.StartNode.Way;
 
-/** The pull of {@link StartBench}, with containerd and the daemon's store on one {@link SlowDisk}. */
+/**
+ * The pull of {@link StartBench}, with containerd and the daemon's store on one {@link SlowDisk}.
+ *
+ * <ul>
+ *   <li>{@code containerd}: containerd alone, with its defaults. This is the baseline
+ *   <li>{@code mirror}: a daemon as its mirror
+ *   <li>{@code sharing}: that daemon, and the root helper, with which it shares containerd's images
+ *   <li>{@code installed}: the guide's installation: the daemon, sharing and the unpacker. {@code [unpack] min_size} is
+ *       1 MiB, because the default image is small, and {@code [limits] back_off} is off
+ *   <li>{@code containerd-sync}: containerd alone, with {@code image_pull_with_sync_fs}
+ *   <li>{@code installed-sync}: the guide's installation, with the unpacker's {@code --sync}
+ * </ul>
+ *
+ * <p>The time of a pull depends on when the kernel begins to write dirty pages. By default, that follows the disk's
+ * recent writes and the dirty pages of all other disks. So each pull starts without dirty pages, and the disk has a
+ * fixed limit of its own, {@code --dirty}. The kernel begins to write at about half of that limit, or when pages reach
+ * the age of {@code vm.dirty_expire_centisecs}. The default image stays below both, as on a node with much memory, so a
+ * pull waits only for what it syncs. {@code --dirty 32MiB} shows an image that is much larger than the limit. The store
+ * syncs a new blob after 30 to 60 seconds, which is also longer than these pulls. With sharing, its copy is usually
+ * replaced before that, and then is never written.
+ *
+ * <ul>
+ *   <li>{@code seconds}: the time of the CRI's {@code PullImage}, after which the container can start
+ *   <li>{@code flushed_s}: that time, and a {@code sync} of the disk right after it. Only then would the files survive
+ *       a power cut
+ *   <li>{@code …_ratio}, {@code …_spread}: the ratio to the baseline, and the largest deviation of a round from the
+ *       median, relative to the median
+ *   <li>{@code written_mib}, {@code read_mib}: what the device has written and read by then, including the journal
+ *   <li>{@code later_mib}: what {@code installed} writes about a minute later: the layers, into containerd's content
+ *       store. No other figure includes this. It is measured once, in a further pull
+ * </ul>
+ *
+ * <p>The run fails if a layer is declined or not shared. It is marked noisy if the baseline's {@code seconds} varies by
+ * more than 20%, or if the time limit ends it early.
+ */
 final class SlowDiskBench {
     private static final int ROUNDS = 3;
     private static final int MINUTES = 8;

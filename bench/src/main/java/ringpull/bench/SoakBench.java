@@ -14,7 +14,18 @@ import java.util.concurrent.TimeUnit;
 import ringpull.e2e.Soak;
 import ringpull.e2e.SoakTally;
 
-/** Pulls through real daemons for a given time while faults are injected. Reports wrong bytes, failed pulls and leaks. */
+/**
+ * Pulls through real daemons for a given time while faults are injected. Reports wrong bytes, failed pulls and leaks.
+ *
+ * <p>The daemons use certificates and small stores. In each round, clients pull images while up to three faults are
+ * injected: a daemon is killed, stopped or paused, its disk fills up, a stored file is corrupted, the registry is slow,
+ * overloaded or down, or a node that sends false data joins. While the registry is healthy, an operator also runs
+ * {@code rm --everywhere}, {@code pin}, {@code reload}, {@code pause} or {@code drain}. The seed determines the faults,
+ * and every received byte is checked. A pull fails if a healthy daemon refuses it although the registry or another node
+ * could have served it, or if it takes four minutes. Memory and file descriptors are sampled from the one daemon that
+ * is never stopped, after a quarter of the run and at its end. Each failure is printed with its round. {@code --logs
+ * DIR} keeps the daemons' logs.
+ */
 final class SoakBench {
     private static final long MINUTES = 20;
     private static final long NODES = 4;

@@ -12,7 +12,27 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
-/** An image becomes a squashfs file for a Slurm job: with {@code enroot import}, and with Ringpull's importer for pyxis. */
+/**
+ * An image becomes a squashfs file for a Slurm job: with {@code enroot import}, and with Ringpull's importer for pyxis.
+ *
+ * <p>Each figure covers one import, from the image's tag to the finished file. The keys end in {@code _s} and {@code
+ * _cpu_s}, and their ratios to the baseline in {@code _ratio} and {@code _cpu_ratio}. The warm-up round uses the small
+ * image, and leaves out the baseline.
+ *
+ * <ul>
+ *   <li>{@code baseline}: {@code enroot import} with its default options and an empty cache, from nginx on loopback,
+ *       without TLS. Without enroot, a script runs the same programs: curl, sha256sum, pigz or gzip, zstd, tar and
+ *       mksquashfs. The key {@code baseline} says which
+ *   <li>{@code importer}: the script of {@code ringpull setup pyxis}, as an ordinary user. The daemon downloads the
+ *       layers from a neighbour, with TLS
+ *   <li>{@code second}: the importer again, which finds its file in the cache; three times after each import
+ * </ul>
+ *
+ * <p>CPU time is that of the import with all its children, the registry and both daemons, until they are idle again.
+ * The importer waits until its file is on disk; the baseline does not, and its writeback is not counted. {@code
+ * same_tree} compares the files of the first round through squashfuse: content, links, owners, modes, and the times of
+ * all entries except directories. It leaves out {@code /etc} itself and enroot's four files there.
+ */
 final class SquashfsBench {
     /** The scenario may take ten minutes. */
     private static final int MINUTES = 9;

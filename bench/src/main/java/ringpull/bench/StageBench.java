@@ -15,7 +15,24 @@ import java.util.stream.Stream;
 import ringpull.demo.NodeConfig;
 import ringpull.host.os.FileReads;
 
-/** {@code pull --to} on one node without a rate limit, as eight shards and as one file. The baseline is {@code cp} and {@code sync}. */
+/**
+ * {@code pull --to} on one node without a rate limit, as eight shards and as one file. The baseline is {@code cp} and {@code sync}.
+ *
+ * <p>The share is a local folder whose files are in the page cache, which stands for a link that is faster than the
+ * node. The share, the store and the copy are on one disk, which is synced before each measurement. The command runs as
+ * root. Each copy is written into pages that were freed just before, because new pages cost a virtual machine more.
+ *
+ * <ul>
+ *   <li>{@code store_over_cp}: the time of a pull whose files the store has just downloaded, less that of a pull of
+ *       four bytes, divided by the time of {@code cp} and {@code sync}
+ *   <li>{@code busiest_thread_share}: the largest share of the bytes that one thread writes, in a further pull with the
+ *       pools for 192 cores. Bytes that the samples miss count for that thread
+ *   <li>{@code share_cpu_ratio}: the CPU time of the daemon and the command for the first pull, divided by that of
+ *       {@code cp}, {@code sync} and {@code openssl dgst -sha256}
+ *   <li>{@code again_read_bytes}: the size of the originals, blobs and copies for which inotify reports a read during a
+ *       repeated pull
+ * </ul>
+ */
 final class StageBench {
     private static final Duration TIME_MAX = Duration.ofSeconds(500);
     private static final long WARM_UP_BYTES = 256 << 20;

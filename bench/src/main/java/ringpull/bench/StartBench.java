@@ -16,7 +16,38 @@ import java.util.stream.Stream;
 import ringpull.bench.SerialStages.Stage;
 import ringpull.bench.StartNode.Way;
 
-/** containerd pulls one image as it does for kubelet: from a registry on loopback, through a mirror, with the unpacker, and after a rollout. */
+/**
+ * containerd pulls one image as it does for kubelet: from a registry on loopback, through a mirror, with the unpacker, and after a rollout.
+ *
+ * <p>{@code seconds} is the time of the CRI's {@code PullImage}. Each way has its own processes, which are idle during
+ * the other ways' pulls. The warm-up round uses the small image, and leaves out the first two ways.
+ *
+ * <ul>
+ *   <li>{@code containerd}: from nginx on loopback, without TLS. This is the baseline, with containerd's defaults and
+ *       its own gzip decoder, not {@code unpigz}
+ *   <li>{@code tuned}: the same, with {@code igzip}
+ *   <li>{@code mirror}: from a daemon, which downloads it from a warm neighbour with TLS
+ *   <li>{@code unpack-first}: as snapshots from the unpacker, as the first node of its ring. The daemon downloads the
+ *       layers from the neighbour
+ *   <li>{@code rolled-out}: from the snapshots of {@code ringpull pull --on NODE --unpack}, which ran on the neighbour
+ *       just before. The keys {@code rollout_…} are for that command, without its own CPU time. The goal for {@code
+ *       seconds_ratio} is 0.05. This way is not sampled
+ * </ul>
+ *
+ * <p>{@code cpu_s} is the CPU time of the registry, containerd, both daemons and the unpacker, each with its children,
+ * until they are idle again. The kernel's later writeback is not included. {@code same_tree} compares a checksum of the
+ * mounted image with the baseline's after the first counted pull and the sampled one: content, links, owners, modes,
+ * times and extended attributes. A layer must list all its folders, because an unlisted one gets the time of the pull.
+ * The run fails if a layer is declined.
+ *
+ * <p>{@code serial_s} is the busiest stage of any of these processes in one further pull, in which new daemons and a
+ * new unpacker have the pools of {@code --cores} processors. A stage is a thread, or a pool's time divided by its
+ * sampled width, as in {@code floor}. Locks are not measured. Go moves its work between threads, so containerd counts
+ * as one pool, which is only an estimate. {@code serial_ratio} divides by the baseline's {@code cpu_s}. {@code
+ * unpacker_mib} is the sum of the peak resident memory of the unpacker and its extractor in that pull. The confined
+ * extractor cannot name its threads, so it is one pool too, and its figure is higher than that of its ordered stage
+ * alone.
+ */
 final class StartBench {
     /** The scenario may take ten minutes. The remainder is for the sampled round. */
     private static final int MINUTES = 6;

@@ -15,7 +15,13 @@ import ringpull.demo.NodeProcess;
 import ringpull.inprocess.LocalRing;
 import ringpull.store.rocksdb.FilledStore;
 
-/** Compares a daemon whose store is full of many blobs with one that has 1,000: its start, the CPU time of a new blob, and its memory. */
+/**
+ * Compares a daemon whose store is full of many blobs with one that has 1,000: its start, the CPU time of a new blob, and its memory.
+ *
+ * <p>The store is at its quota, so each new blob evicts another. Its blobs are hard links to 200 files, and are in the
+ * page cache. After a reboot, the start also has to read one inode per blob from the disk. The CPU time covers 1,000
+ * blobs of 16 KiB through the mirror, directly after the start. The memory is the peak, including one {@code ls}.
+ */
 final class StoreBench {
     private static final int SMALL_BLOBS = 1_000;
     private static final int BLOB_KIB = 16;

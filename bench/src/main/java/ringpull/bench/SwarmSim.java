@@ -8,7 +8,45 @@ import ringpull.cluster.swarm.sim.Scenario;
 import ringpull.cluster.swarm.sim.SwarmSimulation;
 import ringpull.core.blob.Chunk;
 
-/** Many nodes pull one blob, in virtual time. */
+/**
+ * Many nodes pull one blob, in virtual time.
+ *
+ * <p>{@code makespan} is the time of the slowest node divided by the ideal time. {@code egress} and {@code
+ * holder_egress} are defined as in {@code ColdStart}. {@code messages_per_gib} counts a node's control messages, and
+ * {@code reads_per_gib} its read requests, including the refused ones. Transfers share a link without packet loss, one
+ * connection carries at most 10 Gbit/s, and disks take no time. CPUs count only where a node without a ladder hashes a
+ * blob in order, at 1.8 GB/s. Nodes add origin streams as a daemon does. A new control connection costs two round
+ * trips. Timeouts do not grow with the load. Large blobs are simulated with fewer, larger chunks, which the output
+ * notes.
+ *
+ * <p>In {@code fleet} and {@code limping}, a node requests three shards at a time. A rack's uplink has a quarter of its
+ * nodes' rates together, but at least that of one node. {@code makespan} ignores the slow nodes, and {@code
+ * zone_copies} is the most that entered one zone.
+ *
+ * <p>The sweep draws each shape from these ranges, and prints the settings of those that miss its goal:
+ *
+ * <ul>
+ *   <li>nodes: 2 to 64 pullers at 1 to 400 Gbit/s, in up to six racks and three zones, with or without a warm node
+ *   <li>content: an image of 40 layers and 5 GiB, three at a time; or 1 to 12 shards of 1 to 4.7 GiB, eight at a time
+ *   <li>jobs: one to three, whose pullers start within 0.1 to 20 s, and request the blobs in the same or a shuffled
+ *       order
+ *   <li>origin: 1 to 25 Gbit/s in total, 50 or 100 MB/s for each connection, and 10 to 100 ms to the first byte
+ * </ul>
+ *
+ * <p>A puller's ideal is the time that its link, its connections and its rack's uplink need. If its job cannot have a
+ * first copy by then, the ideal lasts until it can. That copy is limited by the source, and without a warm node by
+ * hashing. Jobs that overlap in time, however briefly, count in full at the source and at a common rack. A job lasts
+ * from its first start to its last end. A shape misses the goal if a job is above 1.6 times the ideal plus one second,
+ * or above 1.15 copies from the origin. {@code worst_makespan} leaves out that second. {@code worst_egress_with_holder}
+ * is the most that the origin sent although a node had the shards, and shapes above 0.01 are printed too. A whole sweep
+ * takes about two minutes of CPU time.
+ *
+ * <p>{@code cores_at_25gbit} and {@code cores_at_100gbit} estimate the cores that a node needs at that rate. They
+ * charge 3.2 CPU seconds per GB, which is a little above the cost of both nodes in {@code floor --case client} with
+ * TLS, and 3 ms per message or read. The latter is the remaining CPU time of {@code cold-start --tls --holders 1},
+ * divided by the requests in a simulation of the same run. It includes all other overhead of nine daemons on two cores,
+ * so the estimate is high.
+ */
 final class SwarmSim {
     private static final int CHUNKS_MAX = 10_240;
 
@@ -22,7 +60,7 @@ final class SwarmSim {
     private static final double MAX_WAIT = 20;
     private static final long BYTES_PER_MBIT = 125_000;
 
-    /** Measured costs with TLS; bench/methods.md has the method. A byte is received and served once. */
+    /** Measured costs with TLS; the class comment has the method. A byte is received and served once. */
     private static final double CPU_SECONDS_PER_GB = 3.2;
 
     /** The cost of one message or read, summed over both ends. */

@@ -32,6 +32,8 @@ import ringpull.core.hash.Sha256;
 /**
  * Compares building a ladder and verifying against it with OpenSSL's SHA-256. All variants read one cached file in the same way, and
  * run alternately in this process. Single-core rates use the thread's CPU time, so other load on the machine does not affect them.
+ *
+ * <p>The download that is killed records its progress twice per second. A daemon normally does so every 30 s.
  */
 final class Verify {
     private static final int STEP_BYTES = 256 << 10;

@@ -13,7 +13,12 @@ import ringpull.cli.TestKubelet;
 import ringpull.demo.NodeConfig;
 import ringpull.demo.NodeProcess;
 
-/** A second Pod on a node gets a model: as a volume from the CSI driver, and with huggingface_hub through the daemon. */
+/**
+ * A second Pod on a node gets a model: as a volume from the CSI driver, and with huggingface_hub through the daemon.
+ *
+ * <p>A volume's time is that of the {@code NodePublishVolume} call, from a gRPC client in place of kubelet. It includes
+ * asking the hub, and reading no file.
+ */
 final class VolumeBench {
     private static final long MIB = 1 << 20;
     private static final Duration TIME_MAX = Duration.ofSeconds(120);
