@@ -13,16 +13,17 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Set;
-import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** The manual's links resolve, and its pages are short and can be found. */
+/** The manual's links resolve, and it is short, and its pages can be found. */
 class ManualTest {
     private static final Path ROOT =
             Path.of(System.getProperty("ringpull.root", ".")).toAbsolutePath().normalize();
-    private static final int WORDS_MAX = 3_000;
+
+    /** The limit for all hand-written pages together, so that moving text to another page gains nothing. */
+    private static final int WORDS_MAX = 50_000;
 
     /** The sources whose messages and comments send the reader to a page. */
     private static final List<String> PRODUCT = List.of("daemon/src/main", "packaging", "systemd", "ringpull");
@@ -30,12 +31,11 @@ class ManualTest {
     private static final Pattern CODE_BLOCK = Pattern.compile("(?ms)^ *```.*?^ *```");
     private static final Pattern CODE_SPAN = Pattern.compile("`[^`\n]*`");
     private static final Pattern RELATIVE_LINK = Pattern.compile("]\\((?![a-z]+:)([^)\\s]+)\\)");
-    private static final Pattern MOVED_PAGE = Pattern.compile("(?m)^\\| `(docs/\\S+)` \\| \\[.*]\\((\\S+)\\)");
     private static final Pattern HEADING = Pattern.compile("(?m)^#+ (.+)$");
     private static final Pattern PAGE_NAME = Pattern.compile("\\b(docs/[\\w/-]+\\.md(?:#[\\w-]+)?)");
 
-    /** Does not match the bars and rules of a table. */
-    private static final Pattern WORD = Pattern.compile("\\w\\S*");
+    /** Counts as {@code wc -w} does. */
+    private static final Pattern WORD = Pattern.compile("\\S+");
 
     /** @param anchor is empty in a link to a whole file */
     private record Link(Path source, Path target, String anchor) {
@@ -79,16 +79,11 @@ class ManualTest {
         assertResolve(links);
     }
 
-    /** Nodes of earlier releases print these names, and their alerts link to them. */
+    /** Nodes of the previous release print these names, and their alerts link to them. */
     @Test
-    void everyPageThatAReleaseNamesExistsOrIsListedAsMoved() throws IOException {
+    void everyPageThatThePreviousReleaseNamesExists() throws IOException {
         Path list = ROOT.resolve("src/test/resources/released-pages.txt");
-        String names = Files.readString(list);
-        Matcher moved = MOVED_PAGE.matcher(Files.readString(ROOT.resolve("CHANGELOG.md")));
-        while (moved.find()) {
-            names = names.replace(moved.group(1), moved.group(2));
-        }
-        assertResolve(matches(PAGE_NAME, names).stream()
+        assertResolve(matches(PAGE_NAME, Files.readString(list)).stream()
                 .map(name -> Link.parse(list, ROOT, name))
                 .toList());
     }
@@ -105,13 +100,18 @@ class ManualTest {
     }
 
     @Test
-    void noPageIsTooLong() throws IOException {
-        assertThat(writtenPages())
-                .isNotEmpty()
-                .allSatisfy(page -> assertThat(
-                                WORD.matcher(Files.readString(page)).results().count())
-                        .as("words in %s; move a topic to a page of its own", ROOT.relativize(page))
-                        .isLessThanOrEqualTo(WORDS_MAX));
+    void theManualIsShort() throws IOException {
+        long words = 0;
+        for (Path page : pages(ROOT)) {
+            String text = Files.readString(page);
+            if (!text.contains(GeneratedPage.NOTICE)) {
+                words += WORD.matcher(text).results().count();
+            }
+        }
+        assertThat(words)
+                .as("hand-written words; delete facts that a message, a test or a comment has: see CONTRIBUTING.md")
+                .isPositive()
+                .isLessThanOrEqualTo(WORDS_MAX);
     }
 
     @Test
@@ -128,16 +128,6 @@ class ManualTest {
                 .filteredOn(page -> page.startsWith(ROOT.resolve("docs")))
                 .as("pages that no link leads to")
                 .isEmpty();
-    }
-
-    private static List<Path> writtenPages() throws IOException {
-        List<Path> written = new ArrayList<>();
-        for (Path page : pages(ROOT.resolve("docs"))) {
-            if (!Files.readString(page).contains(GeneratedPage.NOTICE)) {
-                written.add(page);
-            }
-        }
-        return written;
     }
 
     private static void assertResolve(List<Link> links) throws IOException {

@@ -36,7 +36,7 @@ import ringpull.host.os.Disk;
  * <p>Thread-safe, with two locks. {@code admission} is taken first, and is held from the calculation of space to the allocation,
  * including the wait for the disk. {@code lock} guards the sums and is not held during that wait, so reading the usage or completing a
  * download does not queue behind an admission. A completed blob moves to {@link CompleteBlobs} under {@code lock}, so the sums count it
- * exactly once. See docs/design/pins-eviction-and-mounts.md#eviction.
+ * exactly once. See docs/design/membership.md#eviction.
  */
 final class PartialFiles {
     private static final FoldedLog log = FoldedLog.of(PartialFiles.class);

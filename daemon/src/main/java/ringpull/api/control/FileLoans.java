@@ -34,6 +34,9 @@ import ringpull.v1.LendReply;
 /**
  * Lets commands copy the store's files in the kernel. {@code Lend} returns a path and a ticket. An ordinary user, who cannot open
  * the store, exchanges that for a read-only descriptor on a socket beside the control socket. Thread-safe.
+ *
+ * <p>Root and the file's owner get no descriptor, because they could reopen it for writing. A process that keeps a
+ * descriptor keeps the file's disk space in use after an eviction.
  */
 public final class FileLoans implements AutoCloseable {
     private static final Logger log = LoggerFactory.getLogger(FileLoans.class);

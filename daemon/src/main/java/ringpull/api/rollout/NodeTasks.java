@@ -39,7 +39,7 @@ import ringpull.v1.TaskState;
  *
  * <p>Each task has two virtual threads: a worker, which blocks in the download, and a supervisor, which watches the heartbeat and
  * cleans up. Thread-safe. The monitor guards the table of tasks, and a poll waits outside it.
- * See docs/design/name-resolution.md#rollouts.
+ * See docs/design/membership.md#rollouts.
  */
 public final class NodeTasks implements AutoCloseable {
     private static final Logger log = LoggerFactory.getLogger(NodeTasks.class);

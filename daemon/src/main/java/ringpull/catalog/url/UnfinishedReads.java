@@ -9,7 +9,13 @@ import ringpull.core.blob.ImageName;
 import ringpull.core.limits.FoldedLog;
 import ringpull.store.FileBlobStore;
 
-/** Remembers the attempts whose partial files a later pull can continue. The store evicts these like other partial files. Thread-safe. */
+/**
+ * Remembers the attempts whose partial files a later pull can continue. The store evicts these like other partial files. Thread-safe.
+ *
+ * <p>Only a pull with a descriptor of the same version continues such a file, and its final check of the version covers
+ * the earlier bytes too. No statement covers them, so other members do not join a resumed attempt, and download the
+ * finished blob instead. These files count against no user's share.
+ */
 final class UnfinishedReads {
     private static final FoldedLog log = FoldedLog.of(UnfinishedReads.class);
     private static final int READS_MAX = 256;

@@ -35,6 +35,9 @@ import ringpull.v1.GatewayRequest.Operation;
 /**
  * An origin that this node reads by itself if it can reach it, and otherwise through a gateway. While one route is silent, the next
  * one is tried too. A route is not silent while it confirms that the origin responds to other requests. Thread-safe.
+ *
+ * <p>To the swarm, a read through a gateway is an ordinary read from the origin, so leases still keep it to one copy. A
+ * gateway never asks another gateway, because their requests could loop.
  */
 public final class RoutedOrigin implements Origin {
 

@@ -11,7 +11,12 @@ import ringpull.core.blob.Digest;
 import ringpull.core.blob.OriginReason;
 import ringpull.core.limits.Wait;
 
-/** Decides when a puller gives up its sources: the holders in use for the others, all holders for the origin, and at last the swarm. */
+/**
+ * Decides when a puller gives up its sources: the holders in use for the others, all holders for the origin, and at last the swarm.
+ *
+ * <p>The origin never replaces holders that deliver more than 256 MiB/s. A rate limit or the node's own disk can
+ * explain a low rate, so the holders are then replaced only if they deliver nearly nothing.
+ */
 final class Fallback {
     /** The waits of pullers differ by up to this factor, so that they do not all leave at once. */
     private static final double JITTER_MAX = 1.5;

@@ -7,6 +7,9 @@ import java.util.function.Supplier;
 /**
  * Decides which chunks a rack reads from other zones, so that about one copy enters its zone. Each stripe of the blob has an order of the
  * racks, and a rack waits for those before it. Nodes that know different racks may read a further copy.
+ *
+ * <p>The uplink of the holders' rack carries one copy in any case, so that rack reads no stripes for its zone. Zones
+ * whose names differ only after a slash count as one.
  */
 final class ZoneStripes {
     private static final int STRIPE_CHUNKS_MAX = 16;

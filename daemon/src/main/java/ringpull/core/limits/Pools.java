@@ -10,6 +10,17 @@ import java.util.concurrent.TimeUnit;
 /**
  * Sizes the daemon's thread pools. They follow the processors that the daemon may use, up to fixed limits, because each thread
  * keeps a stack and buffers, and a GPU node has far more processors than its network can keep busy.
+ *
+ * <p>More cores do not lift these computed limits, in Gbit/s:
+ *
+ * <ul>
+ *   <li>SHA-256 in order, on one core: if no node has the blob yet; about 11 with SHA instructions, and 2 to 3 without
+ *   <li>writes to one file through the page cache, which ext4 runs one at a time: if a client or another node reads
+ *       along; 9 to 19
+ *   <li>one connection between nodes, of up to eight to each holder: always; about 10
+ *   <li>one connection of a client: to each response; 40 to 80
+ *   <li>the 16 threads that receive from other nodes, and the 16 that send: with TLS; about 100 each way
+ * </ul>
  */
 public final class Pools {
     /** One thread hashes a new file in order, so a fast link needs this many at once. The limits of all kinds of pulls derive from it. */

@@ -32,6 +32,18 @@ import ringpull.store.StoredBlob;
 /**
  * Offers a recipe for each zstd:chunked layer that no member has, if the ring has older layers of the same repository. Other blobs cost
  * one lookup in memory. Thread-safe.
+ *
+ * <p>A node downloads the whole layer in these cases:
+ *
+ * <ul>
+ *   <li>The layer is smaller than 4 MiB, or its table of contents has more than 8 MiB or 200,000 pieces.
+ *   <li>Older layers have less than a fifth of it. Only layers that a node downloaded count, not those that it shares
+ *       from containerd. In an insecure ring, a node finds only its own.
+ *   <li>The registry ignores, limits or stalls range requests, or a download is estimated to be faster.
+ *   <li>The node is busy with two other rebuilds, or the result does not match its digest.
+ *   <li>The link between nodes is not much faster than the registry. The other nodes wait for the whole rebuilt layer,
+ *       which would then take longer than a shared download.
+ * </ul>
  */
 public final class ChunkedLayers implements Recipes {
     private static final FoldedLog log = FoldedLog.of(ChunkedLayers.class);

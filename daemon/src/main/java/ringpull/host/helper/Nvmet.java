@@ -10,6 +10,9 @@ import org.slf4j.LoggerFactory;
 /**
  * Configures the kernel's NVMe target through configfs. Each reader gets its own subsystem, which no other host may
  * connect to. The subsystem has one namespace for each file exported to that reader. Not thread-safe.
+ *
+ * <p>Target offload in network adapters is not supported, because it exports whole drives, to which every reader could
+ * write.
  */
 final class Nvmet {
     static final Path KERNEL = Path.of("/sys/kernel/config/nvmet");

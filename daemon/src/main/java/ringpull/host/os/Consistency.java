@@ -6,7 +6,15 @@ import java.util.Map;
 import java.util.regex.Pattern;
 import ringpull.core.files.MountInfo;
 
-/** How reliably a file system shows that a file has changed. See docs/design/reading-shared-files.md. */
+/**
+ * How reliably a file system shows that a file has changed. See docs/design/access-and-signatures.md.
+ *
+ * <p>A FUSE client may keep a file's pages while its size and mtime stay. One such node would record old bytes under
+ * the new version, for the whole ring. So the daemon reads such a file with {@code O_DIRECT}, because pages that a job
+ * has mapped cannot be dropped. A client with a cache of its own, outside the kernel, must return the bytes of the
+ * version that {@code statx} reports. NFS keeps old pages while a process on the reading node has the file open for
+ * writing.
+ */
 public enum Consistency {
     /** A change sets the ctime, and invalidates the file's cached pages. */
     COHERENT,

@@ -8,7 +8,13 @@ import java.util.Map;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/** The users who can certainly read a file, besides the one who has opened it. In case of doubt, there are none. */
+/**
+ * The users who can certainly read a file, besides the one who has opened it. In case of doubt, there are none.
+ *
+ * <p>A copy is private if a folder above the original lacks {@code r-x}, if the original has an ACL, or if the file
+ * system's type is unknown. It is also private if the original is on a mount below the share's path, but the command
+ * can see that only while the daemon runs.
+ */
 public sealed interface Readers {
     /** No other user. */
     record Owner() implements Readers {}

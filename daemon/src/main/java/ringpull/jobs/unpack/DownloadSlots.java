@@ -8,6 +8,9 @@ import java.util.function.LongSupplier;
  * Decides when a held response gives up its download slot. containerd 2 shares three slots among all pulls by default, and a response
  * keeps one until it ends. If the response is cut, containerd queues behind the other downloads, and then requests the rest. Each cut
  * uses up one byte of the config, so responses are cut quickly only while another pull is active. Thread-safe.
+ *
+ * <p>The mirror cannot tell a pull that waits for a slot from one that was cancelled meanwhile, so the work continues
+ * in both cases.
  */
 final class DownloadSlots {
     /** The least time between two cuts of one response. */

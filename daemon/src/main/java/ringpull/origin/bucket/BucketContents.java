@@ -17,6 +17,10 @@ import ringpull.core.blob.Reference;
 /**
  * One object, or all below a folder.
  *
+ * <p>An empty object may be the marker of a folder. It is therefore pulled as a file only if the caller may list that
+ * folder, and the folder has no files. A file is listed again to confirm that it has changed, so the server's listings
+ * must show an upload at once.
+ *
  * @param name that of a folder has its final slash
  * @param objects those that count for the version. They include the markers of empty folders whose keys have no final slash
  * @param emptyFolders relative to the name

@@ -46,7 +46,6 @@ import ringpull.volume.folder.ArtifactLayers.Entry;
  * copy.
  *
  * <p>Used by one thread, except for {@link #writeEarly}, for which {@link #close} waits.
- * See docs/design/name-resolution.md#copies-in-folders.
  */
 public final class ArtifactCopy implements AutoCloseable {
     private static final String ELSEWHERE = ", or choose another folder with --to";

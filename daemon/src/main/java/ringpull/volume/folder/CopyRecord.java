@@ -16,6 +16,11 @@ import ringpull.host.os.FileStatus;
  * Remembers which version of its source each file is a copy of, so that later pulls need not read it. A version is a digest, or a text from
  * the source's listing. An entry applies while the file keeps its inode, size, mtime and ctime. It gives no right to replace the file, and
  * losing it only costs a comparison. The record is a file in the user's {@link RecordDirectory}. Thread-safe.
+ *
+ * <p>Some files are compared at every pull: those of archives and images, a bucket's files of up to 256 KiB, direct
+ * copies from a share until five minutes after their last change, and all files on a file system whose ctime is not
+ * known to be reliable. A record cannot reveal damage by the disk, or a write through a mapping that was open during
+ * the pull.
  */
 final class CopyRecord implements AutoCloseable {
     /** The largest listing fits. */

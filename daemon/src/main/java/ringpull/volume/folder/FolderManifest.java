@@ -13,7 +13,13 @@ import ringpull.core.blob.Digest;
 import ringpull.core.manifest.ManifestJson;
 import ringpull.core.text.Mapper;
 
-/** Builds an ORAS-style artifact manifest of named files, or an index of pages if they are too many for one. Its digest identifies all of them. */
+/**
+ * Builds an ORAS-style artifact manifest of named files, or an index of pages if they are too many for one. Its digest identifies all of them.
+ *
+ * <p>A list is one manifest if that has at most 8,192 layers and 4 MiB. A longer one is an index of up to 32 pages with
+ * the same limits. A page has a media type of its own, and a made-up platform, so that no reader mistakes it for a
+ * whole image.
+ */
 public final class FolderManifest {
     /** An artifact without a config has this one. */
     private static final String CONFIG = "{}";

@@ -17,17 +17,15 @@ import java.util.Map;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** The decision is the one that the design page shows. */
+/** The decision is the one in the table of {@code loaders.txt}. */
 class LoaderTest {
     private static final int PORT = 330;
     private static final long SIZE = 30 << 20;
 
     static List<String> rows() throws IOException {
-        return Files.readAllLines(Path.of(System.getProperty("ringpull.root", "."), "docs/design/model-loaders.md"))
+        return Files.readAllLines(Path.of(System.getProperty("ringpull.root", "."), "src/test/resources/loaders.txt"))
                 .stream()
-                .dropWhile(line -> !line.contains("| receives early |"))
-                .skip(2)
-                .takeWhile(line -> line.startsWith("|"))
+                .filter(line -> line.startsWith("|"))
                 .toList();
     }
 

@@ -1,7 +1,7 @@
 package ringpull.api.mirror.exchange;
 
 /**
- * What a model loader may receive of a file before it is verified. {@link #of} decides that, and docs/design/model-loaders.md has its
+ * What a model loader may receive of a file before it is verified. {@link #of} decides that, and src/test/resources/loaders.txt has its
  * table.
  *
  * @param sizeBytes of the file, as the hub reports it
