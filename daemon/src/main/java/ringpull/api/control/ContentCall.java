@@ -65,7 +65,7 @@ import ringpull.v1.ResolveRequest;
  * the latest. If a single blob does not fit and the caller allows it, its bytes bypass the store and are sent in the response.
  *
  * <p>An instance serves one call. The constructor takes the connection's state from the gRPC context, so it must run on the thread that
- * has received the call. The other methods block. See docs/design/name-resolution.md#the-control-socket.
+ * has received the call. The other methods block. See docs/design/access-and-signatures.md.
  */
 final class ContentCall {
     /** Each read counts with one reply against the limit for all users, and a command runs eight reads at once. */

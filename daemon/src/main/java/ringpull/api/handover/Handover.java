@@ -80,7 +80,7 @@ import ringpull.v1.TakeRequest;
  * for another attempt.
  *
  * <p>{@link #run} is called once, and blocks. It plans a window of blobs at a time, and delivers several batches in parallel.
- * See docs/design/pins-eviction-and-mounts.md#draining.
+ * See docs/design/membership.md#draining.
  */
 final class Handover {
     private static final Logger log = LoggerFactory.getLogger(Handover.class);

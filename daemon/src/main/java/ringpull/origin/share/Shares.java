@@ -22,7 +22,7 @@ import ringpull.host.os.FileStatus;
 import ringpull.origin.url.RemoteFile;
 import ringpull.origin.url.UrlOrigin;
 
-/** Decides which passed descriptors are files of a {@code [[share]]}, and gives each a ticket. See docs/design/reading-shared-files.md. Thread-safe. */
+/** Decides which passed descriptors are files of a {@code [[share]]}, and gives each a ticket. See docs/design/access-and-signatures.md. Thread-safe. */
 public final class Shares {
     /** A ctime that is older by this node's clock cannot be assigned again, even if the server's clock is behind. */
     private static final Duration CLOCK_SKEW_MAX = Duration.ofMinutes(5);
