@@ -139,7 +139,7 @@ final class FetchSide {
         HubOrigin models =
                 new HubOrigin(live.of(LiveConfig.Part.HUB).hub().endpoints(), http, hubAccess, new HubStore(store));
         ClientLogins logins = new ClientLogins(clock);
-        AccessGrants grants = new AccessGrants(registries, logins, access, clock);
+        AccessGrants grants = new AccessGrants(registries, logins, access, clock, node.timeouts());
         UrlOrigin web = new UrlOrigin(registries::pool, http, config.urls().arePrivate());
         shares = new Shares(config.shares(), web, clock, node.timeouts());
         RateLimiter limiter = members.limiters.origin();

@@ -13,6 +13,7 @@ import ringpull.core.blob.ContentKind;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.Grant;
 import ringpull.core.blob.Repository;
+import ringpull.core.limits.Timeouts;
 import ringpull.origin.ClientLogins;
 import ringpull.origin.Origin.TagAnswer;
 
@@ -27,7 +28,7 @@ class AccessGrantsTest {
     private final ScriptedAccess registry = new ScriptedAccess();
 
     private final AccessGrants grants =
-            new AccessGrants(registry, new ClientLogins(() -> now), LocalTags.access(() -> now), () -> now);
+            new AccessGrants(registry, new ClientLogins(() -> now), LocalTags.access(() -> now), () -> now, Timeouts.STRETCHED);
 
     @BeforeEach
     void fill() {

@@ -24,12 +24,14 @@ import ringpull.catalog.tag.RecordedOrigin;
 import ringpull.catalog.tag.RepositoryAccess;
 import ringpull.catalog.tag.Tags;
 import ringpull.core.blob.ContentKind;
+import ringpull.core.blob.Digest;
 import ringpull.core.blob.ImageName;
 import ringpull.core.blob.Reason;
 import ringpull.core.config.Config;
 import ringpull.core.limits.Timeouts;
 import ringpull.origin.OriginException;
 import ringpull.origin.http.HostileServer;
+import ringpull.store.TagRecords;
 
 /** Which responses of a registry withdraw a tag or a repository, and which count as an outage. */
 class RefusalTest extends HostileFixture {
@@ -185,6 +187,27 @@ class RefusalTest extends HostileFixture {
 
         assertWithdrawn(tags, true, false);
         assertThat(resolves(tags, MANIFEST_DIGEST.toString())).isFalse();
+    }
+
+    @Test
+    void anotherManifestOrAWebPageIsNoAnswer() throws Exception {
+        Tags tags = tags(registry(NAME, server()));
+
+        assertThat(resolves(tags, Digest.of(new byte[1]).toString())).isFalse();
+        handler = (request, out) -> send(
+                out, 200, (request.method().equals("HEAD") ? "" : "<html>").getBytes(UTF_8), "Content-Type: text/html");
+
+        assertWithdrawn(tags, false, false);
+    }
+
+    @Test
+    void theDigestOfZerosWithdrawsNothing() throws Exception {
+        Tags tags = tags(registry(NAME, server()));
+        handler = (_, out) -> send(out, 404);
+
+        assertThat(resolves(tags, TagRecords.REPOSITORY)).isFalse();
+
+        assertRecorded(tags, false, false);
     }
 
     @Test

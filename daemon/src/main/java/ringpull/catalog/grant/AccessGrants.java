@@ -18,6 +18,9 @@ import ringpull.core.blob.Reason;
 import ringpull.core.blob.Repository;
 import ringpull.core.limits.Caches;
 import ringpull.core.limits.FoldedLog;
+import ringpull.core.limits.SilentOrigins;
+import ringpull.core.limits.Timeouts;
+import ringpull.core.limits.Wait;
 import ringpull.origin.ClientAccess;
 import ringpull.origin.ClientLogins;
 import ringpull.origin.Origin;
@@ -44,6 +47,7 @@ public final class AccessGrants {
     private final ClientAccess registries;
     private final ClientLogins logins;
     private final RepositoryAccess access;
+    private final SilentOrigins silent;
     private final Map<Repository, Answer> challenges;
 
     /** Why clients cannot log in. These expire sooner, because a reload may correct the configuration. */
@@ -75,7 +79,8 @@ public final class AccessGrants {
     /**
      * @param access a success of this node's own requests ends a refusal at once
      */
-    public AccessGrants(ClientAccess registries, ClientLogins logins, RepositoryAccess access, InstantSource clock) {
+    public AccessGrants(ClientAccess registries, ClientLogins logins, RepositoryAccess access, InstantSource clock, Timeouts timeouts) {
+        this.silent = new SilentOrigins(timeouts);
         this.registries = registries;
         this.access = access;
         this.logins = logins;
@@ -115,7 +120,24 @@ public final class AccessGrants {
 
     /** The same for the name that a client pulls. An earlier answer counts only in an outage. */
     public Answer check(ImageName name, Optional<String> authorization) throws InterruptedException {
-        return ask(name.repository(), ContentKind.MANIFEST, name.reference(), authorization, false);
+        Repository repository = name.repository();
+        if (!isGranted(name, authorization)) {
+            return ask(repository, ContentKind.MANIFEST, name.reference(), authorization, false);
+        }
+        Optional<Answer> answer = silent.unlessSilent(
+                new SilentOrigins.Place(repository.wireHost(), repository.wireName()),
+                Wait.REGISTRY_SILENCE,
+                () -> ask(repository, ContentKind.MANIFEST, name.reference(), authorization, false),
+                _ -> {});
+        return answer.isPresent() ? answer.get() : ask(repository, ContentKind.MANIFEST, name.reference(), authorization);
+    }
+
+    /** Whether the registry has recently granted this digest, and accepted these credentials. */
+    public boolean isGranted(ImageName name, Optional<String> authorization) {
+        return authorization.filter(presented -> accepted.contains(Credential.of(name.source(), presented))).isPresent()
+                && Digest.tryParse(name.reference())
+                        .filter(digest -> contents.containsKey(new Place(name.repository(), digest)))
+                        .isPresent();
     }
 
     /**

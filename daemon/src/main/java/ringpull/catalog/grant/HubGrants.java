@@ -18,7 +18,9 @@ import ringpull.core.blob.Digest;
 import ringpull.core.blob.Grant;
 import ringpull.core.blob.Source;
 import ringpull.core.limits.Caches;
+import ringpull.core.limits.SilentOrigins;
 import ringpull.core.limits.Timeouts;
+import ringpull.core.limits.Wait;
 import ringpull.origin.hub.CommitAnswers;
 import ringpull.origin.hub.CommitFiles;
 import ringpull.origin.hub.HubAnswer;
@@ -43,6 +45,7 @@ public final class HubGrants {
     private final ListRecorder lists;
     private final CommitGrants commits;
     private final InstantSource clock;
+    private final SilentOrigins silent;
     private final Set<String> forClients;
     private final Map<Credential, Given> files;
 
@@ -81,6 +84,7 @@ public final class HubGrants {
         this.lists = new ListRecorder(hub);
         this.commits = new CommitGrants(hub, this::relay, clock, timeouts);
         this.clock = clock;
+        this.silent = new SilentOrigins(timeouts);
         this.forClients = Caches.set(AccessGrants.REPOSITORIES_MAX, AccessGrants.REFUSED, clock);
         this.files = Caches.map(FILES_MAX, AccessGrants.LASTS, clock);
         this.sessions = Caches.map(FILES_MAX, AccessGrants.LASTS, clock);
@@ -88,6 +92,37 @@ public final class HubGrants {
 
     /** Blocks. The caller closes a relayed reply. */
     public Answer ask(HubRead read) throws InterruptedException {
+        Optional<Answer> earlier = earlier(read);
+        HubPath path = read.path();
+        // A granted file at a commit needs no request.
+        if (earlier.isEmpty() || (path.isFixed() && given(path, read.authorization().orElseThrow()).isPresent())) {
+            return askNow(read);
+        }
+        return silent.unlessSilent(
+                        new SilentOrigins.Place(Source.Hub.HOST, path.folder()),
+                        Wait.HUB_SILENCE,
+                        () -> askNow(read),
+                        HubGrants::discard)
+                .orElse(earlier.get());
+    }
+
+    /** Whether a recent grant would take the place of a silent hub's answer. */
+    public boolean hasEarlier(HubRead read) {
+        return earlier(read).isPresent();
+    }
+
+    private Optional<Answer> earlier(HubRead read) {
+        return read.authorization().flatMap(token -> earlier(read.path(), token));
+    }
+
+    /** Releases an answer that nobody reads. */
+    public static void discard(Answer late) {
+        if (late instanceof Answer.Relayed(HubReply reply)) {
+            reply.close();
+        }
+    }
+
+    private Answer askNow(HubRead read) throws InterruptedException {
         try {
             return answer(read);
         } catch (HubFailed e) {
@@ -235,7 +270,7 @@ public final class HubGrants {
                 || !read.path().isSharable()) {
             throw failure;
         }
-        Optional<Answer> earlier = read.authorization().flatMap(token -> earlier(read.path(), token));
+        Optional<Answer> earlier = earlier(read);
         if (earlier.isPresent()) {
             return earlier.get();
         }

@@ -19,9 +19,11 @@ import ringpull.catalog.tag.Tags.TagOutcome;
 import ringpull.core.blob.ContentKind;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.ImageName;
+import ringpull.core.blob.Reason;
 import ringpull.core.blob.Source;
 import ringpull.core.limits.Caches;
 import ringpull.core.limits.ResponseWatch;
+import ringpull.core.limits.SilentOrigins;
 import ringpull.core.limits.Tasks;
 import ringpull.core.limits.Timeouts;
 import ringpull.core.limits.Wait;
@@ -40,7 +42,7 @@ final class Lookups implements AutoCloseable {
     /** How long an answer serves callers that accept a recent one. */
     private static final Duration RECENT = Duration.ofSeconds(1);
 
-    private static final Duration SILENCE_REMEMBERED = Duration.ofMinutes(5);
+    
     private static final int NAMES_MAX = 4_096;
 
     private final Origin origin;
@@ -52,15 +54,14 @@ final class Lookups implements AutoCloseable {
     /** The running lookups of each name, and the latest finished one, in the order of their starts. Guarded by this object's monitor. */
     private final Map<ImageName, List<Lookup>> byName = Caches.map(NAMES_MAX);
 
-    /** The servers that have been silent, and the sources for which only a server's front has responded. */
-    private final Set<String> silent;
+    final SilentOrigins silent;
 
     Lookups(Origin origin, RecordedTags records, LongSupplier nanoTime, Timeouts timeouts) {
         this.origin = origin;
         this.records = records;
         this.nanoTime = nanoTime;
         this.timeouts = timeouts;
-        this.silent = Caches.set(NAMES_MAX, SILENCE_REMEMBERED, timeouts.clock());
+        this.silent = new SilentOrigins(timeouts);
     }
 
     /** One lookup at the origin. */
@@ -96,7 +97,7 @@ final class Lookups implements AutoCloseable {
             try {
                 TagOutcome result = ask();
                 if (result.isAnswer()) {
-                    answered(name.source());
+                    silent.answered(place(name));
                 }
                 endNanos = nanoTime.getAsLong();
                 outcome.complete(result);
@@ -108,6 +109,9 @@ final class Lookups implements AutoCloseable {
         private TagOutcome ask() {
             try {
                 TimeUnit.NANOSECONDS.sleep(startNanos - nanoTime.getAsLong());
+                if (Verdicts.isRepository(name)) { // no manifest has this digest, and its record is the repository's
+                    return new TagOutcome.Unresolved(Reason.NOT_FOUND, "there is no " + name);
+                }
                 Instant asked = records.now();
                 try {
                     return records.found(name, origin.resolve(name.source(), name.reference()), asked);
@@ -184,20 +188,8 @@ final class Lookups implements AutoCloseable {
         return lookup;
     }
 
-    /** Records that a lookup has met silence. That applies to the whole server only if nothing at all has responded. */
-    void foundSilent(Source source, boolean hasResponded) {
-        silent.add(hasResponded ? source.wireName() : source.wireHost());
-    }
-
-    void answered(Source source) {
-        silent.remove(source.wireHost());
-        silent.remove(source.wireName());
-    }
-
-    /** Whether an origin that has been silent before is silent again, so that the caller need not wait for it any longer. */
-    boolean isStillSilent(Source source, Duration silence) {
-        return (silent.contains(source.wireHost()) || silent.contains(source.wireName()))
-                && silence.compareTo(timeouts.of(Wait.KNOWN_SILENCE)) >= 0;
+    static SilentOrigins.Place place(ImageName name) {
+        return new SilentOrigins.Place(name.source().wireHost(), name.source().wireName());
     }
 
     /** Lets the origin's client get a token, because downloads will follow. */

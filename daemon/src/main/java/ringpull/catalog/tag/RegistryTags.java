@@ -162,7 +162,11 @@ public final class RegistryTags implements Tags {
                     return outcome.get();
                 }
                 Duration silence = lookup.watch.silence();
-                if (lookups.isStillSilent(name.source(), silence) && hasRecord()) {
+                if (lookups.silent.isStillSilent(Lookups.place(name), lookup.watch) && hasRecord()) {
+                    var _ = Tasks.start("witness", () -> {
+                        askWitnesses().ifPresent(_ -> lookups.silent.answered(Lookups.place(name)));
+                        return true;
+                    });
                     witness = CompletableFuture.completedFuture(Optional.empty());
                     return silent("is still silent");
                 }
@@ -171,8 +175,7 @@ public final class RegistryTags implements Tags {
                 }
                 if (silence.compareTo(limit) >= 0) {
                     if (witness().isEmpty()) {
-                        lookups.foundSilent(
-                                name.source(), lookup.watch.lastResponse().isPresent());
+                        lookups.silent.found(Lookups.place(name), lookup.watch);
                     }
                     return silent("did not answer within " + limit.toSeconds() + " s");
                 }
@@ -185,7 +188,7 @@ public final class RegistryTags implements Tags {
         }
 
         private TagOutcome recover(TagOutcome.Unresolved failure) throws InterruptedException {
-            if (records.isImported(name) || (failure.cause() == Cause.LIMIT && !asker.mayLogIn())) {
+            if (failure.cause() == Cause.LIMIT && !asker.mayLogIn()) {
                 return outages.instead(failure, name);
             }
             if (!failure.isOutage()) {
@@ -214,11 +217,16 @@ public final class RegistryTags implements Tags {
         /** Their answer matters only if there is a record, so a failing registry gets no further request for a new name. */
         private Future<Optional<String>> askMembers() throws InterruptedException {
             if (witness == null) {
-                witness = verdicts.hasPeers() && hasRecord() && !records.isImported(name)
-                        ? Tasks.start("witness", () -> verdicts.peers().witness(name, verdicts.reader(name.source())))
+                witness = hasRecord() ? Tasks.start("witness", this::askWitnesses)
                         : CompletableFuture.completedFuture(Optional.empty());
             }
             return witness;
+        }
+
+        private Optional<String> askWitnesses() throws InterruptedException {
+            return verdicts.hasPeers() && !records.isImported(name)
+                    ? verdicts.peers().witness(name, verdicts.reader(name.source()))
+                    : Optional.empty();
         }
 
         /** The name of a member with the same endpoints to which the registry answers. */

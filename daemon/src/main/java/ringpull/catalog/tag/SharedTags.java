@@ -66,7 +66,7 @@ public final class SharedTags implements AutoCloseable {
         try (Question question = new Question(path, caller)) {
             TagOutcome outcome = question.await();
             if (outcome.isAnswer() && caller.mayChange()) {
-                lookups.answered(path.source());
+                lookups.silent.answered(Lookups.place(path));
             }
             isFailing = outcome.isOutage();
             return outcome;
@@ -108,9 +108,9 @@ public final class SharedTags implements AutoCloseable {
                     return outcome.get();
                 }
                 boolean isSilent = watch.silence().compareTo(limit) >= 0;
-                if ((isSilent || lookups.isStillSilent(path.source(), watch.silence())) && hasRecord()) {
+                if ((isSilent || lookups.silent.isStillSilent(Lookups.place(path), watch)) && hasRecord()) {
                     if (isSilent && caller.mayChange()) {
-                        lookups.foundSilent(path.source(), watch.lastResponse().isPresent());
+                        lookups.silent.found(Lookups.place(path), watch);
                     }
                     return new TagOutcome.Unresolved(
                             Reason.UNREACHABLE, path.source().noun() + " is silent", Duration.ZERO, Cause.OUTAGE);

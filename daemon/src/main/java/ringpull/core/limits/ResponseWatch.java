@@ -43,10 +43,6 @@ public final class ResponseWatch {
     }
 
 
-    /** The same for a task with a result. */
-    public <T, E extends Exception> T call(ScopedValue.CallableOp<T, E> task) throws E {
-        return ScopedValue.where(CURRENT, this).call(task);
-    }
 
     /** Returns true for the one attempt that a pause does not hold back. */
     public boolean claimUnpausedAttempt() {

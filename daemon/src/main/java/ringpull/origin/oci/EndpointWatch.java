@@ -73,7 +73,8 @@ final class EndpointWatch {
             if (own.extent() == Extent.REPOSITORY && grantors.isRegistry(repository.toString())) {
                 throw own;
             }
-            if (own.extent() != Extent.NONE && grantors.isRegistry(tag)) {
+            boolean isDigest = Digest.tryParse(reference).isPresent();
+            if (own.extent() != Extent.NONE && grantors.isRegistry(isDigest ? repository.toString() : tag)) {
                 throw own.extent() == Extent.REFERENCE
                         ? own
                         : new OriginException.Denied(String.valueOf(own.getMessage()), Extent.REFERENCE);

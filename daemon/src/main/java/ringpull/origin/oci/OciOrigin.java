@@ -172,9 +172,9 @@ public final class OciOrigin
             if (client.hasDelegated()) {
                 return answer;
             }
-            if (answer instanceof TagAnswer tag && !isPage(tag.mediaType())) {
+            if (answer instanceof TagAnswer tag && !RegistryErrors.isPage(tag.mediaType())) {
                 observer.served(subject, tag.digest());
-            } else if (answer instanceof OriginStream stream && !isPage(stream.mediaType())) {
+            } else if (answer instanceof OriginStream stream && !RegistryErrors.isPage(stream.mediaType())) {
                 observer.served(subject, Digest.parse(subject.reference()));
             }
             return answer;
@@ -184,10 +184,6 @@ public final class OciOrigin
         }
     }
 
-    /** A client without access may be sent a login page with the status 200. */
-    private static boolean isPage(String mediaType) {
-        return mediaType.toLowerCase(Locale.ROOT).contains("html");
-    }
 
     @Override
     public Digest findPublic(Subject subject) throws OriginException, InterruptedException {
@@ -201,7 +197,7 @@ public final class OciOrigin
         TagAnswer answer = client(repository.registry())
                 .forClients()
                 .confirmAnonymously(repository, subject.kind(), subject.reference());
-        if (isPage(answer.mediaType())) {
+        if (RegistryErrors.isPage(answer.mediaType())) {
             throw new OriginException.Denied(
                     "the registry sent a web page instead of " + subject.name(), OriginException.Extent.REFERENCE);
         }

@@ -120,7 +120,26 @@ final class RegistryClient {
                 repository,
                 tag,
                 call -> able.ask(RequestKind.lookup(repository, tag), call),
-                endpoint -> tagAnswer(manifest(endpoint, repository, tag)));
+                endpoint -> named(manifest(endpoint, repository, tag), tag, endpoint));
+    }
+
+    /** A proxy's page with the status 200, or another manifest than the digest's, is no answer. */
+    private static TagAnswer named(HttpContent.Get manifest, String reference, RegistryEndpoint endpoint)
+            throws OriginException, InterruptedException {
+        Optional<Digest> wanted = Digest.tryParse(reference);
+        Optional<TagAnswer> head =
+                head(manifest).filter(found -> wanted.orElse(found.digest()).equals(found.digest()));
+        TagAnswer answer;
+        if (head.isPresent() || wanted.isEmpty()) {
+            answer = head.isPresent() ? head.get() : hashed(read(manifest));
+        } else {
+            ManifestAnswer read = read(manifest);
+            answer = new TagAnswer(wanted.get(), read.mediaType.orElse(""), verified(wanted.get(), read.bytes, endpoint).length);
+        }
+        if (head.isEmpty() && wanted.isEmpty() && RegistryErrors.isPage(answer.mediaType())) {
+            throw new OriginException.Malformed(endpoint.site() + " sent a web page instead of a manifest");
+        }
+        return answer;
     }
 
     private <T> T watched(

@@ -14,6 +14,11 @@ final class RegistryErrors {
 
     private RegistryErrors() {}
 
+    /** A client without access may be sent a login page with the status 200. */
+    static boolean isPage(String mediaType) {
+        return HTML_TYPE.matcher(mediaType).matches();
+    }
+
     /** The failure for an error response. Consumes the response. */
     static OriginException failure(EndpointAnswer reached) throws InterruptedException {
         boolean isOwn = !isForeign(reached.answer()) && reached.home();

@@ -19,6 +19,7 @@ import ringpull.api.mirror.exchange.Loader;
 import ringpull.api.mirror.exchange.Refusal;
 import ringpull.api.mirror.exchange.RequestedRange;
 import ringpull.catalog.grant.GrantedBlob;
+import ringpull.catalog.grant.HubGrants;
 import ringpull.catalog.grant.HubGrants.Answer;
 import ringpull.catalog.hub.Hub;
 import ringpull.catalog.hub.HubFailed;
@@ -47,7 +48,7 @@ import ringpull.origin.hub.XetFilter;
 record HubExchange(
         HubRequest request, Optional<XetExchange> xet, Exchange exchange, HubContext hub, Optional<Signed> signed) {
     private static final FoldedLog log = FoldedLog.of(HubExchange.class);
-    private static final Duration POLL = Duration.ofMillis(100);
+    
 
     /** Checks the hub's answer for a file that a signature policy enforces. Blocks. */
     interface Signed {
@@ -123,73 +124,32 @@ record HubExchange(
     }
 
     private Answer askInTime() throws InterruptedException {
-        Optional<Answer> earlier = request.read()
-                .authorization()
-                .flatMap(credentials -> hub.grants().earlier(request.path(), credentials));
-        if (earlier.isPresent()) {
-            earlier = Optional.of(checked(earlier.get()));
-        }
+        Timeouts timeouts = exchange.context().timeouts();
         if (request.client().keepAlive() != Loader.KeepAlive.HEADERS) {
-            return unlessSilent(() -> hub.grants().ask(request.read()), exchange.leftNanos(), earlier);
+            long nanos = hub.grants().hasEarlier(request.read())
+                    ? Math.max(exchange.leftNanos(), timeouts.nanos(Wait.HUB_SILENCE) + timeouts.nanos(Wait.HOME_RECALL))
+                    : exchange.leftNanos();
+            return inTime(() -> hub.grants().ask(request.read()), nanos, Optional.empty());
         }
         // The known loaders do not repeat a request for metadata that fails, so they are kept waiting.
-        Timeouts timeouts = exchange.context().timeouts();
         try (KeepAliveThread keepAlive = new KeepAliveThread()) {
             keepAlive.start(System.nanoTime(), timeouts.of(Wait.LAZY_CLIENT), exchange.reply()::sendStatusSlowly);
-            return unlessSilent(
-                    () -> hub.grants().askWithRetries(request.read()), timeouts.nanos(Wait.LOADER_STALL), earlier);
+            return inTime(
+                    () -> hub.grants().askWithRetries(request.read()), timeouts.nanos(Wait.LOADER_STALL), Optional.empty());
         }
-    }
-
-    /** The client's earlier grant takes the place of the answer if the hub is silent, but not if it is only slow. */
-    private Answer unlessSilent(Callable<Answer> question, long nanos, Optional<Answer> earlier)
-            throws InterruptedException {
-        if (earlier.isEmpty()) {
-            return inTime(question, nanos, earlier);
-        }
-        Timeouts timeouts = exchange.context().timeouts();
-        Duration limit = timeouts.of(request.path().isFixed() ? Wait.HUB : Wait.HUB_SILENCE);
-        ResponseWatch watch =
-                new ResponseWatch(timeouts.clock(), !request.path().isFixed());
-        long endNanos = System.nanoTime() + nanos;
-        Future<Answer> asked = Tasks.startForClient(
-                "mirror-hub", () -> watch.call(() -> checked(question.call())), HubExchange::discard);
-        Optional<Answer> answer = Optional.empty();
-        try {
-            while (answer.isEmpty() && watch.silence().compareTo(limit) < 0 && endNanos - System.nanoTime() > 0) {
-                answer = Tasks.within(POLL, asked, e -> new IllegalStateException("asking the hub", e));
-            }
-            boolean isSilent = request.path().isFixed()
-                    || watch.lastResponse().isEmpty()
-                    || watch.silence().compareTo(limit) >= 0;
-            return answer.or(() -> earlier.filter(_ -> isSilent)).orElseGet(HubExchange::late);
-        } finally {
-            if (answer.isEmpty() && !asked.cancel(true) && asked.state() == Future.State.SUCCESS) {
-                discard(asked.resultNow());
-            }
-        }
-    }
-
-    private static Answer late() {
-        return new Answer.Failed(new HubFailed(Reason.STALLED, "the hub did not answer in time"));
     }
 
     private Answer inTime(Callable<Answer> question, long nanos, Optional<Answer> fallback)
             throws InterruptedException {
-        return Tasks.inTime("mirror-hub", () -> checked(question.call()), HubExchange::discard, nanos)
+        return Tasks.inTime("mirror-hub", () -> checked(question.call()), HubGrants::discard, nanos)
                 .or(() -> fallback)
-                .orElseGet(HubExchange::late);
+                .orElseGet(() -> new Answer.Failed(new HubFailed(Reason.STALLED, "the hub did not answer in time")));
     }
 
     private Answer checked(Answer answer) throws InterruptedException {
         return signed.isPresent() ? signed.get().check(answer) : answer;
     }
 
-    private static void discard(Answer late) {
-        if (late instanceof Answer.Relayed(HubReply reply)) {
-            reply.close();
-        }
-    }
 
     void relay(HubReply reply) throws Refusal, Abort, IOException, InterruptedException {
         try (reply) {

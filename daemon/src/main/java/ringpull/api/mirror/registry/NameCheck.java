@@ -50,17 +50,24 @@ final class NameCheck {
 
     Result run() throws Refusal, InterruptedException {
         if (grants.isClosed(name.repository(), credentials)) {
-            return new Result.ForClient(inTime(() -> grants.check(name, credentials)));
+            return askForClient();
         }
         return switch (resolve()) {
             case TagOutcome.Resolved manifest -> new Result.Open(manifest);
             case TagOutcome.Unresolved denied
             when denied.reason() == Reason.DENIED ->
-                new Result.ForClient(inTime(() -> grants.check(name, credentials)));
+                askForClient();
             case TagOutcome.Unresolved limit
             when limit.cause() == Tags.Cause.LIMIT && tags.hasRecord(name) -> afterLimit(limit);
             case TagOutcome.Unresolved failure -> throw refusal(failure);
         };
+    }
+
+    private Result askForClient() throws Refusal, InterruptedException {
+        if (grants.isGranted(name, credentials)) {
+            waitLonger();
+        }
+        return new Result.ForClient(inTime(() -> grants.check(name, credentials)));
     }
 
     /** The header timeout does not end the wait while a record exists, because the client could get that from nobody else. */
