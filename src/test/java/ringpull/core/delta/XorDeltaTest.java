@@ -2,6 +2,7 @@ package ringpull.core.delta;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIOException;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.github.luben.zstd.Zstd;
 import java.io.ByteArrayOutputStream;
@@ -48,7 +49,7 @@ class XorDeltaTest {
         ByteArrayOutputStream out = new ByteArrayOutputStream();
         try (BlobFile from = file("base", base);
                 BlobFile to = file("file", target)) {
-            OptionalLong sizeBytes = XorDelta.write(from, to, Channels.newChannel(out)::write);
+            OptionalLong sizeBytes = XorDelta.write(new BaseFiles(List.of(from)), to, Channels.newChannel(out)::write);
             sizeBytes.ifPresent(size -> assertThat(size).isEqualTo(out.size()).isLessThanOrEqualTo(target.length / 2));
             return sizeBytes.isPresent() ? Optional.of(out.toByteArray()) : Optional.empty();
         }
@@ -58,7 +59,7 @@ class XorDeltaTest {
         ByteArrayOutputStream out = new ByteArrayOutputStream();
         try (BlobFile from = file("base", base);
                 BlobFile changes = file("delta", delta)) {
-            XorDelta.apply(from, changes, sizeBytes, Channels.newChannel(out)::write);
+            XorDelta.apply(new BaseFiles(List.of(from)), changes, sizeBytes, Channels.newChannel(out)::write);
         } finally {
             assertThat(out.size()).isLessThanOrEqualTo(sizeBytes);
         }
@@ -142,10 +143,25 @@ class XorDeltaTest {
     }
 
     @Test
+    void aBlockMustNotSpanTwoFilesOfTheBase() throws IOException {
+        byte[] base = Checkpoints.random(random, 10_000);
+        byte[] delta = delta(base, base).orElseThrow();
+
+        try (BaseFiles halves = new BaseFiles(List.of(
+                        file("first", Arrays.copyOf(base, 5_000)),
+                        file("second", Arrays.copyOfRange(base, 5_000, 10_000))));
+                BlobFile changes = file("delta", delta)) {
+            assertThatThrownBy(() -> XorDelta.apply(halves, changes, base.length, _ -> {}))
+                    .isInstanceOf(IOException.class)
+                    .hasMessageContaining("spans two files");
+        }
+    }
+
+    @Test
     void unrelatedFilesCostOnlyASample() throws IOException {
         try (BlobFile base = file("base", Checkpoints.random(random, 4 * MIB));
                 BlobFile target = file("file", Checkpoints.random(random, 4 * MIB))) {
-            assertThat(XorDelta.write(base, target, _ -> {
+            assertThat(XorDelta.write(new BaseFiles(List.of(base)), target, _ -> {
                         throw new AssertionError("the delta was begun");
                     }))
                     .isEmpty();

@@ -38,6 +38,10 @@ final class TaskProgress implements Consumer<PartProgress> {
             received.put(digest, step.receivedBytes());
             add(step.receivedBytes() - before);
         }
+        // Only the end of a download tells how much of it was taken from an older blob.
+        if (step.state() == PartProgress.State.DONE && received.remove(digest) != null) {
+            downloadedBytes -= step.reusedBytes();
+        }
     }
 
     synchronized void add(long bytes) {

@@ -1,16 +1,19 @@
 package ringpull.catalog.publish;
 
 import java.io.IOException;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import ringpull.catalog.image.ContentPulls;
 import ringpull.catalog.image.PartProgress;
 import ringpull.core.blob.BlobFile;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.Source;
+import ringpull.core.delta.BaseFiles;
 import ringpull.core.delta.XorDelta;
 import ringpull.core.hash.HashThreads;
 import ringpull.core.limits.Caches;
@@ -72,7 +75,10 @@ final class DeltaRecipes implements Recipes {
 
     /** Lets later downloads use the deltas of a version. */
     void offer(PublishedVersion version) {
-        Version offered = new Version(version.toBuilder().clearEarlierRoots().build());
+        Version offered = new Version(version.toBuilder()
+                .clearEarlierRoots()
+                .clearEarlierPublications()
+                .build());
         version.getDeltasList()
                 .forEach(delta -> offers.put(Digest.parse(delta.getFileDigest()), new Offer(delta, offered)));
     }
@@ -94,18 +100,19 @@ final class DeltaRecipes implements Recipes {
         if (!isListed || offers.containsKey(Digest.parse(delta.getDeltaDigest()))) {
             return Optional.empty();
         }
-        Digest base = Digest.parse(delta.getBaseDigest());
-        return isWithheld.test(base)
-                ? Optional.empty()
-                : store.inspect(base).map(file -> new FromDelta(delta, file, trace));
+        List<Digest> bases = Stream.concat(Stream.of(delta.getBaseDigest()), delta.getMoreBaseDigestsList().stream())
+                .map(Digest::parse)
+                .toList();
+        return BaseFiles.open(bases, base -> isWithheld.test(base) ? Optional.empty() : store.inspect(base))
+                .map(base -> new FromDelta(delta, base, trace));
     }
 
     private final class FromDelta implements Recipe {
         private final PublishedVersion.Delta delta;
-        private final BlobFile base;
+        private final BaseFiles base;
         private final BlobTrace trace;
 
-        FromDelta(PublishedVersion.Delta delta, BlobFile base, BlobTrace trace) {
+        FromDelta(PublishedVersion.Delta delta, BaseFiles base, BlobTrace trace) {
             this.delta = delta;
             this.base = base;
             this.trace = trace;
@@ -122,6 +129,7 @@ final class DeltaRecipes implements Recipes {
             try (PinOwner pins = store.pinOwner()) {
                 pins.pin(Map.of(digest, delta.getDeltaBytes()));
                 PartProgress end = pulls.pull(ContentPart.file(digest, delta.getDeltaBytes()), Source.RING_ONLY);
+                trace.journal().attribute(digest, trace.digest());
                 if (end.state() == PartProgress.State.FAILED) {
                     throw new IOException("the delta did not arrive: " + end.note());
                 }
@@ -137,7 +145,7 @@ final class DeltaRecipes implements Recipes {
                         end.source().isEmpty() ? "delta" : end.source(),
                         end.peerBytes(),
                         "the delta " + digest);
-                return Optional.of(new Reuse(base.digest().toString(), sizeBytes() - delta.getDeltaBytes()));
+                return Optional.of(new Reuse(delta.getBaseDigest(), sizeBytes() - delta.getDeltaBytes()));
             } catch (StoreFull e) {
                 throw new IOException("the delta does not fit into the store", e);
             }

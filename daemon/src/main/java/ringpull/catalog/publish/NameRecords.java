@@ -1,5 +1,6 @@
 package ringpull.catalog.publish;
 
+import com.google.common.base.Ascii;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.MessageLite;
 import java.io.IOException;
@@ -15,6 +16,7 @@ import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -33,6 +35,7 @@ import ringpull.core.manifest.ManifestJson;
 import ringpull.core.text.Problem;
 import ringpull.core.text.ProblemType;
 import ringpull.v1.PublishedVersion;
+import ringpull.v1.PublishedVersion.Publication;
 import ringpull.v1.WrittenFiles;
 
 /** The newest version of each name that this node knows of, in one file each. A record is only replaced by a newer one. Thread-safe. */
@@ -41,6 +44,16 @@ final class NameRecords {
 
     static final int DELTAS_MAX = 1_024;
     private static final int EARLIER_MAX = 1_000;
+
+    /** The limits for the base files of one delta and of a version. The first bounds open files, and the second the size of a record. */
+    static final int BASES_PER_DELTA_MAX = 256;
+
+    static final int BASES_MAX = 4 * DELTAS_MAX;
+
+    /** The number of earlier versions whose time and publisher are recorded. */
+    private static final int PUBLICATIONS_MAX = 100;
+
+    private static final int PUBLISHER_CHARS_MAX = 255;
 
     /** Beyond this many files, the one that was written longest ago is removed. */
     private static final int FILES_MAX = 4_096;
@@ -202,7 +215,27 @@ final class NameRecords {
                 .distinct()
                 .limit(EARLIER_MAX)
                 .toList();
-        return next.clearEarlierRoots().addAllEarlierRoots(earlier).build();
+        Set<String> unlisted = new HashSet<>(earlier);
+        List<Publication> publications = Stream.concat(next.getEarlierPublicationsList().stream(), publications(known))
+                .sorted(Comparator.comparingLong(Publication::getStamp).reversed())
+                .filter(publication -> unlisted.remove(publication.getRoot()))
+                .limit(PUBLICATIONS_MAX)
+                .toList();
+        return next.clearEarlierRoots()
+                .addAllEarlierRoots(earlier)
+                .clearEarlierPublications()
+                .addAllEarlierPublications(publications)
+                .build();
+    }
+
+    /** The publication of a record's version, and then the earlier ones. */
+    static Stream<Publication> publications(PublishedVersion record) {
+        Publication current = Publication.newBuilder()
+                .setRoot(record.getRoot())
+                .setStamp(record.getStamp())
+                .setPublisher(record.getPublisher())
+                .build();
+        return Stream.concat(Stream.of(current), record.getEarlierPublicationsList().stream());
     }
 
     private static long micros(Instant time) {
@@ -217,8 +250,14 @@ final class NameRecords {
         PublishedVersion.Builder copy = PublishedVersion.newBuilder()
                 .setName(ImageName.checkPublished(version.getName()))
                 .setStamp(version.getStamp())
-                .setRoot(Digest.parse(version.getRoot()).toString());
+                .setRoot(Digest.parse(version.getRoot()).toString())
+                .setPublisher(Ascii.truncate(version.getPublisher(), PUBLISHER_CHARS_MAX, ""));
+        int bases = 0;
         for (PublishedVersion.Delta delta : version.getDeltasList()) {
+            bases += 1 + delta.getMoreBaseDigestsCount();
+            if (bases > BASES_MAX || delta.getMoreBaseDigestsCount() >= BASES_PER_DELTA_MAX) {
+                throw new IllegalArgumentException("the deltas have too many base files");
+            }
             if (delta.getDeltaBytes() <= 0
                     || delta.getDeltaBytes() > delta.getFileBytes() / 2
                     || delta.getFileBytes() > Chunk.BLOB_BYTES_MAX) {
@@ -228,12 +267,21 @@ final class NameRecords {
                     .setFileDigest(Digest.parse(delta.getFileDigest()).toString())
                     .setFileBytes(delta.getFileBytes())
                     .setBaseDigest(Digest.parse(delta.getBaseDigest()).toString())
+                    .addAllMoreBaseDigests(delta.getMoreBaseDigestsList().stream()
+                            .map(base -> Digest.parse(base).toString())
+                            .toList())
                     .setDeltaDigest(Digest.parse(delta.getDeltaDigest()).toString())
                     .setDeltaBytes(delta.getDeltaBytes());
         }
         version.getEarlierRootsList().stream()
                 .limit(EARLIER_MAX)
                 .forEach(root -> copy.addEarlierRoots(Digest.parse(root).toString()));
+        version.getEarlierPublicationsList().stream()
+                .limit(PUBLICATIONS_MAX)
+                .forEach(earlier -> copy.addEarlierPublicationsBuilder()
+                        .setRoot(Digest.parse(earlier.getRoot()).toString())
+                        .setStamp(earlier.getStamp())
+                        .setPublisher(Ascii.truncate(earlier.getPublisher(), PUBLISHER_CHARS_MAX, "")));
         return copy.build();
     }
 

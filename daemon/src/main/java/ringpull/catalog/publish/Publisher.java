@@ -3,32 +3,21 @@ package ringpull.catalog.publish;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import java.io.IOException;
-import java.nio.channels.FileChannel;
-import java.nio.file.StandardOpenOption;
-import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Iterator;
-import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.OptionalLong;
 import java.util.Set;
-import java.util.UUID;
-import java.util.concurrent.Callable;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import ringpull.catalog.hub.WholeModels;
 import ringpull.catalog.name.Holdings;
 import ringpull.catalog.name.NamePattern;
-import ringpull.core.blob.BlobFile;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.ImageName;
 import ringpull.core.blob.Source;
-import ringpull.core.delta.XorDelta;
 import ringpull.core.hash.HashThreads;
 import ringpull.core.manifest.ContentPart;
 import ringpull.store.FileBlobStore;
@@ -36,17 +25,13 @@ import ringpull.store.NamedContent;
 import ringpull.store.PinOwner;
 import ringpull.store.Pins;
 import ringpull.store.StoreFull;
-import ringpull.store.StoredBlob;
 import ringpull.v1.PublishReply;
 import ringpull.v1.PublishRequest;
 import ringpull.v1.PublishedVersion;
 
-/** Moves a name to files that were added on this node, computes their deltas, and keeps the last versions pinned. Thread-safe. */
+/** Moves a name to files that are on this node, computes their deltas, and keeps the last versions pinned. Thread-safe. */
 public final class Publisher {
     private static final Logger log = LoggerFactory.getLogger(Publisher.class);
-
-    /** A smaller file arrives in one message anyway. */
-    private static final long FILE_BYTES_MIN = 64 << 10;
 
     private final PublishedNames.Parts parts;
     private final FileBlobStore store;
@@ -66,13 +51,31 @@ public final class Publisher {
         this.kept = new KeptVersions(store, parts.folder().resolveSibling("published-keep"), records::find);
     }
 
-    /** Checks a request before its files are added. They may need the space of the kept versions. */
+    /** Checks a request before its files are added or pulled. They may need the space of the kept versions. */
     public void prepare(PublishRequest request) throws IOException, StoreFull {
         String name = ImageName.checkPublished(request.getName());
         if (!request.getBase().isEmpty()) {
             var _ = named(request.getBase());
         }
-        kept.checkSpace(name, request);
+        if (request.getRoot().isEmpty()) {
+            kept.checkSpace(name, request);
+            return;
+        }
+        ManifestContents listing = listing(Digest.parse(request.getRoot()));
+        // A version that is released may share files with this one, which then need space too.
+        for (long freedBytes = 0; freedBytes < neededBytes(listing); ) {
+            freedBytes = neededBytes(listing);
+            kept.makeRoom(name, freedBytes);
+        }
+    }
+
+    /** The size of a version's blobs that do not stay on this node anyway. */
+    private long neededBytes(ManifestContents listing) {
+        return listing.parts().stream()
+                .distinct()
+                .filter(part -> store.summary(part.digest()).isEmpty() || store.isEvictable(part.digest()))
+                .mapToLong(ContentPart::sizeBytes)
+                .sum();
     }
 
     /** See {@link KeptVersions#makeRoom}. */
@@ -88,13 +91,16 @@ public final class Publisher {
         var _ = members.refresh(name);
         PublishedVersion previous = records.find(name);
         PublishReply.Builder reply = PublishReply.newBuilder();
-        PublishedVersion.Builder next =
-                PublishedVersion.newBuilder().setName(name).setRoot(root.toString());
+        PublishedVersion.Builder next = PublishedVersion.newBuilder()
+                .setName(name)
+                .setRoot(root.toString())
+                .setPublisher(parts.ring().self().name());
         Optional<Base> base = request.getBase().isEmpty() ? previous(previous, reply) : named(request.getBase(), reply);
         PublishedVersion version;
         try (PinOwner deltas = store.pinOwner()) {
             if (base.isPresent()) {
-                next.addAllDeltas(deltas(base.get(), listing.files(), deltas, reply));
+                next.addAllDeltas(new DeltaWriter(parts, base.get().files, listing.files(), deltas)
+                        .write(threads, !request.getBase().isEmpty(), reply));
             }
             if (next.getDeltasCount() == 0 && previous.getRoot().equals(next.getRoot())) {
                 next.addAllDeltas(previous.getDeltasList()); // the command was repeated
@@ -183,91 +189,6 @@ public final class Publisher {
                 .asRuntimeException();
     }
 
-    /** Files are matched by path. Two single files are matched whatever their names. */
-    private List<PublishedVersion.Delta> deltas(
-            Base base, Map<String, ContentPart> files, PinOwner pins, PublishReply.Builder reply)
-            throws InterruptedException {
-        Set<Digest> covered = new HashSet<>();
-        base.files.values().forEach(file -> covered.add(file.digest()));
-        Set<String> failures = ConcurrentHashMap.newKeySet();
-        List<Callable<Optional<PublishedVersion.Delta>>> work = new ArrayList<>();
-        for (Map.Entry<String, ContentPart> entry : files.entrySet().stream()
-                .sorted(Comparator.comparingLong(file -> -file.getValue().sizeBytes()))
-                .toList()) {
-            ContentPart file = entry.getValue();
-            ContentPart old = files.size() == 1 && base.files.size() == 1
-                    ? base.files.values().iterator().next()
-                    : base.files.get(entry.getKey());
-            if (old != null
-                    && file.sizeBytes() > FILE_BYTES_MIN
-                    && work.size() < NameRecords.DELTAS_MAX
-                    && covered.add(file.digest())) {
-                work.add(() -> {
-                    try {
-                        return delta(old.digest(), file.digest(), pins);
-                    } catch (IOException | StoreFull | LinkageError e) {
-                        failures.add(entry.getKey() + " has no delta: " + e.getMessage());
-                        return Optional.empty();
-                    }
-                });
-            }
-        }
-        List<PublishedVersion.Delta> deltas = new ArrayList<>();
-        try {
-            threads.callAll(work).forEach(delta -> delta.ifPresent(deltas::add));
-        } catch (IOException e) {
-            log.error("internal error while computing a delta", e);
-            failures.add("this version has no deltas because of an internal error, see the daemon's log");
-        }
-        deltas.forEach(delta -> reply.putDeltaBytes(delta.getFileDigest(), delta.getDeltaBytes()));
-        failures.stream()
-                .sorted()
-                .findFirst()
-                .ifPresent(first -> reply.addNotes(
-                        first + (failures.size() > 1 ? " (and " + (failures.size() - 1) + " more files)" : "")));
-        return deltas;
-    }
-
-    /** The delta goes to a temporary file first, because the store needs to know its size. */
-    private Optional<PublishedVersion.Delta> delta(Digest old, Digest now, PinOwner pins)
-            throws IOException, StoreFull {
-        try (BlobFile base = readable(old);
-                BlobFile file = readable(now);
-                FileChannel temporary = FileChannel.open(
-                        parts.folder().resolveSibling("delta-" + UUID.randomUUID()),
-                        StandardOpenOption.CREATE_NEW,
-                        StandardOpenOption.READ,
-                        StandardOpenOption.WRITE,
-                        StandardOpenOption.DELETE_ON_CLOSE)) {
-            OptionalLong sizeBytes = XorDelta.write(base, file, bytes -> {
-                while (bytes.hasRemaining()) {
-                    temporary.write(bytes);
-                }
-            });
-            if (sizeBytes.isEmpty()) {
-                return Optional.empty();
-            }
-            temporary.position(0);
-            Digest delta =
-                    store.add(sizeBytes.getAsLong(), pins, temporary::read).digest();
-            store.noteSource(delta, StoredBlob.ADDED);
-            return Optional.of(PublishedVersion.Delta.newBuilder()
-                    .setFileDigest(now.toString())
-                    .setFileBytes(file.sizeBytes())
-                    .setBaseDigest(old.toString())
-                    .setDeltaDigest(delta.toString())
-                    .setDeltaBytes(sizeBytes.getAsLong())
-                    .build());
-        }
-    }
-
-    /** Every client can read a delta, and so learn about both of its files. A member chooses what the previous version lists. */
-    private BlobFile readable(Digest digest) throws IOException {
-        Optional<BlobFile> file =
-                digest.isPrivate() || parts.isWithheld().test(digest) ? Optional.empty() : store.inspect(digest);
-        return file.orElseThrow(() -> new IOException("its base is not on this node"));
-    }
-
     /** The number of versions that a name keeps, as far as this node knows. */
     public int keptVersions(String name) throws IOException {
         return kept.versions(name);
@@ -281,6 +202,7 @@ public final class Publisher {
 
     private ManifestContents listing(Digest root) throws IOException {
         return ManifestContents.of(store, root)
+                .filter(listing -> !listing.files().isEmpty())
                 .orElseThrow(() -> new IllegalArgumentException(root + " is not a list of files on this node"));
     }
 

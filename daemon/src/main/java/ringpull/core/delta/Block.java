@@ -2,10 +2,7 @@ package ringpull.core.delta;
 
 import java.io.IOException;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
-import java.util.Map;
-import java.util.Objects;
 import ringpull.core.blob.BlobFile;
 import ringpull.core.blob.ByteRange;
 
@@ -18,23 +15,23 @@ record Block(long offset, int length, long baseOffset) {
     static final int BYTES_MAX = 1 << 20;
     static final long NO_BASE = -1;
 
-    /** Divides a file into blocks. Safetensors are matched by tensor name, and other files by offset. */
-    static List<Block> match(BlobFile base, BlobFile file) throws IOException {
-        Map<String, ByteRange> before = Safetensors.tensors(base);
-        List<Map.Entry<String, ByteRange>> shared = Safetensors.tensors(file).entrySet().stream()
-                .filter(tensor -> before.containsKey(tensor.getKey()))
-                .sorted(Comparator.comparingLong(tensor -> tensor.getValue().offset()))
-                .toList();
+    /** Divides a file into blocks. Safetensors are matched by tensor name, and other files by offset, with the first file of the base. */
+    static List<Block> match(BaseFiles base, BlobFile file) throws IOException {
+        TensorPairs tensors = new TensorPairs(file);
+        for (BlobFile old : base.files()) {
+            tensors.offer(old);
+        }
+        List<TensorPairs.Pair> shared = tensors.all();
         List<Block> blocks = new ArrayList<>();
         if (shared.isEmpty()) {
-            extend(blocks, Math.min(base.sizeBytes(), file.sizeBytes()), 0);
+            extend(blocks, Math.min(base.files().getFirst().sizeBytes(), file.sizeBytes()), 0);
         }
-        for (Map.Entry<String, ByteRange> tensor : shared) {
-            ByteRange now = tensor.getValue();
-            ByteRange old = Objects.requireNonNull(before.get(tensor.getKey()));
+        for (TensorPairs.Pair tensor : shared) {
+            ByteRange now = tensor.now();
+            ByteRange old = tensor.old();
             if (now.offset() >= end(blocks)) { // tensors overlap only in a malformed file
                 extend(blocks, now.offset() - end(blocks), NO_BASE);
-                extend(blocks, Math.min(now.length(), old.length()), old.offset());
+                extend(blocks, Math.min(now.length(), old.length()), base.start(tensor.base()) + old.offset());
             }
         }
         extend(blocks, file.sizeBytes() - end(blocks), NO_BASE);

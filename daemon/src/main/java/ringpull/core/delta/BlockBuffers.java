@@ -36,10 +36,10 @@ final class BlockBuffers implements AutoCloseable {
     }
 
     /** XORs the block, up to its limit, with the bytes at this offset of the base. Returns whether any bit is set in the result. */
-    boolean xor(BlobFile base, long offset) throws IOException {
+    boolean xor(BaseFiles base, long offset) throws IOException {
         int length = block.limit();
         LongBuffer ours = block.asLongBuffer();
-        LongBuffer theirs = read(base, offset, length, other).asLongBuffer();
+        LongBuffer theirs = base.read(offset, length, other).asLongBuffer();
         long bits = 0;
         for (int at = 0; at < ours.limit(); at += STEP_LONGS) {
             int count = Math.min(STEP_LONGS, ours.limit() - at);

@@ -19,7 +19,7 @@ import ringpull.core.blob.BlobFile;
  * </pre>
  *
  * Numbers are big-endian. The packed bytes are a zstd frame of the block XOR the base, or of the block itself if the offset is -1. A
- * block without packed bytes equals the base.
+ * block without packed bytes equals the base. A base of several files is their concatenation, and no block spans two of them.
  */
 public final class XorDelta {
     private static final long MAGIC = 0x5250_4445_4c54_4131L;
@@ -43,7 +43,7 @@ public final class XorDelta {
      *
      * @return the delta's size; empty if it is too large, and what was written is then useless
      */
-    public static OptionalLong write(BlobFile base, BlobFile file, Output out) throws IOException {
+    public static OptionalLong write(BaseFiles base, BlobFile file, Output out) throws IOException {
         List<Block> blocks = Block.match(base, file);
         try (BlockBuffers buffers = new BlockBuffers();
                 ZstdCompressCtx zstd = new ZstdCompressCtx().setLevel(LEVEL)) {
@@ -90,7 +90,7 @@ public final class XorDelta {
     }
 
     private static ByteBuffer pack(
-            Block block, BlobFile base, BlobFile file, BlockBuffers buffers, ZstdCompressCtx zstd) throws IOException {
+            Block block, BaseFiles base, BlobFile file, BlockBuffers buffers, ZstdCompressCtx zstd) throws IOException {
         BlockBuffers.read(file, block.offset(), block.length(), buffers.block);
         buffers.packed.clear();
         if (block.baseOffset() == Block.NO_BASE || buffers.xor(base, block.baseOffset())) {
@@ -105,7 +105,7 @@ public final class XorDelta {
      *
      * @throws IOException if the delta is malformed, or was made for a base of another size
      */
-    public static void apply(BlobFile base, BlobFile delta, long sizeBytes, Output out) throws IOException {
+    public static void apply(BaseFiles base, BlobFile delta, long sizeBytes, Output out) throws IOException {
         ByteBuffer header = ByteBuffer.allocate(HEADER_BYTES);
         check(BlockBuffers.read(delta, 0, HEADER_BYTES, header).getLong() == MAGIC, "it has an unknown format");
         check(header.getLong() == base.sizeBytes(), "it is for another base");
@@ -126,7 +126,7 @@ public final class XorDelta {
                         hasBase ? baseOffset >= 0 && baseOffset <= base.sizeBytes() - length : packedBytes > 0,
                         "a block is outside the base");
                 if (packedBytes == 0) {
-                    BlockBuffers.read(base, baseOffset, length, buffers.block);
+                    base.read(baseOffset, length, buffers.block);
                 } else {
                     BlockBuffers.read(delta, at + HEADER_BYTES, packedBytes, buffers.packed);
                     check(

@@ -58,11 +58,17 @@ public final class Journal {
         }
     }
 
-    /** The transfers of these blobs, oldest first. */
+    /** Lists the transfers of a delta under the blob that is rebuilt from it too. */
+    public synchronized void attribute(Digest delta, Digest rebuilt) {
+        transfers(delta::equals).forEach(transfer -> add(rebuilt, transfer));
+    }
+
+    /** The transfers of these blobs, each once, oldest first. */
     public synchronized List<Transfer> transfers(Predicate<Digest> blobs) {
         return transfers.stream()
                 .filter(one -> blobs.test(one.digest))
                 .map(OfBlob::transfer)
+                .distinct()
                 .toList();
     }
 
