@@ -23,6 +23,7 @@ import ringpull.cli.common.CommandOutput;
 import ringpull.cli.content.AddCommand;
 import ringpull.cli.content.ListCommand;
 import ringpull.cli.content.RemoveCommand;
+import ringpull.cli.content.TagCommand;
 import ringpull.cli.content.VerifyCommand;
 import ringpull.cli.doctor.DoctorCommand;
 import ringpull.cli.inspect.HoldersCommand;
@@ -191,6 +192,7 @@ public final class CommandLineApp {
         commands.put("holders", HoldersCommand::new);
         commands.put("pull", () -> new PullCommand(streams.terminal(), System.getenv()));
         commands.put("add", () -> new AddCommand(streams.terminal()));
+        commands.put("tag", () -> new TagCommand(streams.terminal()));
         commands.put("ls", ListCommand::new);
         commands.put("rm", RemoveCommand::new);
         commands.put("pin", () -> new PinCommand(streams.terminal(), System.getenv()));

@@ -22,6 +22,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import ringpull.cli.Ran;
 import ringpull.core.blob.Digest;
 import ringpull.core.delta.Checkpoints;
+import ringpull.core.files.PathFilter;
 import ringpull.inprocess.LocalNode;
 import ringpull.inprocess.LocalRing;
 import ringpull.jobs.local.AddClient;
@@ -99,7 +100,7 @@ class FileUploadTest {
 
         try (AddClient port = AddClient.connect(node.socket())) {
             FileUpload adding = new FileUpload(port, Optional.empty(), false);
-            assertThatThrownBy(() -> adding.store(FolderFiles.of(latest), beforeEachFile))
+            assertThatThrownBy(() -> adding.store(FolderFiles.of(latest, PathFilter.ALL), beforeEachFile))
                     .isInstanceOf(FolderFiles.Changed.class)
                     .hasMessageStartingWith(latest + "/" + message);
         }

@@ -3,6 +3,7 @@ package ringpull.api.admin;
 import io.grpc.stub.StreamObserver;
 import java.util.Optional;
 import java.util.function.Supplier;
+import ringpull.catalog.publish.NameHistory;
 import ringpull.catalog.publish.PublishedNames;
 import ringpull.cluster.rpc.Answers;
 import ringpull.core.blob.Digest;
@@ -11,6 +12,8 @@ import ringpull.v1.NewestRequest;
 import ringpull.v1.PublishReply;
 import ringpull.v1.PublishRequest;
 import ringpull.v1.PublishingGrpc;
+import ringpull.v1.VersionsReply;
+import ringpull.v1.VersionsRequest;
 import ringpull.v1.WrittenFiles;
 import ringpull.v1.WrittenRequest;
 
@@ -47,6 +50,11 @@ public final class PublishService extends PublishingGrpc.PublishingImplBase {
                         .newest(
                                 request.getName(),
                                 request.hasOtherThan() ? Optional.of(request.getOtherThan()) : Optional.empty()));
+    }
+
+    @Override
+    public void versions(VersionsRequest request, StreamObserver<VersionsReply> caller) {
+        waits.stream(caller, _ -> NameHistory.list(names.get(), request));
     }
 
     @Override

@@ -5,6 +5,7 @@ import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 import picocli.CommandLine.Command;
@@ -26,6 +27,7 @@ import ringpull.core.text.MountPoints;
 import ringpull.v1.ListEntry;
 import ringpull.v1.ListReply;
 import ringpull.v1.ListRequest;
+import ringpull.v1.VersionsReply;
 
 /** {@code ringpull ls}. */
 @Command(
@@ -48,6 +50,10 @@ import ringpull.v1.ListRequest;
             "An image is unpacked if containerd has the snapshots that --unpack or [prefetch] unpack asked for. If"
                     + " a pinned one is not unpacked, ringpull status says why.",
             "",
+            "For ring://NAME, the list also has the versions that are not on this node. It marks the current one, and"
+                    + " shows when and on which node each was published, if that is known. ring://PREFIX/ selects the"
+                    + " names below it that this node knows, or with --everywhere that any node has.",
+            "",
             "Pins and downloads are those of this node. With --everywhere or --on, they are counted on all selected"
                 + " nodes, and with a NAME, the command also names the nodes that lack each version or its pin. It"
                 + " exits with code 3 if a node did not answer. Nodes whose daemon was stopped have left the ring, and"
@@ -56,6 +62,7 @@ import ringpull.v1.ListRequest;
         footer = {
             "  ringpull ls",
             "  ringpull ls --everywhere hf://Qwen/Qwen3-8B",
+            "  ringpull ls ring://acme/",
             "",
             "Keys of --json: total, selected (the number of nodes that were asked), unnamed_blobs, unnamed_bytes,"
                     + " entries [name, kind, version, size_bytes, present_bytes, blobs, last_use, nodes, complete,"
@@ -64,11 +71,13 @@ import ringpull.v1.ListRequest;
                     + " downloading_nodes, download_percent (of the slowest), holders (the first 8, with --everywhere),"
                     + " lacking and unpinned (host lists), mount_points (not with --everywhere), signature (this node's"
                     + " last verdict; empty without a policy, and always empty with --everywhere)], "
+                    + "versions [name, version, current, published, publisher] (only for ring://), "
                     + NodesOption.MISSED_KEYS
         })
 public final class ListCommand extends ControlCommand {
     private static final int HOLDERS_NAMED_MAX = 4;
     private static final int LACKING_LINES_MAX = 16;
+    private static final int ABSENT_VERSIONS_MAX = 20;
 
     @Parameters(arity = "0..1", paramLabel = "NAME", description = "List only this. " + NameArgument.HELP)
     private String name = "";
@@ -99,9 +108,12 @@ public final class ListCommand extends ControlCommand {
                 .setOn(nodes.selector(daemon))
                 .setUnnamed(unnamed)
                 .build();
-        ListReply reply = daemon.list(request);
+        Optional<VersionList> published = unnamed || mounts ? Optional.empty() : VersionList.ask(daemon, request);
+        ListReply reply = published.isPresent() ? published.get().content() : daemon.list(request);
         if (json()) {
             ObjectNode json = Json.of(reply);
+            published.ifPresent(
+                    list -> json.set("versions", Json.of(list.history()).get("versions")));
             List<String> omitted =
                     unnamed && !nodes.isWanted() ? List.of("blob_set") : List.of("blob_set", "has_origin");
             json.path("entries").forEach(entry -> ((ObjectNode) entry).remove(omitted));
@@ -109,10 +121,17 @@ public final class ListCommand extends ControlCommand {
         } else if (mounts) {
             printMounts(reply);
         } else {
-            print(reply);
+            print(reply, published);
         }
+        published.ifPresent(list -> list.history().getNotesList().forEach(note -> err().println("ringpull: " + note)));
         MissedNodes.print(reply.getMissedList(), err());
-        boolean isAbsent = !name.isEmpty() && reply.getTotal() == 0;
+        // A question about some nodes, or about one version, is one about content.
+        boolean hasHistory = !nodes.isWanted()
+                && !name.contains("@")
+                && published
+                        .filter(list -> list.history().getVersionsCount() > 0)
+                        .isPresent();
+        boolean isAbsent = !name.isEmpty() && reply.getTotal() == 0 && !hasHistory;
         if (isAbsent && reply.getMissedCount() == 0) {
             err().println("ringpull: " + OtherNames.withTag(name) + " is not on " + nodes.anyNode());
         }
@@ -127,20 +146,12 @@ public final class ListCommand extends ControlCommand {
         return isAbsent ? ExitCode.NOT_FOUND : ExitCode.DONE;
     }
 
-    private void print(ListReply reply) {
-        Table table = new Table("NAME", "KIND", "VERSION", "SIZE", "LAST USED", "NODES", "STATE");
-        long now = InstantSource.system().millis();
-        for (ListEntry entry : reply.getEntriesList()) {
-            table.row(
-                    entry.getName(),
-                    entry.getKind(),
-                    NameArgument.brief(entry.getVersion()),
-                    Text.bytes(entry.getSizeBytes()),
-                    entry.getLastUseMs() == 0 ? "-" : Text.age(Duration.ofMillis(now - entry.getLastUseMs())) + " ago",
-                    nodes(entry, reply.getSelected()),
-                    Text.orDash(state(entry, reply.getSelected())));
+    private void print(ListReply reply, Optional<VersionList> published) {
+        if (published.isPresent()) {
+            printVersions(published.get());
+        } else {
+            printContent(reply);
         }
-        table.print(out());
         printHosts(reply, "is not complete on", ListEntry::getLacking);
         printHosts(
                 reply, "is complete but not pinned on", entry -> entry.getPinnedNodes() > 0 ? entry.getUnpinned() : "");
@@ -151,6 +162,56 @@ public final class ListCommand extends ControlCommand {
             out().println("Blobs without a name: " + reply.getUnnamedBlobs() + " ("
                     + Text.bytes(reply.getUnnamedBytes()) + "); see ringpull ls --unnamed");
         }
+    }
+
+    private void printContent(ListReply reply) {
+        Table table = new Table("NAME", "KIND", "VERSION", "SIZE", "LAST USED", "NODES", "STATE");
+        for (ListEntry entry : reply.getEntriesList()) {
+            table.row(
+                    entry.getName(),
+                    entry.getKind(),
+                    NameArgument.brief(entry.getVersion()),
+                    Text.bytes(entry.getSizeBytes()),
+                    ago(entry.getLastUseMs()),
+                    nodes(entry, reply.getSelected()),
+                    Text.orDash(state(entry, reply.getSelected())));
+        }
+        table.print(out());
+    }
+
+    private void printVersions(VersionList list) {
+        Table table = new Table("NAME", "VERSION", "PUBLISHED", "BY", "SIZE", "LAST USED", "NODES", "STATE");
+        int selected = list.content().getSelected();
+        int absent = 0;
+        for (VersionList.Row row : list.rows()) {
+            VersionsReply.Version version = row.version();
+            Optional<ListEntry> entry = row.content();
+            if (entry.isEmpty() && !version.getCurrent() && ++absent > ABSENT_VERSIONS_MAX) {
+                continue;
+            }
+            String state = entry.map(found -> state(found, selected)).orElse("not on " + nodes.anyNode());
+            table.row(
+                    version.getName(),
+                    NameArgument.brief(version.getVersion()),
+                    ago(version.getPublishedMs()),
+                    Text.orDash(version.getPublisher()),
+                    entry.map(found -> Text.bytes(found.getSizeBytes())).orElse("-"),
+                    ago(entry.map(ListEntry::getLastUseMs).orElse(0L)),
+                    entry.map(found -> nodes(found, selected)).orElse("-"),
+                    version.getCurrent() ? "current" + (state.isEmpty() ? "" : ", " + state) : Text.orDash(state));
+        }
+        table.print(out());
+        if (absent > ABSENT_VERSIONS_MAX) {
+            out().println((absent - ABSENT_VERSIONS_MAX) + " more versions are not on " + nodes.anyNode()
+                    + "; --json lists them");
+        }
+    }
+
+    /** @param millis since 1970; 0 if unknown */
+    private static String ago(long millis) {
+        return millis == 0
+                ? "-"
+                : Text.age(Duration.ofMillis(Math.max(0, InstantSource.system().millis() - millis))) + " ago";
     }
 
     private void printHosts(ListReply reply, String state, Function<ListEntry, String> hosts) {

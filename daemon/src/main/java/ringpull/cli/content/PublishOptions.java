@@ -5,11 +5,11 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.util.Optional;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import ringpull.api.client.CommandFailed;
 import ringpull.api.client.ControlClient;
 import ringpull.api.client.ExitCode;
-import ringpull.cli.common.NameArgument;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.Reference;
 import ringpull.v1.PublishReply;
@@ -18,7 +18,6 @@ import ringpull.volume.folder.FolderFiles;
 
 /** The options of {@code ringpull add} that publish the files under a name. */
 final class PublishOptions {
-    private static final int KEEP = 3;
     private static final int SAMPLE_BYTES = 64;
     private static final long SAMPLED_FILE_BYTES_MIN = 1 << 20;
 
@@ -38,19 +37,8 @@ final class PublishOptions {
             description = "Publish the files as the newest version of ring://NAME.")
     private Optional<String> name = Optional.empty();
 
-    @Option(
-            names = "--base",
-            paramLabel = "NAME",
-            description = "Compute the deltas against this instead of the previous version. It must be on this node:"
-                    + " ring://NAME[@VERSION], hf://org/model, the path of added files, or a digest.")
-    private Optional<String> base = Optional.empty();
-
-    @Option(
-            names = "--keep",
-            paramLabel = "N",
-            description = "How many of the versions that this node has published under the name stay pinned. This node"
-                    + " remembers it for the name, and so do nodes that keep copies. Default: " + KEEP + ".")
-    private Optional<Integer> keep = Optional.empty();
+    @Mixin
+    private VersionOptions version = new VersionOptions();
 
     /** With {@code ring://}; empty if the files get no name. */
     Optional<String> name() {
@@ -58,20 +46,15 @@ final class PublishOptions {
     }
 
     Optional<Integer> keep() {
-        return keep;
+        return version.keep();
     }
 
     /** Fails before any file is read, if the name or the base is invalid, or the files cannot fit. */
     void prepare(ControlClient daemon, FolderFiles found) throws IOException {
-        if (name.isEmpty() && (base.isPresent() || keep.isPresent())) {
+        if (name.isEmpty() && version.isGiven()) {
             throw new CommandFailed(ExitCode.WRONG_USAGE, "--base and --keep need --name");
         }
-        if (keep.orElse(KEEP) < 0) {
-            throw new CommandFailed(ExitCode.WRONG_USAGE, "--keep must not be negative");
-        }
-        if (base.isPresent()) {
-            base = Optional.of(baseName(daemon, base.get()));
-        }
+        version.prepare(daemon);
         if (name.isPresent()) {
             PublishRequest.Builder request = request().setSizeBytes(found.storeBytes());
             for (FolderFiles.File file : found.files()) {
@@ -108,17 +91,6 @@ final class PublishOptions {
     }
 
     private PublishRequest.Builder request() {
-        return PublishRequest.newBuilder()
-                .setName(name().orElseThrow())
-                .setBase(base.orElse(""))
-                .setKeep(keep.orElse(KEEP))
-                .setIsKeepGiven(keep.isPresent());
-    }
-
-    /** A single word is a name in the ring, as after {@code --name}. */
-    private static String baseName(ControlClient daemon, String typed) throws CommandFailed {
-        return Reference.parse(typed) instanceof Reference.Image && !typed.contains("/")
-                ? Reference.Published.of(typed).text()
-                : NameArgument.local(daemon, typed);
+        return version.request(name().orElseThrow());
     }
 }

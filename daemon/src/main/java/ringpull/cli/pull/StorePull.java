@@ -15,9 +15,9 @@ import ringpull.volume.pull.PassedFolder;
 import ringpull.volume.pull.PullReport;
 import ringpull.volume.pull.PullTarget;
 
-/** Downloads names into this node's store, before they are pinned or rolled out. Their blobs stay pinned until the command ends. */
-record StorePull(ControlCommand command, ControlClient daemon, boolean terminal) {
-    PullReport pull(PullTarget target, ResolveRequest options) throws CommandFailed {
+/** Downloads names into this node's store, before they are pinned, published or rolled out. Their blobs stay pinned until the command ends. */
+public record StorePull(ControlCommand command, ControlClient daemon, boolean terminal) {
+    public PullReport pull(PullTarget target, ResolveRequest options) throws CommandFailed {
         List<PullReport> reports = new ArrayList<>();
         pull(List.of(target), options, done -> reports.add(done.report));
         return reports.getLast();

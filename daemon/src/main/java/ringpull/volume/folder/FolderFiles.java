@@ -23,6 +23,7 @@ import org.jspecify.annotations.Nullable;
 import ringpull.core.blob.Chunk;
 import ringpull.core.blob.Digest;
 import ringpull.core.files.PartFiles;
+import ringpull.core.files.PathFilter;
 import ringpull.core.manifest.ContentPart;
 import ringpull.core.manifest.ManifestJson;
 
@@ -32,6 +33,7 @@ public final class FolderFiles {
     private static final int OWNER_EXECUTES = 0100;
 
     private final Path source;
+    private final PathFilter filter;
     private final List<File> files = new ArrayList<>();
     private final List<String> emptyFolders = new ArrayList<>();
     private final List<Path> partFiles = new ArrayList<>();
@@ -66,13 +68,21 @@ public final class FolderFiles {
         }
     }
 
-    private FolderFiles(Path source) {
+    private FolderFiles(Path source, PathFilter filter) {
+        this.filter = filter;
         this.source = source;
     }
 
-    /** @throws IOException if there are no files, if one cannot be added, or if a limit is exceeded */
-    public static FolderFiles of(Path path) throws IOException {
-        FolderFiles found = list(path);
+    /**
+     * @param filter selects by the paths below the folder. The other files are not opened, and may change
+     * @throws IOException if there are no files, if one cannot be added, or if a limit is exceeded
+     */
+    public static FolderFiles of(Path path, PathFilter filter) throws IOException {
+        FolderFiles found = list(path, filter);
+        if (found.files.isEmpty() && !filter.selectsAll()) {
+            throw new IOException("the patterns select no file of " + path
+                    + ". A pattern must match a whole path below the folder, such as 'optimizer.*'");
+        }
         if (found.files.isEmpty()) {
             throw new IOException(
                     path + (found.partFiles.isEmpty() ? " has no files" : " has only incomplete files of pull --to"));
@@ -80,8 +90,8 @@ public final class FolderFiles {
         return found;
     }
 
-    private static FolderFiles list(Path path) throws IOException {
-        FolderFiles found = new FolderFiles(path);
+    private static FolderFiles list(Path path, PathFilter filter) throws IOException {
+        FolderFiles found = new FolderFiles(path, filter);
         if (Files.isDirectory(path)) {
             found.walk(path);
         } else {
@@ -98,7 +108,7 @@ public final class FolderFiles {
         for (File file : files) {
             file.checkUnchanged(file.path);
         }
-        FolderFiles now = list(source);
+        FolderFiles now = list(source, filter);
         Map<String, Object> before = entries();
         for (Map.Entry<String, Object> entry : now.entries().entrySet()) {
             Object old = before.remove(entry.getKey());
@@ -131,7 +141,28 @@ public final class FolderFiles {
                 if (!folder.equals(top) && Bookkeeping.isName(String.valueOf(folder.getFileName()))) {
                     return FileVisitResult.SKIP_SUBTREE;
                 }
+                if (isLeftOut(folder)) {
+                    isEmpty = false;
+                    return FileVisitResult.SKIP_SUBTREE;
+                }
                 isEmpty = true;
+                return FileVisitResult.CONTINUE;
+            }
+
+            private boolean isLeftOut(Path folder) {
+                return !folder.equals(top)
+                        && !filter.maySelectBelow(top.relativize(folder).toString());
+            }
+
+            @Override
+            public FileVisitResult visitFileFailed(Path file, IOException failure) throws IOException {
+                boolean isWanted = (file.equals(top) || Files.isDirectory(file))
+                        ? !isLeftOut(file)
+                        : filter.selects(top.relativize(file).toString());
+                if (isWanted) {
+                    throw failure;
+                }
+                isEmpty = false;
                 return FileVisitResult.CONTINUE;
             }
 
@@ -147,7 +178,9 @@ public final class FolderFiles {
                 if (failure != null) {
                     throw failure;
                 }
-                if (isEmpty && !folder.equals(top)) {
+                if (isEmpty
+                        && !folder.equals(top)
+                        && filter.selectsEmpty(top.relativize(folder).toString())) {
                     emptyFolders.add(checked(top.relativize(folder).toString(), folder));
                 }
                 isEmpty = false;
@@ -165,6 +198,9 @@ public final class FolderFiles {
     }
 
     private void add(Path file, String name, BasicFileAttributes attributes) throws IOException {
+        if (!filter.selects(name)) {
+            return;
+        }
         if (PartFiles.isPart(file)) {
             partFiles.add(file);
             return;
