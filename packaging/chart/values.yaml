@@ -225,6 +225,9 @@ config:
     # this port; see docs/guide/kubernetes.md. The port serves only models.
     networks: []
     port: 331
+    # Published names, such as acme/*, that every loader on these networks and on the hosts can load as models, with all their
+    # versions. The hub is never asked about them. Volumes still need csi.allow.
+    published: []
   prefetch:
     # Images and models that every node downloads in advance, such as registry.example/team/image:tag and hf://Qwen/Qwen3-8B.
     # The ring downloads each from its registry only once. A change of images, models or group restarts no Pod.

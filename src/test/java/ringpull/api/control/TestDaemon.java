@@ -36,6 +36,7 @@ import ringpull.core.blob.Grant;
 import ringpull.core.blob.PrivateNames;
 import ringpull.core.blob.Repository;
 import ringpull.core.blob.Verification;
+import ringpull.core.config.PublishedPatterns;
 import ringpull.core.config.TestConfig;
 import ringpull.core.limits.Timeouts;
 import ringpull.core.metrics.Meters;
@@ -134,7 +135,8 @@ public final class TestDaemon implements AutoCloseable {
                         new Shares(List.of(), noWeb(), InstantSource.system(), Timeouts.STANDARD),
                         noTenants,
                         Optional.empty(),
-                        () -> Duration.ZERO),
+                        () -> Duration.ZERO,
+                        new PublishedPatterns(List.of())),
                 new Abbreviations(store, journal, names, _ -> List.of()));
         boolean bound = false;
         try {

@@ -1,10 +1,9 @@
 package ringpull.catalog.name;
 
-import java.util.Map;
+import java.util.List;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.ImageName;
 import ringpull.core.blob.Source;
-import ringpull.core.manifest.ContentPart;
 import ringpull.store.NamedContent;
 
 /** Records nothing. */
@@ -19,7 +18,7 @@ public final class NoArrivals implements Arrivals {
     public void served(Source source, Digest digest, long sizeBytes) {}
 
     @Override
-    public void model(String name, String commit, Map<ContentPart, Source> files, boolean isWhole) {}
+    public void model(String name, String commit, List<NamedContent.Part> parts, boolean isWhole) {}
 
     @Override
     public void url(String url, Digest digest, long sizeBytes) {}

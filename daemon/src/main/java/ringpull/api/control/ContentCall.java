@@ -158,7 +158,7 @@ final class ContentCall {
             return new CallerIdentity.User(request.getTenantDockerConfig());
         }
         return request.hasTenantDockerConfig()
-                ? new CallerIdentity.Pod(request.getTenantDockerConfig())
+                ? new CallerIdentity.Pod(request.getTenantDockerConfig(), request.getTenantNameAllowed())
                 : new CallerIdentity.Node(request.getDockerConfig());
     }
 
@@ -221,7 +221,7 @@ final class ContentCall {
 
     private void recordName(Resolved resolved) {
         if (resolved instanceof Resolved.FileList list) {
-            sources.names().model(list.name(), list.version(), list.blobs(), list.isWhole());
+            sources.names().model(list.name(), list.version(), list.parts(), list.isWhole());
         } else if (resolved instanceof Resolved.Artifact artifact) {
             sources.names().image(artifact.listedName(), artifact.image().root());
         }

@@ -10,6 +10,7 @@ import ringpull.catalog.hub.ModelName;
 import ringpull.catalog.image.PullFailed;
 import ringpull.catalog.resolve.Caller;
 import ringpull.catalog.resolve.Catalog;
+import ringpull.catalog.resolve.PublishedModels;
 import ringpull.catalog.signature.SignatureVerdict;
 import ringpull.catalog.signature.Signatures;
 import ringpull.catalog.signature.SignedModel;
@@ -67,20 +68,23 @@ final class SignatureService extends SignatureCheckGrpc.SignatureCheckImplBase {
                         .orElseThrow(() -> uncovered(name)));
     }
 
-    private static SignatureReply model(ModelName name, SignatureRequest request, Signatures signatures)
-            throws HubFailed, InterruptedException {
+    private SignatureReply model(ModelName name, SignatureRequest request, Signatures signatures)
+            throws HubFailed, PullFailed, InterruptedException {
         if (!name.file().isEmpty()) {
             throw ControlService.invalid("a signature covers a whole model: leave out /" + name.file());
         }
-        SignedModel model = signatures
-                .models()
-                .verify(
-                        new HubRepository(name.kind(), name.repository()),
-                        name.revision(),
-                        Optional.of(request.getHubToken())
-                                .filter(token -> !token.isEmpty())
-                                .map(HubToken::authorization))
-                .orElseThrow(() -> uncovered(name));
+        PublishedModels published = sources.catalog().publishedModels();
+        Optional<SignedModel> checked = published.covers(name)
+                ? published.verify(name)
+                : signatures
+                        .models()
+                        .verify(
+                                new HubRepository(name.kind(), name.repository()),
+                                name.revision(),
+                                Optional.of(request.getHubToken())
+                                        .filter(token -> !token.isEmpty())
+                                        .map(HubToken::authorization));
+        SignedModel model = checked.orElseThrow(() -> uncovered(name));
         return reply(name, model.commit(), model.verdict());
     }
 

@@ -1,10 +1,9 @@
 package ringpull.catalog.name;
 
-import java.util.Map;
+import java.util.List;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.ImageName;
 import ringpull.core.blob.Source;
-import ringpull.core.manifest.ContentPart;
 import ringpull.store.NamedContent;
 
 /** Receives what clients and commands ask for, so that blobs get their names. The methods that the mirror calls return at once. Thread-safe. */
@@ -20,7 +19,7 @@ public interface Arrivals {
      *
      * @param isWhole whether they are all files of that name
      */
-    void model(String name, String commit, Map<ContentPart, Source> files, boolean isWhole);
+    void model(String name, String commit, List<NamedContent.Part> parts, boolean isWhole);
 
     /** The file behind a URL was pulled. */
     void url(String url, Digest digest, long sizeBytes);

@@ -35,7 +35,6 @@ import ringpull.core.blob.Repository;
 import ringpull.core.blob.Source;
 import ringpull.core.limits.Caches;
 import ringpull.core.limits.FoldedLog;
-import ringpull.core.manifest.ContentPart;
 import ringpull.core.manifest.ManifestType;
 import ringpull.store.FileBlobStore;
 import ringpull.store.NamedContent;
@@ -199,12 +198,8 @@ public final class NameRecorder implements Arrivals, AutoCloseable {
     }
 
     @Override
-    public void model(String name, String commit, Map<ContentPart, Source> files, boolean isWhole) {
+    public void model(String name, String commit, List<NamedContent.Part> parts, boolean isWhole) {
         Key key = new Key(NamePattern.recorded(name), NamedContent.Kind.MODEL, commit);
-        List<NamedContent.Part> parts = files.entrySet().stream()
-                .map(file -> filePart(
-                        file.getValue(), file.getKey().digest(), file.getKey().sizeBytes()))
-                .toList();
         enqueue(() -> {
             parts.forEach(part -> add(key, part));
             if (isWhole) {

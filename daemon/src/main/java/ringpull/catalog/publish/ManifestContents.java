@@ -3,10 +3,12 @@ package ringpull.catalog.publish;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import ringpull.core.blob.BlobFile;
 import ringpull.core.blob.Digest;
 import ringpull.core.manifest.ContentPart;
@@ -20,13 +22,20 @@ import ringpull.store.BlobStore;
  *
  * @param parts all blobs, including the manifest
  * @param files the parts that have a path
+ * @param archives the paths of the files that are extracted as folders. An empty one is an empty folder
  */
-record ManifestContents(List<ContentPart> parts, Map<String, ContentPart> files) {
+public record ManifestContents(List<ContentPart> parts, Map<String, ContentPart> files, Set<String> archives) {
     private static final String TITLE = "org.opencontainers.image.title";
+    private static final String UNPACK = "io.deis.oras.content.unpack";
+
+    /** Reads a manifest; empty if it is not available. */
+    public interface Manifests {
+        Optional<byte[]> read(Digest digest) throws IOException;
+    }
 
     /** Those of all parts; empty like {@link #of}. */
     static List<Digest> digests(BlobStore store, Digest root) throws IOException {
-        return of(store, root, false).stream()
+        return of(stored(store), root, false).stream()
                 .flatMap(listing -> listing.parts.stream())
                 .map(ContentPart::digest)
                 .toList();
@@ -34,25 +43,38 @@ record ManifestContents(List<ContentPart> parts, Map<String, ContentPart> files)
 
     /** Empty if the blob or one of its pages is not stored, or is no manifest. */
     static Optional<ManifestContents> of(BlobStore store, Digest root) throws IOException {
-        return of(store, root, true);
+        return of(stored(store), root);
     }
 
-    private static Optional<ManifestContents> of(BlobStore store, Digest root, boolean withPaths) throws IOException {
-        ManifestContents contents = new ManifestContents(new ArrayList<>(), new LinkedHashMap<>());
+    /** The same for manifests from elsewhere. */
+    public static Optional<ManifestContents> of(Manifests manifests, Digest root) throws IOException {
+        return of(manifests, root, true);
+    }
+
+    private static Manifests stored(BlobStore store) {
+        return digest -> {
+            try (BlobFile file = store.inspect(digest).orElse(null)) {
+                return file == null || file.sizeBytes() > ManifestJson.BYTES_MAX
+                        ? Optional.empty()
+                        : Optional.of(file.read());
+            }
+        };
+    }
+
+    private static Optional<ManifestContents> of(Manifests manifests, Digest root, boolean withPaths)
+            throws IOException {
+        ManifestContents contents = new ManifestContents(new ArrayList<>(), new LinkedHashMap<>(), new HashSet<>());
         try {
-            return contents.add(store, root, withPaths) ? Optional.of(contents) : Optional.empty();
+            return contents.add(manifests, root, withPaths) ? Optional.of(contents) : Optional.empty();
         } catch (MalformedManifest e) {
             return Optional.empty();
         }
     }
 
-    private boolean add(BlobStore store, Digest digest, boolean withPaths) throws IOException, MalformedManifest {
-        byte[] json;
-        try (BlobFile file = store.inspect(digest).orElse(null)) {
-            if (file == null || file.sizeBytes() > ManifestJson.BYTES_MAX) {
-                return false;
-            }
-            json = file.read();
+    private boolean add(Manifests manifests, Digest digest, boolean withPaths) throws IOException, MalformedManifest {
+        byte[] json = manifests.read(digest).orElse(null);
+        if (json == null) {
+            return false;
         }
         boolean isRoot = parts.isEmpty();
         parts.add(ContentPart.file(digest, json.length));
@@ -61,7 +83,7 @@ record ManifestContents(List<ContentPart> parts, Map<String, ContentPart> files)
             case ManifestJson.Parsed.Index index -> {
                 boolean isWhole = isRoot && index.isPaged();
                 for (ManifestJson.Child page : index.manifests()) {
-                    isWhole = isWhole && add(store, page.digest(), withPaths);
+                    isWhole = isWhole && add(manifests, page.digest(), withPaths);
                 }
                 return isWhole;
             }
@@ -77,6 +99,9 @@ record ManifestContents(List<ContentPart> parts, Map<String, ContentPart> files)
             String path = annotations.get(i).get(TITLE);
             if (path != null) {
                 files.put(path, layers.get(i));
+                if ("true".equals(annotations.get(i).get(UNPACK))) {
+                    archives.add(path);
+                }
             }
         }
         return true;

@@ -98,6 +98,11 @@ public final class Abbreviations {
                 + versioned.path());
     }
 
+    /** The versions that a published name has had. */
+    List<String> history(Reference.Published name) throws InterruptedException {
+        return published.of(name.text());
+    }
+
     /** The versions that a name selects, the newest first. */
     Stream<String> recorded(String name) throws PullFailed {
         try {

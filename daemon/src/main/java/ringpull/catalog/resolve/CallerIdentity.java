@@ -18,8 +18,12 @@ public sealed interface CallerIdentity {
         }
     }
 
-    /** A Pod, for which the CSI driver asks. */
-    record Pod(String dockerConfig) implements CallerIdentity {
+    /**
+     * A Pod, for which the CSI driver asks.
+     *
+     * @param isNameAllowed whether the operator has allowed the name. A published model needs that, and one of the hub does not
+     */
+    record Pod(String dockerConfig, boolean isNameAllowed) implements CallerIdentity {
         @Override
         public String toString() {
             return "a Pod";

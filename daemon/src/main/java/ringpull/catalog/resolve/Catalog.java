@@ -19,6 +19,7 @@ import ringpull.core.blob.ImageName;
 import ringpull.core.blob.Reason;
 import ringpull.core.blob.Reference;
 import ringpull.core.blob.Repository;
+import ringpull.core.config.PublishedPatterns;
 import ringpull.core.manifest.Platform;
 import ringpull.origin.share.Shares;
 import ringpull.store.BlobStore;
@@ -33,6 +34,7 @@ public final class Catalog {
     private final Abbreviations abbreviations;
     private final ImageResolver images;
     private final ModelResolver models;
+    private final PublishedModels published;
     private final UrlResolver urls;
     private final ShareResolver shares;
     private final BlobResolver blobs;
@@ -43,6 +45,7 @@ public final class Catalog {
      *
      * @param signatures empty if the configuration has no policy
      * @param newHolderWait how long another member's announcement may take; zero if there is no other member
+     * @param published the names that stand in for models of the hub
      */
     public record Services(
             BlobStore store,
@@ -53,12 +56,14 @@ public final class Catalog {
             Shares shares,
             Supplier<TenantPull.Services> tenants,
             Optional<Signatures> signatures,
-            Supplier<Duration> newHolderWait) {}
+            Supplier<Duration> newHolderWait,
+            PublishedPatterns published) {}
 
     public Catalog(Services services, Abbreviations abbreviations) {
         this.abbreviations = abbreviations;
         this.images = new ImageResolver(services);
-        this.models = new ModelResolver(services);
+        this.published = new PublishedModels(services, images, abbreviations);
+        this.models = new ModelResolver(services, published);
         this.urls = new UrlResolver(services);
         this.shares = new ShareResolver(services.shares());
         this.blobs = new BlobResolver(services, images);
@@ -75,7 +80,7 @@ public final class Catalog {
         };
         return parsed(() -> switch (whole) {
             case Reference.Image image -> images.resolve(image, caller);
-            case Reference.Published published -> images.resolve(published.name(), caller);
+            case Reference.Published name -> images.resolve(name.name(), caller);
             case Reference.Model model -> models.resolve(model, caller);
             case Reference.Url _, Reference.Bucket _ -> urls.resolve(whole, caller);
             case Reference.Shared shared -> shares.resolve(shared, caller);
@@ -135,6 +140,11 @@ public final class Catalog {
                 "names with " + scheme
                         + ":// are not supported: write an image's name, hf://org/model, s3://bucket/key, a URL,"
                         + " ring://NAME or a digest");
+    }
+
+    /** Resolves the published names that are served as models. */
+    public PublishedModels publishedModels() {
+        return published;
     }
 
     /** Downloads what {@link Resolved.Web} names. */

@@ -19,14 +19,20 @@ import ringpull.core.text.Remedy;
 /** Resolves a model to the files of one commit. */
 final class ModelResolver {
     private final Catalog.Services services;
+    private final PublishedModels published;
 
-    ModelResolver(Catalog.Services services) {
+    ModelResolver(Catalog.Services services, PublishedModels published) {
+        this.published = published;
         this.services = services;
     }
 
     Resolved resolve(Reference.Model reference, Caller caller) throws PullFailed, InterruptedException {
+        ModelName name = ModelName.of(reference).only(caller.filter());
+        if (published.covers(name)) {
+            return published.resolve(name, caller.identity());
+        }
         long startNanos = System.nanoTime();
-        ModelFiles model = admit(ModelName.of(reference).only(caller.filter()), caller.hubToken());
+        ModelFiles model = admit(name, caller.hubToken());
         Map<ContentPart, Source> parts = services.pulls().withStoredNames(model.parts());
         for (ContentPart file : parts.keySet()) {
             services.hub()
@@ -56,8 +62,11 @@ final class ModelResolver {
     }
 
     ModelFiles describe(Reference.Model reference, String token) throws PullFailed, InterruptedException {
+        ModelName name = ModelName.of(reference);
         try {
-            return ModelFiles.of(ModelName.of(reference), services.hub(), authorization(token));
+            return published.covers(name)
+                    ? published.describe(name)
+                    : ModelFiles.of(name, services.hub(), authorization(token));
         } catch (HubFailed e) {
             throw explain(e);
         }

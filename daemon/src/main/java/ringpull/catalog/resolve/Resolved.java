@@ -1,6 +1,7 @@
 package ringpull.catalog.resolve;
 
 import java.time.Instant;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -70,19 +71,24 @@ public sealed interface Resolved extends AutoCloseable {
                 .map(file -> "its file " + file.path() + " cannot be fetched: " + file.note());
     }
 
+    /** The blobs as a record lists them. */
+    default List<NamedContent.Part> parts() {
+        return blobs().entrySet().stream()
+                .map(blob -> NameRecorder.filePart(
+                        blob.getValue(), blob.getKey().digest(), blob.getKey().sizeBytes()))
+                .toList();
+    }
+
     /** The record to store or pin under this name. */
     default NamedContent named(String name, Permit permit, Instant now) {
         if (!blobs().keySet().stream().allMatch(part -> permit.has(part.digest()))) {
             throw new IllegalStateException("the permit is not that of " + name);
         }
-        Stream<NamedContent.Part> parts = blobs().entrySet().stream()
-                .map(blob -> NameRecorder.filePart(
-                        blob.getValue(), blob.getKey().digest(), blob.getKey().sizeBytes()));
         return new NamedContent(
                 name,
                 kind(),
                 version(),
-                Stream.concat(parts, isWhole() ? Stream.of(WholeModels.MARK) : Stream.empty())
+                Stream.concat(parts().stream(), isWhole() ? Stream.of(WholeModels.MARK) : Stream.empty())
                         .distinct()
                         .toList(),
                 now);
@@ -218,6 +224,26 @@ public sealed interface Resolved extends AutoCloseable {
             Map<ContentPart, Source> all = new LinkedHashMap<>(sources);
             all.putAll(extras);
             return all;
+        }
+
+        /**
+         * The sources of a published model name no paths. In a model's record, a part without a path is the hub's file list, so the
+         * manifests get their digests as paths.
+         */
+        @Override
+        public List<NamedContent.Part> parts() {
+            if (!sources.containsValue(Source.RING_ONLY)) {
+                return Resolved.super.parts();
+            }
+            Map<Digest, String> paths = new HashMap<>();
+            files.forEach(file -> file.digest().ifPresent(digest -> paths.putIfAbsent(digest, file.path())));
+            return blobs().keySet().stream()
+                    .map(part -> new NamedContent.Part(
+                            part.digest(),
+                            part.sizeBytes(),
+                            paths.getOrDefault(part.digest(), part.digest().toString()),
+                            Source.RING_ONLY))
+                    .toList();
         }
 
         @Override

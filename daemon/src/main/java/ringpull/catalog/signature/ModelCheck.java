@@ -62,24 +62,53 @@ public final class ModelCheck {
         try {
             found = list(repository, revision, SignedModel.SIGNATURE, authorization);
         } catch (HubFailed.NoFile e) {
-            return failed(repository, e.commit(), State.UNSIGNED, rules, "it has no " + SignedModel.SIGNATURE);
+            return unsigned(repository, e.commit(), rules);
         }
         String commit = found.commit();
         ModelFiles.File file = found.files().getFirst();
         if (!file.path().equals(SignedModel.SIGNATURE) || file.sizeBytes() > SIGNATURE_BYTES_MAX) {
-            return failed(
-                    repository,
-                    commit,
-                    State.INVALID,
-                    rules,
-                    SignedModel.SIGNATURE + " is a folder, or is larger than the limit of "
-                            + (SIGNATURE_BYTES_MAX >> 20) + " MiB");
+            return unreadable(repository, commit, rules);
         }
         Digest stored = download(found, file);
         Optional<CommitFiles> recorded = hub.commits().find(repository, commit, found.authorization());
         CommitFiles all = recorded.isPresent()
                 ? recorded.get()
                 : ModelListing.all(hub, repository, commit, found.authorization());
+        return compare(repository, all, stored, rules);
+    }
+
+    /** The same for a published version, whose files only the ring has. */
+    SignedModel runPublished(HubRepository repository, CommitFiles all, List<Rule> rules)
+            throws HubFailed, InterruptedException {
+        CommitFiles.Entry file = all.find(SignedModel.SIGNATURE).orElse(null);
+        if (file == null) {
+            return unsigned(repository, all.commit(), rules);
+        }
+        if (file.isFolder() || file.sizeBytes() > SIGNATURE_BYTES_MAX) {
+            return unreadable(repository, all.commit(), rules);
+        }
+        ContentPart part = ContentPart.file(file.digest().orElseThrow(), file.sizeBytes());
+        return compare(repository, all, download(part, Source.RING_ONLY), rules);
+    }
+
+    private static SignedModel unsigned(HubRepository repository, String commit, List<Rule> rules) {
+        return failed(repository, commit, State.UNSIGNED, rules, "it has no " + SignedModel.SIGNATURE);
+    }
+
+    private static SignedModel unreadable(HubRepository repository, String commit, List<Rule> rules) {
+        return failed(
+                repository,
+                commit,
+                State.INVALID,
+                rules,
+                SignedModel.SIGNATURE + " is a folder, or is larger than the limit of " + (SIGNATURE_BYTES_MAX >> 20)
+                        + " MiB");
+    }
+
+    /** @param stored the signature's name in the store */
+    private SignedModel compare(HubRepository repository, CommitFiles all, Digest stored, List<Rule> rules)
+            throws HubFailed {
+        String commit = all.commit();
         synchronized (parsing) {
             try (BlobFile blob = store.open(stored).orElseThrow(() -> new IOException("it was evicted"))) {
                 Envelope envelope = Envelope.ofBundle(blob.read());
@@ -124,11 +153,15 @@ public final class ModelCheck {
                 .orElseThrow(() -> file.reason() == Reason.DENIED
                         ? new HubFailed.NeedsToken(why)
                         : new HubFailed(Reason.NOT_FOUND, why));
-        PartProgress end = pulls.pull(part.getKey(), part.getValue());
+        return download(part.getKey(), part.getValue());
+    }
+
+    private Digest download(ContentPart part, Source source) throws HubFailed, InterruptedException {
+        PartProgress end = pulls.pull(part, source);
         if (end.state() == PartProgress.State.FAILED) {
-            throw new HubFailed(Reason.UNREACHABLE, "cannot read " + file.path() + ": " + end.note());
+            throw new HubFailed(Reason.UNREACHABLE, "cannot read " + SignedModel.SIGNATURE + ": " + end.note());
         }
-        return part.getKey().digest();
+        return part.digest();
     }
 
     private SignatureVerdict verify(Envelope envelope, Rule rule) {

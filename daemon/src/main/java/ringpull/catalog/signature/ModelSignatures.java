@@ -273,6 +273,22 @@ public final class ModelSignatures {
                 .orElse(model)));
     }
 
+    /** Whether an enforcing policy covers this very name. The hub is not asked whether the repository was renamed. */
+    public boolean enforces(HubRepository repository) {
+        return Rule.enforce(rules.of(List.of(repository)));
+    }
+
+    /** Checks a published version that is served as this model, without the hub. Empty if no policy covers it. */
+    public Optional<SignedModel> verifyPublished(HubRepository repository, CommitFiles files)
+            throws HubFailed, InterruptedException {
+        List<Rule> covering = rules.of(List.of(repository));
+        return covering.isEmpty()
+                ? Optional.empty()
+                : Optional.of(await(atCommits.get(
+                        Key.of(repository, files.commit(), Optional.empty(), covering),
+                        () -> report(check.runPublished(repository, files, covering)))));
+    }
+
     /** The last verdict of a commit since the daemon started. */
     public Optional<SignatureVerdict> last(HubRepository repository, String commit) {
         return verdicts.last(repository, commit);

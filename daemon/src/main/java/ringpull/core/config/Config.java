@@ -325,11 +325,13 @@ public record Config(
      * @param endpoints base URLs of the model hub, in the order in which they are tried
      * @param networks allowed networks of remote clients; if empty, the port is not opened
      * @param port the port for those clients
+     * @param published patterns of the published names that are served as models
      */
-    public record Hub(List<URI> endpoints, List<AddressRange> networks, int port) {
+    public record Hub(List<URI> endpoints, List<AddressRange> networks, int port, List<String> published) {
         public Hub {
             endpoints = List.copyOf(endpoints);
             networks = List.copyOf(networks);
+            published = List.copyOf(published);
         }
     }
 

@@ -5,7 +5,9 @@ import io.grpc.StatusException;
 import java.net.URI;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
+import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 import ringpull.core.blob.Reference;
 
@@ -71,6 +73,25 @@ public final class AllowList {
 
     boolean allows(String namespace, String text) {
         return entries.stream().anyMatch(entry -> entry.allows(namespace, text));
+    }
+
+    /**
+     * Whether a model may be mounted if the node serves it from a published name. That needs an entry for the source itself, or the entry
+     * that {@code ring://NAME} would need, with the same version.
+     */
+    boolean allowsAsPublished(String namespace, String source) {
+        if (!(Reference.parseName(source) instanceof Reference.Model model)) {
+            return false;
+        }
+        try {
+            MatchResult name = model.parts();
+            String revision = Objects.requireNonNullElse(name.group("revision"), "main");
+            String published = Reference.Published.of(name.group("repository")).text();
+            return allows(namespace, source)
+                    || allows(namespace, revision.equals("main") ? published : published + "@" + revision);
+        } catch (IllegalArgumentException e) {
+            return false; // the daemon reports the malformed name
+        }
     }
 
     /** Whether the operator has named this very server, and not all servers. */

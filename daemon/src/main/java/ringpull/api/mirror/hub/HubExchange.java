@@ -21,9 +21,11 @@ import ringpull.catalog.grant.GrantedBlob;
 import ringpull.catalog.grant.HubGrants.Answer;
 import ringpull.catalog.hub.Hub;
 import ringpull.catalog.hub.HubFailed;
+import ringpull.core.blob.ContentKind;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.Grant;
 import ringpull.core.blob.Reason;
+import ringpull.core.blob.Source;
 import ringpull.core.config.Config;
 import ringpull.core.limits.FoldedLog;
 import ringpull.core.limits.Tasks;
@@ -235,7 +237,18 @@ record HubExchange(
         }
     }
 
+    /** Sends an answer that this node has made. Its file is never requested from the hub. */
+    void answerFromRing(HubAnswer answer) throws Refusal, Abort, IOException, InterruptedException {
+        answer(answer, Optional.empty(), exchange.context(), Optional.empty());
+    }
+
     private void answer(HubAnswer answer, Optional<Duration> age, ExchangeContext from)
+            throws Refusal, Abort, IOException, InterruptedException {
+        answer(answer, age, from, answer.source(request.path()));
+    }
+
+    /** @param source the one that all members use for the file */
+    private void answer(HubAnswer answer, Optional<Duration> age, ExchangeContext from, Optional<Source> source)
             throws Refusal, Abort, IOException, InterruptedException {
         HttpHeaders headers = request.headers(answer.status(), answer.headers());
         BlobHeaders.setAge(headers, age);
@@ -248,9 +261,9 @@ record HubExchange(
             return;
         }
         HubAnswer.HubFile file = answer.file().get();
-        answer.source(request.path()).ifPresent(source -> hub.names().served(source, file.digest(), file.sizeBytes()));
+        source.ifPresent(path -> hub.names().served(path, file.digest(), file.sizeBytes()));
         try {
-            BlobRequest blob = request.blob(answer, file.digest());
+            BlobRequest blob = new BlobRequest(file.digest(), ContentKind.BLOB, source);
             if (xet.isPresent()) {
                 exchange.record().serving(file.digest());
                 xet.get().answer(blob, file.sizeBytes(), exchange, from, hub.xorbKeys());

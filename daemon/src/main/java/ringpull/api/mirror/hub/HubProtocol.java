@@ -57,6 +57,16 @@ public final class HubProtocol implements Exchange.Protocol {
         isForFile = request.path().isFile();
         exchange.record()
                 .requested(Reference.Model.SCHEME + request.path().text().replace("/resolve/", "@"), null);
+        if (hub.published().isPresent()) {
+            PublishedRoutes routes = new PublishedRoutes(hub.published().get());
+            request = routes.checkWrite(request);
+            if (routes.covers(request.path())) {
+                new PublishedExchange(
+                                request, xet, exchange, hub, hub.published().get())
+                        .run();
+                return;
+            }
+        }
         HubExchange unchecked = new HubExchange(request, xet, exchange, hub, Optional.empty());
         if (hub.signatures().isPresent()) {
             new SignedExchange(unchecked, hub.signatures().get()).run();

@@ -20,12 +20,8 @@ import java.util.stream.Stream;
 import ringpull.api.mirror.exchange.HubClient;
 import ringpull.api.mirror.exchange.Refusal;
 import ringpull.api.mirror.exchange.RequestedRange;
-import ringpull.core.blob.ContentKind;
-import ringpull.core.blob.Digest;
 import ringpull.core.limits.FoldedLog;
-import ringpull.fetch.BlobRequest;
 import ringpull.origin.http.HttpBody;
-import ringpull.origin.hub.HubAnswer;
 import ringpull.origin.hub.HubPath;
 import ringpull.origin.hub.HubRead;
 import ringpull.origin.hub.HubScope;
@@ -148,11 +144,6 @@ record HubRequest(HubRead read, HubAddress address, HubClient client, Optional<H
         String condition = read.headers().get(IF_RANGE);
         boolean applies = condition == null || condition.equals(content.get(HttpHeaderNames.ETAG));
         return RequestedRange.parse(applies ? read.headers().get(RANGE) : null);
-    }
-
-    /** The request for the file's blob, with the source that all members use for it. */
-    BlobRequest blob(HubAnswer answer, Digest digest) {
-        return new BlobRequest(digest, ContentKind.BLOB, answer.source(path()));
     }
 
     /** Copies the hub's headers. The link to a next page and a redirect inside the hub are rewritten to point to this mirror. */

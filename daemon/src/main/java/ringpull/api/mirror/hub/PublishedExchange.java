@@ -1,0 +1,110 @@
+package ringpull.api.mirror.hub;
+
+import io.netty.handler.codec.http.HttpResponseStatus;
+import io.netty.handler.codec.http.QueryStringDecoder;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import ringpull.api.mirror.exchange.Abort;
+import ringpull.api.mirror.exchange.Exchange;
+import ringpull.api.mirror.exchange.Refusal;
+import ringpull.catalog.hub.HubFailed;
+import ringpull.catalog.image.PullFailed;
+import ringpull.catalog.resolve.PublishedModels;
+import ringpull.core.text.Mapper;
+import ringpull.origin.http.HttpBody;
+import ringpull.origin.hub.CommitAnswers;
+import ringpull.origin.hub.HubAnswer;
+import ringpull.origin.hub.HubQuestion;
+import ringpull.origin.hub.HubWrite;
+
+/** Answers a request for a model in {@code [hub] published} from the version's list of files. The client's token is ignored. */
+record PublishedExchange(
+        HubRequest request, Optional<XetExchange> xet, Exchange exchange, HubContext hub, PublishedModels models) {
+    private static final int FORM_BYTES_MAX = 64 << 10;
+    private static final int MESSAGE_CHARS_MAX = 1_000;
+
+    void run() throws Refusal, Abort, IOException, InterruptedException {
+        Optional<HubQuestion> question = question();
+        if (question.isEmpty()) {
+            notFound("EntryNotFound", "this model is in [hub] published, and has only files and their lists");
+            return;
+        }
+        try {
+            answer(question.get());
+        } catch (PullFailed e) {
+            String why = String.valueOf(e.getMessage());
+            switch (e.reason()) {
+                case NOT_FOUND ->
+                    notFound(
+                            question.get().revision().equals(HubQuestion.DEFAULT_BRANCH)
+                                    ? "RepoNotFound"
+                                    : "RevisionNotFound",
+                            why);
+                case UNSIGNED, FORBIDDEN, MALFORMED ->
+                    throw new Refusal(HttpResponseStatus.FORBIDDEN, "DENIED", e.reason(), why);
+                default ->
+                    throw HubRefusals.unavailable(
+                            new HubFailed(e.reason(), why), request.path().isFile());
+            }
+        }
+    }
+
+    /** A form that is too long for a path arrives as a write. */
+    private Optional<HubQuestion> question() throws Refusal, IOException {
+        Optional<HubQuestion> question = PublishedRoutes.question(request.path());
+        if (request.write().isEmpty()) {
+            return question;
+        }
+        HubWrite write = request.write().get();
+        if (!request.path().isAskedByForm() || !write.body().mediaType().startsWith(HttpBody.FORM)) {
+            throw PublishedRoutes.readOnly();
+        }
+        byte[] form = write.body().content().get().readNBytes(FORM_BYTES_MAX + 1);
+        if (form.length > FORM_BYTES_MAX) {
+            throw Refusal.tooLarge("the form is larger than " + (FORM_BYTES_MAX >> 10) + " KiB: ask for fewer paths");
+        }
+        try {
+            var parameters = new QueryStringDecoder(
+                            new String(form, StandardCharsets.ISO_8859_1),
+                            StandardCharsets.UTF_8,
+                            false,
+                            FORM_BYTES_MAX)
+                    .parameters();
+            return question.map(
+                    paths -> new HubQuestion(paths.repository(), paths.route(), paths.revision(), "", parameters));
+        } catch (IllegalArgumentException e) {
+            throw Refusal.malformed(HttpResponseStatus.BAD_REQUEST, "the form has an invalid percent encoding");
+        }
+    }
+
+    private void answer(HubQuestion question) throws PullFailed, Refusal, Abort, IOException, InterruptedException {
+        PublishedModels.Version version = models.find(question.repository(), question.revision());
+        PublishedModels.Admitted admitted = models.admit(question.repository(), version);
+        admitted.verdict().ifPresent(exchange.record()::signature);
+        HubAnswer answer = CommitAnswers.answer(admitted.files(), question)
+                .orElseThrow(() -> Refusal.malformed(
+                        HttpResponseStatus.BAD_REQUEST, "the list was begun at the hub: list the files again"));
+        if (answer.file().isPresent() && !request.head()) {
+            hub.names().image(version.name(), version.root());
+        }
+        // The list has only signed digests. An exchange with a check sends no unverified byte.
+        Optional<HubExchange.Signed> check = admitted.isEnforced() ? Optional.of(signed -> signed) : Optional.empty();
+        new HubExchange(request, xet, exchange, hub, check).answerFromRing(answer);
+    }
+
+    /** Loaders choose their exception by the hub's error code. */
+    private void notFound(String code, String why) throws Refusal, Abort, IOException, InterruptedException {
+        String printable = ("Ringpull: " + why).replaceAll("[^ -~]", "?");
+        String message = printable.substring(0, Math.min(printable.length(), MESSAGE_CHARS_MAX));
+        HubAnswer answer = new HubAnswer(
+                404,
+                new TreeMap<>(
+                        Map.of("x-error-code", code, "x-error-message", message, "content-type", "application/json")),
+                Optional.empty(),
+                Mapper.JSON.writeValueAsBytes(Map.of("error", message)));
+        new HubExchange(request, xet, exchange, hub, Optional.empty()).answerFromRing(answer);
+    }
+}
