@@ -23,7 +23,7 @@ final class CommandList {
             new Group("Try and set up", List.of("demo", "secret", "join", "leave", "setup", "pki", "train")),
             new Group(
                     "Get and keep images and models",
-                    List.of("pull", "add", "mount", "unmount", "ls", "pin", "unpin", "rm")),
+                    List.of("pull", "add", "tag", "mount", "unmount", "ls", "pin", "unpin", "rm")),
             new Group(
                     "Inspect and troubleshoot",
                     List.of("status", "members", "holders", "trace", "ring", "verify", "doctor", "repair")),

@@ -378,12 +378,15 @@ final class Daemon implements AutoCloseable {
                                         .filter(pulls -> pulls.isUnpacked(layer))
                                         .isPresent())),
                 new HubContext(
-                        new HubGrants(fetching.hub, clock, node.timeouts()),
-                        fetching.privateImages,
-                        fetching.names,
-                        fetching.signatures.map(Signatures::models),
-                        () -> Math.max(
-                                0, store.usage().quotaBytes() - store.pins().pinnedBytes())),
+                                new HubGrants(fetching.hub, clock, node.timeouts()),
+                                fetching.privateImages,
+                                fetching.names,
+                                fetching.signatures.map(Signatures::models),
+                                () -> Math.max(
+                                        0,
+                                        store.usage().quotaBytes()
+                                                - store.pins().pinnedBytes()))
+                        .serving(fetching.catalog.publishedModels()),
                 held);
         return Ports.bind(
                 "[mirror] port",

@@ -46,6 +46,7 @@ import ringpull.core.blob.NameMark;
 import ringpull.core.blob.PrivateNames;
 import ringpull.core.config.Config;
 import ringpull.core.config.PrivateAddresses;
+import ringpull.core.config.PublishedPatterns;
 import ringpull.core.limits.RateLimiter;
 import ringpull.core.limits.Wait;
 import ringpull.core.manifest.ManifestType;
@@ -200,7 +201,16 @@ final class FetchSide {
                 registries, attestations, gateways::usesGateway, privateImages, blobs, pulls, pinnedTags);
         catalog = new Catalog(
                 new Catalog.Services(
-                        store, members.ring, pulls, hub, urls, shares, () -> tenants, signatures, this::newHolderWait),
+                        store,
+                        members.ring,
+                        pulls,
+                        hub,
+                        urls,
+                        shares,
+                        () -> tenants,
+                        signatures,
+                        this::newHolderWait,
+                        new PublishedPatterns(config.hub().published())),
                 new Abbreviations(
                         store, journal, names, name -> published.names().versions(name)));
         published.start(members, meters.problems());

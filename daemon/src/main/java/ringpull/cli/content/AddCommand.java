@@ -72,6 +72,9 @@ public final class AddCommand extends ControlCommand {
     private boolean pin;
 
     @Mixin
+    private FilterOptions selection = new FilterOptions();
+
+    @Mixin
     private PublishOptions publishing = new PublishOptions();
 
     @Mixin
@@ -88,7 +91,7 @@ public final class AddCommand extends ControlCommand {
             throw new CommandFailed(ExitCode.NOT_FOUND, "there is no " + path);
         }
         try (AddClient port = AddClient.connect(socket())) {
-            FolderFiles found = FolderFiles.of(path);
+            FolderFiles found = FolderFiles.of(path, selection.filter());
             publishing.prepare(daemon, found);
             if (publishing.name().isEmpty()) {
                 port.checkSpace(found.storeBytes());

@@ -220,7 +220,8 @@ final class ConfigReader {
         Config.Hub hub = new Config.Hub(
                 keys.get("endpoints", HUGGING_FACE, Values.list(MAX_ENDPOINTS, Values::url)),
                 keys.get("networks", List.of(), Values.list(MAX_NETWORKS, Values::network)),
-                keys.get("port", 331, Values::port));
+                keys.get("port", 331, Values::port),
+                keys.get("published", List.of(), Values.list(PublishedPatterns.MAX, PublishedPatterns::read)));
         if (hub.endpoints().isEmpty()) {
             keys.problem("endpoints", "needs at least one URL");
         }

@@ -213,6 +213,7 @@ public final class CsiVolumes {
             ResolveRequest options = ResolveRequest.newBuilder()
                     .setTenantDockerConfig(volume.secret(".dockerconfigjson").orElse(""))
                     .setTenantNamespace(volume.namespace())
+                    .setTenantNameAllowed(allowList.allowsAsPublished(volume.namespace(), allowed))
                     .setTenantServerAllowed(volume.endpoint().stream()
                             .allMatch(server -> allowList.namesServer(volume.namespace(), server)))
                     .build();
