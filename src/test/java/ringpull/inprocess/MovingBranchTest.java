@@ -30,7 +30,7 @@ class MovingBranchTest extends HubRingFixture {
 
     private final AtomicInteger pushes = new AtomicInteger();
 
-    /** A TLS proxy. Under /silent, it does not state the scheme and the host, and changes the path. */
+    /** A TLS proxy. Under /stated, /prefix and /silent it changes the path, and states its URL, that path or nothing. */
     private static String nginx(TestCertificates.Issued issued, int port, URI node) {
         return """
             daemon off;
@@ -49,6 +49,14 @@ class MovingBranchTest extends HubRingFixture {
                         proxy_set_header X-Forwarded-Proto $scheme;
                         proxy_set_header X-Forwarded-Host $http_host;
                         proxy_pass %4$s;
+                    }
+                    location /stated/ {
+                        proxy_set_header X-Ringpull-Url https://127.0.0.1:%3$d/stated;
+                        proxy_pass %4$s/;
+                    }
+                    location /prefix/ {
+                        proxy_set_header X-Forwarded-Prefix /prefix;
+                        proxy_pass %4$s/;
                     }
                     location /silent/ { proxy_pass %4$s/; }
                 }
@@ -147,23 +155,23 @@ class MovingBranchTest extends HubRingFixture {
             try (Relay service = Relay.open(hubPort.address())) {
                 Await.until("nginx listens", () -> Files.exists(home.resolve("nginx.pid")));
                 String proxy = "https://127.0.0.1:" + proxyPort.number();
-                String endpoints = "%1$s %1$s/hf http://127.0.0.1:%2$d http://127.0.0.1:%2$d/hf %3$s %4$s %4$s/silent"
-                        .formatted(node.mirror(), hubPort.number(), service.url(), proxy);
+                String endpoints =
+                        "%1$s %1$s/hf http://127.0.0.1:%2$d http://127.0.0.1:%2$d/hf %3$s %4$s %4$s/stated %4$s/prefix"
+                                .formatted(node.mirror(), hubPort.number(), service.url(), proxy);
+                // Only the newest client resolves a Location against a path that the node does not know.
+                boolean isNewest = installation.equals(Python.PROGRAM);
 
                 String results = Python.result(Python.run(
                         installation,
                         home,
                         node.mirror(),
-                        loads(endpoints),
+                        loads(isNewest ? endpoints + " " + proxy + "/silent" : endpoints),
                         "HF_HUB_DISABLE_XET=1",
                         "HF_TOKEN=hf_good",
                         "SSL_CERT_FILE=" + certificates.ca(),
                         "REQUESTS_CA_BUNDLE=" + certificates.ca()));
 
-                // An older client still loads through a proxy, but from the branch.
-                assertThat(results)
-                        .isEqualTo("True ".repeat(5)
-                                + (installation.equals(Python.PROGRAM) ? "True True" : "False False"));
+                assertThat(results).isEqualTo("True ".repeat(isNewest ? 9 : 8).strip());
             } finally {
                 nginx.destroyForcibly().waitFor();
             }

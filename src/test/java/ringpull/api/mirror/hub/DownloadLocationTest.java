@@ -37,13 +37,17 @@ class DownloadLocationTest extends XetFixture {
                 "0.36.2 | Host: [::1]:PORT | 200 | http://[::1]:PORT/hf/" + MARKED,
                 "0.36.2 | Host: hub | 307 | /hf/" + FIXED,
                 "0.36.2 | Host: hub:1 | 307 | /hf/" + FIXED,
-                "0.36.2 | Host: hub:PORT + X-Forwarded-For: 192.0.2.1 | 200 | ''",
-                "0.36.2 | Host: hub:PORT + X-Forwarded-Proto: https | 200 | ''",
-                "0.36.2 | Host: hub:PORT + X-Forwarded-Host: outer | 200 | ''",
-                "0.36.2 | Host: hub + X-Forwarded-Proto: https + X-Forwarded-Host: a@b | 200 | ''",
-                "0.36.2 | Host: hub + X-Forwarded-Proto: http + X-Forwarded-Host: outer | 200 | ''",
-                "0.36.2 | Host: hub + X-Forwarded-Proto: https + X-Forwarded-Host: outer:8443 | 200 | ''",
-                "2.5.0 | Host: hub:PORT + Forwarded: proto=https;host=outer | 200 | ''"
+                "0.36.2 | Host: hub:PORT + X-Forwarded-For: 192.0.2.1 | 307 | /hf/" + FIXED,
+                "0.36.2 | Host: hub:PORT + X-Forwarded-Proto: https | 307 | /hf/" + FIXED,
+                "0.36.2 | Host: hub:PORT + X-Forwarded-Host: outer | 307 | /hf/" + FIXED,
+                "0.36.2 | Host: hub + X-Forwarded-Proto: https + X-Forwarded-Host: a@b | 307 | /hf/" + FIXED,
+                "0.36.2 | Host: hub + X-Forwarded-Proto: http + X-Forwarded-Host: outer | 307 | /hf/" + FIXED,
+                "0.36.2 | Host: hub + X-Forwarded-Proto: https + X-Forwarded-Host: outer:8443 | 307 | /hf/" + FIXED,
+                "2.5.0 | Host: hub:PORT + Forwarded: proto=https;host=outer | 307 | /hf/" + FIXED,
+                "0.36.2 | Host: hub + Via: 1.1 proxy + X-Forwarded-Prefix: /a/ | 307 | /a/hf/" + FIXED,
+                "0.36.2 | Host: hub + Via: 1.1 proxy + X-Forwarded-Prefix: //other | 200 | ''",
+                "0.36.2 | Host: hub + X-Ringpull-Url: https://outer/a/ | 200 | https://outer/a/hf/" + MARKED,
+                "0.36.2 | Host: hub + X-Ringpull-Url: outer | 307 | /hf/" + FIXED
             })
     void theLocationDependsOnWhatTheRequestStates(String version, String headers, int status, String location)
             throws IOException {

@@ -17,11 +17,20 @@ import java.util.regex.Pattern;
  *
  * @param version of huggingface_hub, such as 1020 for 1.20. It is 0 for a version that cannot be read
  * @param site the URL of this port as the client probably addresses it, without a final slash
+ * @param isSiteStated whether {@code site} is the constant that the proxy's operator has set
+ * @param folder the path that a proxy says it has removed, without a final slash; empty if that path is invalid
  * @param isSafeForToken whether the client may send its token to {@code site}: the URL is no guess, or it has TLS
  * @param declinesXet whether the request shows that the client would not use an offer of Xet
  */
 public record HubClient(
-        Kind kind, int version, Route route, Optional<String> site, boolean isSafeForToken, boolean declinesXet) {
+        Kind kind,
+        int version,
+        Route route,
+        Optional<String> site,
+        boolean isSiteStated,
+        Optional<String> folder,
+        boolean isSafeForToken,
+        boolean declinesXet) {
     /** The operator of a proxy sets this header to a constant. No proxy derives it from the request. */
     public static final String URL_HEADER = "X-Ringpull-Url";
 
@@ -29,7 +38,8 @@ public record HubClient(
     private static final List<String> PATIENT = List.of("git-lfs/", "llama-cpp", "curl/", "Wget/");
     private static final List<String> PROXY_HEADERS =
             List.of("Via", "Forwarded", "X-Forwarded-For", "X-Forwarded-Proto", "X-Forwarded-Host", URL_HEADER);
-    private static final Pattern SITE = Pattern.compile("https?://[\\w.:\\[\\]-]{1,260}(?:/[\\w.~-]{1,100}){0,8}");
+    private static final Pattern FOLDER = Pattern.compile("(?:/[\\w.~-]{1,100}){0,8}");
+    private static final Pattern SITE = Pattern.compile("https?://[\\w.:\\[\\]-]{1,260}" + FOLDER.pattern());
 
     /** All but {@link #OTHER} have no timeout, or one that every received byte restarts. */
     public enum Kind {
@@ -87,14 +97,23 @@ public record HubClient(
         } else {
             route = site.isPresent() && host.endsWith(":" + port) ? Route.DIRECT : Route.OTHER_PORT;
         }
+        boolean isSiteStated = site.isPresent() && headers.contains(URL_HEADER);
         boolean isSafeForToken = route == Route.DIRECT
-                || headers.contains(URL_HEADER)
+                || isSiteStated
                 || site.filter(url -> url.startsWith("https:")).isPresent();
         // Since 2.8, a HEAD has this type unless HF_HUB_DISABLE_XET is set. Users of other versions can set an origin.
         boolean declinesXet = agent.contains("origin/no-xet")
                 || (version >= version(2, 8)
                         && !headers.get(HttpHeaderNames.ACCEPT, "").contains("xet-fileinfo"));
-        return new HubClient(kind, version, route, site, isSafeForToken, declinesXet);
+        return new HubClient(
+                kind,
+                version,
+                route,
+                site,
+                isSiteStated,
+                Optional.of(folder).filter(FOLDER.asMatchPredicate()),
+                isSafeForToken,
+                declinesXet);
     }
 
     /** Returns what the first proxy states, in a header such as X-Forwarded-Host or in the Forwarded header of RFC 7239. */
@@ -122,7 +141,7 @@ public record HubClient(
         return route == Route.PROXY;
     }
 
-    /** Whether {@link #site} is known, and is no guess. */
+    /** Whether the client itself has named {@link #site}. */
     public boolean knowsSite() {
         return route == Route.DIRECT;
     }

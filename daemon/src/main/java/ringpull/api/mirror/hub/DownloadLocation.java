@@ -34,13 +34,15 @@ final class DownloadLocation {
         if (client.resolvesRelativeLocation()) {
             int depth = (int) named.text().chars().filter(c -> c == '/').count();
             headers.set(HttpHeaderNames.LOCATION, "../".repeat(depth) + fixed + MARK);
-        } else if (client.knowsSite()) {
+        } else if (client.knowsSite() || client.isSiteStated()) {
             headers.set(HttpHeaderNames.LOCATION, request.endpoint().orElseThrow() + fixed + MARK);
-        } else if (!client.isProxied() && !fixed.equals(named)) {
+        } else if (client.folder().isPresent() && !fixed.equals(named)) {
             // The client takes only the path from a relative redirect, and then downloads from the URL of its second
-            // HEAD.
+            // HEAD. So its scheme and host stay, whatever a proxy's headers say.
             headers.clear()
-                    .set(HttpHeaderNames.LOCATION, request.address().prefix() + fixed)
+                    .set(
+                            HttpHeaderNames.LOCATION,
+                            client.folder().get() + request.address().prefix() + fixed)
                     .set(HttpHeaderNames.CONTENT_LENGTH, 0);
             return true;
         }
