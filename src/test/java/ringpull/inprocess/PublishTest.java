@@ -188,7 +188,8 @@ class PublishTest extends LocalRingFixture {
 
         List<LocalNode> nodes = ring.grow(2);
         Path first = step();
-        publish(nodes.getFirst(), first);
+        String exact =
+                NAME + "@" + publish(nodes.getFirst(), first).path("root").asText();
         pull(nodes.getLast(), temp.resolve("to"));
         for (LocalNode node : nodes) {
             node.kill();
@@ -200,9 +201,11 @@ class PublishTest extends LocalRingFixture {
                 ring.start(nodes.getFirst().config()),
                 ring.start(nodes.getLast().config()));
 
-        for (Ran pulled : ring.atOnce(alone, node -> node.ringpull("pull", NAME))) {
-            assertThat(pulled.out() + pulled.err()).contains("no other node has answered");
+        for (Ran pulled : ring.atOnce(alone, node -> node.run("pull", NAME))) {
+            assertThat(pulled.exitCode()).isOne();
+            assertThat(pulled.err()).contains("no other node has answered", exact);
         }
+        ring.atOnce(alone, node -> node.ringpull("pull", exact));
         assertThat(ring.atOnce(
                         alone,
                         node -> node.run("add", first.toString(), "--name", "other")

@@ -135,6 +135,12 @@ public final class PublishedNames implements Tags, AutoCloseable {
                             Reason.UNREACHABLE, "this node knows no version of the name, and " + staleReason.get());
         }
         Digest root = Digest.parse(version.getRoot());
+        if (!hasAnswer && wanted.isEmpty()) {
+            return new TagOutcome.Unresolved(
+                    Reason.UNREACHABLE,
+                    "its newest version is unknown, because no other node has answered: see ringpull members, or name"
+                            + " the last version that this node knows, " + name + "@" + root);
+        }
         awaitAnnouncement(version);
         if (!isHeld(root)) {
             return new TagOutcome.Unresolved(
