@@ -162,7 +162,7 @@ class HostAddressTest {
         Config.Peer withSecret = TestConfig.of("peer.secret_file = '/s'").peer();
         List<HostInterface> host = new ArrayList<>(HOST);
         host.add(on("eth0", "10.1.0.8"));
-        host.add(new HostInterface("tunl0", InetAddress.ofLiteral("10.9.9.9"), false, true));
+        host.add(new HostInterface("tunl0", InetAddress.ofLiteral("10.9.9.9"), false, true, false));
 
         HostAddress chosen = HostAddress.choose(withSecret, seeds("file:/seeds"), host);
 

@@ -29,9 +29,10 @@ public record HostAddress(InetAddress address, List<InetAddress> others, Optiona
     /** As many as a member may announce. */
     private static final int ADDRESSES_MAX = 8;
 
-    /** IPv4 before IPv6, network cards before bridges, then the kernel's order. */
+    /** IPv4 before IPv6, own addresses before floating ones, network cards before bridges, then the list's order. */
     private static final Comparator<HostInterface> PREFERRED = Comparator.comparing(
                     (HostInterface each) -> !(each.address() instanceof Inet4Address))
+            .thenComparing(HostInterface::floating)
             .thenComparing(HostInterface::bridge);
 
     /**

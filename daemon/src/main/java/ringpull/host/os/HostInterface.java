@@ -15,25 +15,28 @@ import java.util.regex.Pattern;
  * @param address the address, without an IPv6 scope
  * @param bridge whether the interface is a bridge
  * @param single whether the address has no subnet. Such addresses are mostly virtual, and many hosts may have the same one
+ * @param floating see {@link NetworkAdapter#isFloating}
  */
-record HostInterface(String name, InetAddress address, boolean bridge, boolean single) {
+record HostInterface(String name, InetAddress address, boolean bridge, boolean single, boolean floating) {
     /** The bridges of Docker, libvirt, CNI plugins, podman, nerdctl, LXC and Incus, which have the same addresses on many hosts. */
     private static final Pattern LOCAL_BRIDGE =
             Pattern.compile("(?:docker|virbr|cni|podman|nerdctl|lxcbr|lxdbr|incusbr|kube-bridge).*|br-[0-9a-f]{12}");
 
     HostInterface(String name, InetAddress address, boolean bridge) {
-        this(name, address, bridge, false);
+        this(name, address, bridge, false, false);
     }
 
-    /** All addresses of interfaces that are up, in the kernel's order. */
+    /** All addresses of interfaces that are up, in the order of {@link NetworkAdapter#all}. */
     static List<HostInterface> all() throws SocketException {
-        return NetworkAdapter.all().stream()
+        List<NetworkAdapter> all = NetworkAdapter.all();
+        return all.stream()
                 .filter(NetworkAdapter::up)
                 .map(each -> new HostInterface(
                         each.name(),
                         each.address(),
                         Files.exists(Path.of("/sys/class/net", each.name(), "bridge")),
-                        each.subnet().single()))
+                        each.subnet().single(),
+                        each.isFloating(all)))
                 .toList();
     }
 
