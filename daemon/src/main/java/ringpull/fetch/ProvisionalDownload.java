@@ -48,7 +48,9 @@ public final class ProvisionalDownload implements AutoCloseable {
         /** Its digest counts for the ring. It reads from the origin what the swarm does not deliver. */
         LEADER,
         /** It fails if the swarm leaves more than a small rest, because it can download the file from the leader later. */
-        FOLLOWER
+        FOLLOWER,
+        /** No member can join. It reads the file from the origin in order. */
+        ALONE
     }
 
     /** @param trustsMembers whether statements are signed in this ring */
@@ -77,7 +79,7 @@ public final class ProvisionalDownload implements AutoCloseable {
         PartialDownload blob = parts.blob();
         file = blob.open(sizeBytes);
         try (OriginReads origin = parts.reads()) {
-            if (sizeBytes > Origin.SMALL_FILE_BYTES && !blob.isWhole()) {
+            if (role != Role.ALONE && sizeBytes > Origin.SMALL_FILE_BYTES && !blob.isWhole()) {
                 parts.swarm().download(List.of(), true);
                 file = blob.open(sizeBytes); // the home may have reported another size
             }

@@ -26,6 +26,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import ringpull.core.blob.ByteRange;
 import ringpull.core.blob.Digest;
+import ringpull.core.blob.ImageName;
+import ringpull.core.blob.PrivateNames;
 import ringpull.core.blob.Source;
 import ringpull.core.files.MountInfo;
 import ringpull.core.limits.TestClock;
@@ -251,6 +253,25 @@ class SharesTest {
     }
 
     @Test
+    void theRecordOfANewFileEndsWhenItHasSettledButItsBlobStays() throws Exception {
+        Path path = file();
+        PrivateNames names = new PrivateNames(new byte[PrivateNames.KEY_BYTES]);
+        Digest digest = Digest.of(BYTES);
+        ByteRange part = new ByteRange(0, MIB);
+        try (ShareFile first = open(path, InstantSource.system());
+                ShareFile second = open(path, InstantSource.system());
+                ShareFile settled = open(path, LATER)) {
+            ImageName early = first.versionName();
+
+            assertThat(early).isEqualTo(second.versionName()).isNotEqualTo(settled.versionName());
+            assertThat(first.part(part).orElseThrow().versionName())
+                    .isNotEqualTo(settled.part(part).orElseThrow().versionName());
+            assertThat(names.ofRecord(early, digest))
+                    .isEqualTo(names.name(settled.versionName().wireName(), digest));
+        }
+    }
+
+    @Test
     void aChangeFarInTheFutureIsRefused() throws IOException {
         Shares behind = shares(root, InstantSource.offset(InstantSource.system(), Duration.ofHours(-1)));
         try (Descriptor file = Descriptor.open(file())) {
@@ -283,7 +304,7 @@ class SharesTest {
             CountDownLatch reported = new CountDownLatch(1);
             open.onStall(reported::countDown);
             FutureTask<OriginStream> next =
-                    new FutureTask<>(() -> new ShareFile(open, Digest.of(BYTES), 0, origin).open(0));
+                    new FutureTask<>(() -> new ShareFile(open, Digest.of(BYTES), false, 0, origin).open(0));
             Thread.startVirtualThread(next);
             reported.await();
             assertThat(calls).hasSize(1);

@@ -165,7 +165,7 @@ final class ControlService extends ControlGrpc.ControlImplBase {
             }
             Optional<Digest> digest = blob(reference);
             if (digest.isPresent()) {
-                return answer.of(digest.get());
+                return answer.withPrivateCopies(digest.stream()).of(digest.get().content());
             }
             Image image = describe(reference, Caller.platform(request.getPlatform()), request.getDockerConfig());
             return answer.withPrivateCopies(image.parts().stream()
@@ -229,7 +229,7 @@ final class ControlService extends ControlGrpc.ControlImplBase {
             }
             Optional<Digest> digest = blob(reference);
             if (digest.isPresent()) {
-                return TraceAnswer.of(sources.journal(), digest.get());
+                return TraceAnswer.of(sources.journal(), digest.get().content());
             }
             Optional<Platform> platform = Caller.platform(request.getPlatform());
             try {
@@ -272,8 +272,8 @@ final class ControlService extends ControlGrpc.ControlImplBase {
             return sources.catalog().describe(Catalog.imageName(reference.text()), wantedPlatform, dockerConfig);
         }
         String unknown =
-                "no node has a file from this URL (download it with ringpull pull --to; for a folder, name one of its"
-                        + " files)";
+                "no node has a file from this URL, or it is private and this node lacks it (download it with ringpull"
+                        + " pull --to; for a folder, name one of its files)";
         if (reference instanceof Reference.Bucket) {
             throw Status.NOT_FOUND.withDescription(unknown).asRuntimeException();
         }

@@ -48,7 +48,8 @@ final class MissingBlobs implements BooleanSupplier {
 
     private List<Digest> blobOf(WebFile file, String given) {
         try {
-            return (given.isEmpty() ? sources.urls().expected(file) : Digest.tryParse(given))
+            return sources.urls()
+                    .expected(file, Digest.tryParse(given))
                     .map(List::of)
                     .orElse(UNKNOWN);
         } catch (OriginException e) {

@@ -5,6 +5,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
+import java.util.concurrent.ThreadLocalRandom;
 import java.util.stream.Collectors;
 import ringpull.catalog.image.PartProgress;
 import ringpull.core.blob.Digest;
@@ -30,6 +31,9 @@ public final class FirstRead {
 
     /** An attempt is resumed if it has one in this many of its bytes. Otherwise a new one is better, because members can join it. */
     private static final int RESUMED_DIVISOR = 8;
+
+    /** A download that cannot be resumed begins so many times at most. */
+    private static final int STARTS_MAX = 3;
 
     final UnfinishedReads unfinished;
 
@@ -87,6 +91,32 @@ public final class FirstRead {
         ProvisionalDownload download = fetcher.begin(name, file.source, file.sizeBytes, role);
         file.web.resumeFrom(download::firstMissingOffset);
         return new Attempt(file, number, download, release);
+    }
+
+    /** Downloads, stores and pins a file whose version is not confirmed, so that no other pull can use its bytes. */
+    PartProgress alone(Wanted file, UrlFiles.Progress progress)
+            throws FileDoesNotFit, OriginException, IOException, InterruptedException {
+        for (int starts = 1; ; starts++) {
+            long number = ThreadLocalRandom.current().nextLong(1, Long.MAX_VALUE);
+            file.checkSpace();
+            try (Attempt attempt = begin(file, number, ProvisionalDownload.Role.ALONE)) {
+                while (!attempt.download.await(POLL_MILLIS)) {
+                    progress.reads(attempt.download.receivedBytes(), file.sizeBytes);
+                }
+                try {
+                    PartProgress end = attempt.store();
+                    progress.accept(end);
+                    return end;
+                } catch (OriginException e) {
+                    boolean hadBegun = attempt.download.events().stream().anyMatch(event -> event.bytes() > 0);
+                    if (!hadBegun || starts == STARTS_MAX) {
+                        throw e;
+                    }
+                }
+            } catch (StoreFull e) {
+                throw file.doesNotFit(e);
+            }
+        }
     }
 
     /** This node's part in one attempt. Used by one thread. */

@@ -2,16 +2,20 @@ package ringpull.catalog.url;
 
 import java.io.IOException;
 import java.time.Instant;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.UUID;
 import java.util.function.Consumer;
 import ringpull.catalog.image.ContentPulls;
 import ringpull.catalog.image.PartProgress;
+import ringpull.catalog.image.PullFailed;
 import ringpull.cluster.records.SharedRecords;
 import ringpull.cluster.ring.Holders;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.ImageName;
+import ringpull.core.blob.PrivateNames;
 import ringpull.core.blob.Reason;
 import ringpull.core.blob.Reference;
 import ringpull.core.blob.Source;
@@ -23,21 +27,21 @@ import ringpull.origin.url.RemoteFile;
 import ringpull.origin.url.UrlNames;
 import ringpull.origin.url.UrlOrigin;
 import ringpull.origin.url.WebFile;
-import ringpull.store.BlobStore;
+import ringpull.store.FileBlobStore;
 import ringpull.store.NamedContent;
 import ringpull.store.PinOwner;
 import ringpull.store.StoreFull;
 
 /**
- * Downloads files from URLs. A file's digest comes from the user, otherwise from the server, otherwise from a member that has
- * read this version of the file. Each pull requests the version from the server, so the server decides who gets the file. Blocks.
- * Thread-safe.
+ * Downloads files from URLs. Only the user's digest selects a blob by itself. Otherwise a member must have read the version that the server
+ * shows to this pull, so the server decides who gets which file. A digest that the server states only checks a download. Blocks. Thread-safe.
  */
 public final class UrlFiles {
     private final UrlOrigin origin;
     private final SharedRecords records;
-    private final BlobStore store;
+    private final FileBlobStore store;
     private final FileRecords digests;
+    private final FirstRead firstRead;
     private final ReadTurns turns;
     private final ContentPulls pulls;
 
@@ -64,7 +68,7 @@ public final class UrlFiles {
     public UrlFiles(
             UrlOrigin origin,
             SharedRecords records,
-            BlobStore store,
+            FileBlobStore store,
             Holders ring,
             FirstRead firstRead,
             ContentPulls pulls) {
@@ -72,13 +76,39 @@ public final class UrlFiles {
         this.records = records;
         this.store = store;
         this.digests = new FileRecords(records, store, ring);
+        this.firstRead = firstRead;
         this.turns = new ReadTurns(digests, firstRead);
         this.pulls = pulls;
     }
 
-    /** The digest that the ring last pulled from a URL. The server is not asked. */
-    public Optional<Digest> latest(String url) throws InterruptedException {
-        return digests.find(UrlNames.latest(url));
+    /** The blob that was last pulled from a URL. Only a node that has a private file knows it. The server is not asked. */
+    public Optional<Digest> latest(String url) throws PullFailed, InterruptedException {
+        ImageName key = UrlNames.latest(url);
+        Optional<Digest> own =
+                lastNamed(Reference.parse(url).withoutCredentials()).filter(Digest::isPrivate);
+        return own.isPresent() ? own : digests.find(key);
+    }
+
+    private Optional<Digest> lastNamed(String name) throws PullFailed {
+        try {
+            Optional<NamedContent> last = store.names().headers().stream()
+                    .filter(header -> header.kind() == NamedContent.Kind.URL
+                            && header.name().equals(name))
+                    .max(Comparator.comparing(NamedContent::recordedAt));
+            List<NamedContent.Part> parts = last.isEmpty()
+                    ? List.of()
+                    : store.names()
+                            .find(last.get().id())
+                            .map(NamedContent::parts)
+                            .orElse(List.of());
+            // The files of a folder have paths.
+            return parts.stream()
+                    .filter(part -> part.path().isEmpty())
+                    .map(NamedContent.Part::digest)
+                    .findFirst();
+        } catch (IOException e) {
+            throw new PullFailed(Reason.STORE_FAILED, "cannot read this node's names: " + e.getMessage());
+        }
     }
 
     /** Finds the digests of a listing's files in the ring. The server is not asked. */
@@ -91,10 +121,19 @@ public final class UrlFiles {
         return listing.named(identify(listing), owner.pinned().keySet(), Instant.now());
     }
 
-    /** The digest that a pull of the file would get, if the server states it or a member has read this version. */
-    public Optional<Digest> expected(RemoteFile file) throws OriginException, InterruptedException {
-        Optional<Digest> stated = file.digest();
-        return stated.isPresent() ? Optional.of(stored(file, stated.get())) : digests.known(file.versionName());
+    /** The blob that a pull of the file would get, if the caller has given its digest or a member has read this version. */
+    public Optional<Digest> expected(RemoteFile file, Optional<Digest> given)
+            throws OriginException, InterruptedException {
+        return given.isPresent() ? Optional.of(stored(file, given.get())) : known(file);
+    }
+
+    private Optional<Digest> known(RemoteFile file) throws OriginException, InterruptedException {
+        return file.isConfirmed() ? digests.known(file.versionName()) : Optional.empty();
+    }
+
+    private ContentPulls.Pulled recorded(RemoteFile file, ContentPulls.Pulled pulled)
+            throws OriginException, InterruptedException {
+        return file.isConfirmed() ? digests.recorded(file.versionName(), pulled) : pulled;
     }
 
     /** The name in the store of a file with this digest. For a private file, this asks the server, whose answer is the grant. */
@@ -136,10 +175,10 @@ public final class UrlFiles {
         Optional<Long> held = digests.heldBytes(blob);
         long sizeBytes = held.isPresent() ? held.get() : file.version().sizeBytes();
         ContentPulls.Pulled pulled = download(file.name(), ContentPart.file(blob, sizeBytes), owner, progress);
-        return file.isPrivate() ? digests.recorded(file.versionName(), pulled) : pulled;
+        return file.isPrivate() ? recorded(file, pulled) : pulled;
     }
 
-    /** Pulls a file by the digest that its server states. That digest is stale if the file was replaced and its checksum was not. */
+    /** Pulls a file, and compares it with the digest that its server states. That digest is stale if the file was replaced and its checksum was not. */
     private ContentPulls.Pulled stated(RemoteFile file, String typed, Digest digest, PinOwner owner, Progress progress)
             throws FileDoesNotFit, OriginException, IOException, InterruptedException {
         RemoteFile.Version version = file.version();
@@ -148,16 +187,12 @@ public final class UrlFiles {
             throw mismatch(
                     typed, digest, "the file has " + version.sizeBytes() + " bytes instead of " + heldBytes.get());
         }
-        ImageName name = file.versionName();
-        // If the ring knows the digest only from an earlier version of the file, the current version must be read.
-        boolean isSuspect = heldBytes.isPresent()
-                && digests.find(UrlNames.latest(typed)).equals(Optional.of(digest))
-                && !digests.find(name).equals(Optional.of(digest));
-        if (isSuspect) {
-            requireSpace(typed, version, owner);
-        }
-        ContentPulls.Pulled pulled = isSuspect
-                ? learn(file, owner, progress)
+        // A copy in the ring may be of an earlier version, or of another URL. A private name already depends on both.
+        boolean mustRead = heldBytes.isPresent()
+                && !(file.isPrivate() && file.isConfirmed())
+                && !known(file).equals(Optional.of(digest));
+        ContentPulls.Pulled pulled = mustRead
+                ? readAgain(file, digest, owner, progress)
                 : download(file.name(), ContentPart.file(digest, version.sizeBytes()), owner, progress);
         PartProgress end = pulled.parts().getFirst();
         boolean isRefuted = end.reason() == Reason.ORIGIN_INCONSISTENT || end.reason() == Reason.UNPROVEN;
@@ -168,18 +203,24 @@ public final class UrlFiles {
                     digest,
                     isRefuted ? end.note() : "the file is " + end.part().digest());
         }
-        return digests.recorded(name, pulled);
+        return recorded(file, pulled);
     }
 
-    /** A file that bypassed the store here would not be compared with its stated digest. */
-    private static void requireSpace(String url, RemoteFile.Version version, PinOwner owner) throws IOException {
+    /** Pulls a file without using the ring's copies of its stated digest. */
+    private ContentPulls.Pulled readAgain(RemoteFile file, Digest stated, PinOwner owner, Progress progress)
+            throws FileDoesNotFit, OriginException, IOException, InterruptedException {
         try {
-            owner.checkSpace(version.sizeBytes());
-        } catch (StoreFull e) {
-            throw new IOException(
-                    url + " has changed but its stated checksum has not, and the file cannot be checked: "
-                            + e.getMessage() + ". Download it with ringpull pull --sha256",
-                    e);
+            return learn(file, owner, progress);
+        } catch (FileDoesNotFit e) {
+            if (!e.file().digest().equals(ContentPart.UNKNOWN_DIGEST)) {
+                throw e;
+            }
+            // No member has this name, so the bytes come from the server, and the caller still checks them.
+            ImageName scope = PrivateNames.privateVersion(
+                    SharedRecords.key(UUID.randomUUID().toString(), "unstored"));
+            Digest unheld = records.blob(scope, stated.content());
+            throw new FileDoesNotFit(
+                    e.source(), ContentPart.file(unheld, e.file().sizeBytes()), e);
         }
     }
 
@@ -218,6 +259,9 @@ public final class UrlFiles {
     public ContentPulls.Pulled learn(RemoteFile web, PinOwner owner, Progress progress)
             throws FileDoesNotFit, OriginException, IOException, InterruptedException {
         FirstRead.Wanted file = FirstRead.Wanted.of(web, owner);
+        if (!web.isConfirmed()) {
+            return ContentPulls.pulledFile(firstRead.alone(file, progress));
+        }
         return turns.pull(
                 file,
                 progress,

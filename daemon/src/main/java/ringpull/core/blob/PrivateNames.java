@@ -19,6 +19,7 @@ public final class PrivateNames {
 
     private static final String MAC = "HmacSHA256";
     private static final String PRIVATE_VERSION = "private";
+    private static final String RECENT_VERSION = "private-recent";
     private static final int SCOPE_BYTES = 16;
     private static final Pattern FILE_NAME = Pattern.compile("([0-9a-f]{64})\\.([0-9a-f]{" + 2 * SCOPE_BYTES + "})");
     private static final HexFormat HEX = HexFormat.of();
@@ -65,10 +66,20 @@ public final class PrivateNames {
         return new ImageName(new Source.Url(Digest.of(name).hex()), PRIVATE_VERSION);
     }
 
+    /**
+     * Another key for a {@link #privateVersion}, for a record that may still become wrong. It has the same scope, so members keep their
+     * blob if a later read confirms it.
+     */
+    public static ImageName recent(ImageName privateVersion) {
+        return new ImageName(privateVersion.source(), RECENT_VERSION);
+    }
+
     /** The name in the store of the blob that a record names. It is the digest itself, except for a {@link #privateVersion}. */
     public Digest ofRecord(ImageName key, Digest content) {
-        return key.source() instanceof Source.Url && key.reference().equals(PRIVATE_VERSION)
-                ? name(key.wireName(), content)
+        boolean isPrivate =
+                key.reference().equals(PRIVATE_VERSION) || key.reference().equals(RECENT_VERSION);
+        return key.source() instanceof Source.Url && isPrivate
+                ? name(new ImageName(key.source(), PRIVATE_VERSION).wireName(), content)
                 : content;
     }
 

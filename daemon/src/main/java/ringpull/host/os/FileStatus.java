@@ -3,6 +3,7 @@ package ringpull.host.os;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
+import java.time.Duration;
 import java.time.Instant;
 
 /**
@@ -14,6 +15,9 @@ import java.time.Instant;
  */
 public record FileStatus(
         long inode, int owner, int mode, long sizeBytes, Instant modified, Instant changed, boolean isEncrypted) {
+    /** No change can get a ctime of this age any more, even if the server's clock is behind. */
+    public static final Duration SETTLED = Duration.ofMinutes(5);
+
     // Linux constants. The structure is the same on all processors.
     private static final int AT_EMPTY_PATH = 0x1000;
     private static final int AT_STATX_FORCE_SYNC = 0x2000;
@@ -60,6 +64,14 @@ public record FileStatus(
     private static Instant time(ByteBuffer status, int offset) {
         long seconds = Math.clamp(status.getLong(offset), Instant.MIN.getEpochSecond(), Instant.MAX.getEpochSecond());
         return Instant.ofEpochSecond(seconds, Math.clamp(status.getInt(offset + Long.BYTES), 0, 999_999_999));
+    }
+
+    /**
+     * Whether the bytes may still change without a new ctime. A write through a mapping sets it only if the page was clean, and
+     * the kernel cleans pages well within this time.
+     */
+    public boolean isRecent(Instant now) {
+        return Duration.between(changed, now).compareTo(SETTLED) <= 0;
     }
 
     public boolean isRegular() {

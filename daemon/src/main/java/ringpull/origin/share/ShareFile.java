@@ -27,6 +27,7 @@ final class ShareFile implements RemoteFile, RemoteFile.Opener {
     private final long startOffset;
     private final long sizeBytes;
     private final Digest version;
+    private final boolean isRecent;
     private final long settledNanos;
     private final UrlOrigin origin;
 
@@ -36,9 +37,12 @@ final class ShareFile implements RemoteFile, RemoteFile.Opener {
     /** Those of the whole file and of its parts, which end with the descriptor. */
     private final Set<Source> names;
 
-    /** @param settledNanos the {@link System#nanoTime} from which any change gives the file another ctime */
-    ShareFile(OpenFile file, Digest version, long settledNanos, UrlOrigin origin) {
-        this(file, 0, file.status.sizeBytes(), version, settledNanos, origin, ConcurrentHashMap.newKeySet());
+    /**
+     * @param isRecent see {@link FileStatus#isRecent}
+     * @param settledNanos the {@link System#nanoTime} from which any change gives the file another ctime
+     */
+    ShareFile(OpenFile file, Digest version, boolean isRecent, long settledNanos, UrlOrigin origin) {
+        this(file, 0, file.status.sizeBytes(), version, isRecent, settledNanos, origin, ConcurrentHashMap.newKeySet());
     }
 
     private ShareFile(
@@ -46,6 +50,7 @@ final class ShareFile implements RemoteFile, RemoteFile.Opener {
             long startOffset,
             long sizeBytes,
             Digest version,
+            boolean isRecent,
             long settledNanos,
             UrlOrigin origin,
             Set<Source> names) {
@@ -54,6 +59,7 @@ final class ShareFile implements RemoteFile, RemoteFile.Opener {
         this.startOffset = startOffset;
         this.sizeBytes = sizeBytes;
         this.version = version;
+        this.isRecent = isRecent;
         this.settledNanos = settledNanos;
         this.origin = origin;
     }
@@ -90,10 +96,19 @@ final class ShareFile implements RemoteFile, RemoteFile.Opener {
         return new Version(sizeBytes, version.hex());
     }
 
-    /** No URL has this name, because the text of its hash does not begin with a scheme. */
+    /**
+     * No URL has this name, because the text of its hash does not begin with a scheme. A recently changed file has a name of its own,
+     * so the ring reads it once more when it has settled.
+     */
     @Override
     public ImageName versionName() {
-        return PrivateNames.privateVersion(new ImageName(new Source.Url(version.hex()), version.hex()));
+        ImageName name = PrivateNames.privateVersion(new ImageName(new Source.Url(version.hex()), version.hex()));
+        return isRecent ? PrivateNames.recent(name) : name;
+    }
+
+    @Override
+    public boolean isConfirmed() {
+        return true;
     }
 
     @Override
@@ -141,8 +156,8 @@ final class ShareFile implements RemoteFile, RemoteFile.Opener {
     public Optional<RemoteFile> part(ByteRange range) {
         String text = "share part " + version + " " + range.offset() + " " + range.length();
         Digest name = Digest.of(text.getBytes(StandardCharsets.UTF_8));
-        return Optional.of(
-                new ShareFile(file, startOffset + range.offset(), range.length(), name, settledNanos, origin, names));
+        return Optional.of(new ShareFile(
+                file, startOffset + range.offset(), range.length(), name, isRecent, settledNanos, origin, names));
     }
 
     @Override

@@ -24,9 +24,6 @@ import ringpull.origin.url.UrlOrigin;
 
 /** Decides which passed descriptors are files of a {@code [[share]]}, and gives each a ticket. See docs/design/reading-shared-files.md. Thread-safe. */
 public final class Shares {
-    /** A ctime that is older by this node's clock cannot be assigned again, even if the server's clock is behind. */
-    private static final Duration CLOCK_SKEW_MAX = Duration.ofMinutes(5);
-
     /** Longer than the step of any file system's times. */
     private static final Duration TIME_STEP_MAX = Duration.ofSeconds(2);
 
@@ -134,26 +131,26 @@ public final class Shares {
             throw new IOException("it is encrypted, so opening it does not prove the right to its content: use cp");
         }
         Digest version = ShareFile.version(share.root, mount, path, status);
-        long settledNanos = settledNanos(version, status.changed());
+        Instant now = clock.instant();
+        boolean isRecent = status.isRecent(now);
+        long settledNanos = isRecent ? settledNanos(version, status.changed(), now) : System.nanoTime();
         String ticket = UUID.randomUUID().toString();
         tickets.put(
                 ticket,
                 new ShareFile(
                         new OpenFile(file, share, share.threads(uid), path, status, mount.consistency()),
                         version,
+                        isRecent,
                         settledNanos,
                         origin));
         return ticket;
     }
 
-    /** The {@link System#nanoTime} from which any change gives the file another ctime. */
-    private long settledNanos(Digest version, Instant changed) throws IOException {
+    /** The {@link System#nanoTime} from which any change gives a recently changed file another ctime. */
+    private long settledNanos(Digest version, Instant changed, Instant now) throws IOException {
         long nowNanos = System.nanoTime();
-        Duration age = Duration.between(changed, clock.instant());
-        if (age.compareTo(CLOCK_SKEW_MAX) > 0) {
-            return nowNanos;
-        }
-        if (age.plus(CLOCK_SKEW_MAX).isNegative()) {
+        Duration age = Duration.between(changed, now);
+        if (age.plus(FileStatus.SETTLED).isNegative()) {
             throw new IOException("its time of change is in the future (" + changed
                     + "): synchronize the clocks of the nodes and the server, and write the file again");
         }

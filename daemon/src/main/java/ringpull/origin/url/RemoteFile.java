@@ -38,6 +38,9 @@ public interface RemoteFile extends AutoCloseable {
     /** The name under which the ring records the digest of that version. */
     ImageName versionName() throws OriginException, InterruptedException;
 
+    /** Whether that version identifies the file's bytes. Otherwise the ring neither makes nor uses a record of it. */
+    boolean isConfirmed() throws OriginException, InterruptedException;
+
     /** Whether only callers to whom the server shows this version may read the file. */
     boolean isPrivate();
 

@@ -52,13 +52,14 @@ public final class UrlNames {
     }
 
     /**
-     * The name of one version of the file. The objects of us-east-1 are recorded under S3's global host, where earlier releases read them.
+     * The name of one version of the file, for the URL's user. A server may have another file for each user. The objects of us-east-1 are recorded under S3's global host, where earlier releases read them.
      *
      * @param isOfBucket whether the URL was made for a bucket's name, and not typed by the user
      */
     static ImageName of(HttpUrl url, boolean isOfBucket, RemoteFile.Version version) {
         String recorded = isOfBucket ? US_EAST_1.matcher(unsigned(url)).replaceFirst("$1") : unsigned(url);
-        return new ImageName(source(recorded), hash(version.sizeBytes() + " " + version.validator()));
+        String user = url.userInfo().isEmpty() ? "" : url.userInfo().replaceFirst(":.*", "") + "@";
+        return new ImageName(source(user + recorded), hash(version.sizeBytes() + " " + version.validator()));
     }
 
     private static String unsigned(HttpUrl url) {

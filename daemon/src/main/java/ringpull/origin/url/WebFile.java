@@ -35,6 +35,9 @@ public final class WebFile implements RemoteFile {
     private static final Map<String, String> WANT_DIGEST =
             Map.of("Want-Repr-Digest", "sha-256=10", "Want-Digest", "sha-256");
 
+    private static final List<String> DIGEST_HEADERS =
+            List.of("Repr-Digest", "Digest", "X-Checksum-Sha256", "x-amz-checksum-sha256");
+
     private final String key;
     private final boolean isPrivate;
     private final UrlRequests requests;
@@ -50,7 +53,21 @@ public final class WebFile implements RemoteFile {
     }
 
     /** @param answer to the request for the first byte; only its headers can be read */
-    private record Probe(Version version, HttpAnswer answer) {}
+    private record Probe(Version version, HttpAnswer answer) {
+        /** A text that changes with the file's bytes, if the server sends one. */
+        Optional<String> identity() {
+            // A file can change again within the second that its time names.
+            boolean isValid = etag(answer).isPresent()
+                    || (!version.validator().isEmpty()
+                            && !answer.header("Date").equals(Optional.of(version.validator())));
+            return isValid
+                    ? Optional.of(version.validator())
+                    : DIGEST_HEADERS.stream()
+                            .flatMap(answer::headers)
+                            .filter(value -> !value.isBlank())
+                            .findFirst();
+        }
+    }
 
     /**
      * @param key what the file's names are derived from
@@ -95,8 +112,15 @@ public final class WebFile implements RemoteFile {
     /** The name under which the ring records the digest of that version. It does not depend on the URL's signature. */
     @Override
     public ImageName versionName() throws OriginException, InterruptedException {
-        ImageName name = requests.nameOf(version());
+        Probe first = probe();
+        ImageName name = requests.nameOf(
+                new Version(first.version.sizeBytes(), first.identity().orElse("")));
         return isPrivate ? PrivateNames.privateVersion(name) : name;
+    }
+
+    @Override
+    public boolean isConfirmed() throws OriginException, InterruptedException {
+        return probe().identity().isPresent();
     }
 
     @Override
@@ -210,8 +234,13 @@ public final class WebFile implements RemoteFile {
         /** The version that every response must have, if there is no digest to verify the file. */
         private final Optional<Version> only;
 
+        /** Whether nothing would show that two responses are of different versions. */
+        private final boolean needsOneResponse;
+
         private Reader(Optional<Version> only) {
             this.only = only;
+            this.needsOneResponse =
+                    only.isPresent() && probe != null && probe.identity().isEmpty();
         }
 
         @Override
@@ -229,6 +258,15 @@ public final class WebFile implements RemoteFile {
 
         @Override
         public OriginStream open(long offset) throws OriginException, InterruptedException {
+            if (needsOneResponse) {
+                if (offset > 0) {
+                    throw new OriginException.Malformed(
+                            "the download from " + requests.url().site()
+                                    + " was interrupted, and cannot be resumed because the server sends no ETag:"
+                                    + " pull the file again, or add --sha256");
+                }
+                return requests.briefly(() -> rest(0));
+            }
             try {
                 OriginStream stream = requests.briefly(() -> rest(offset));
                 if (stream.sizeBytes() - offset > Origin.SMALL_FILE_BYTES) {

@@ -1,6 +1,5 @@
 package ringpull.volume.pull;
 
-import java.time.Duration;
 import java.time.Instant;
 import java.util.HashMap;
 import java.util.IdentityHashMap;
@@ -19,10 +18,6 @@ import ringpull.volume.folder.Original;
 
 /** Describes the copies of a command's listed files: their permissions, and what the folder records about their originals. Thread-safe. */
 final class ListedEntries {
-
-    /** No change can get a ctime of this age any more. The daemon waits for that in another way. */
-    private static final Duration SETTLED = Duration.ofMinutes(5);
-
     private final IdentityHashMap<PullTarget, Original> originals = new IdentityHashMap<>();
     private final Map<String, PullTarget> firstNames = new HashMap<>();
 
@@ -52,12 +47,12 @@ final class ListedEntries {
 
     /** For files that the command reads itself, through the page cache. */
     static ListedEntries direct(List<PullTarget> targets) {
-        Instant settled = Instant.now().minus(SETTLED);
+        Instant now = Instant.now();
         return new ListedEntries(
                 targets,
                 target -> ListedPath.of(target)
                         .filter(file -> file.consistency() == Consistency.COHERENT
-                                && file.status().changed().isBefore(settled))
+                                && !file.status().isRecent(now))
                         .isPresent());
     }
 

@@ -6,6 +6,7 @@ import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Instant;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.function.Consumer;
@@ -63,14 +64,23 @@ record ListedPath(
         return status.isExecutable() ? mode : mode & ~0111;
     }
 
-    /** Names share a copy only if they have the same readers. The inode numbers of an unknown file system may repeat. */
     @Override
     public Original original() {
+        return original(Instant.now());
+    }
+
+    /**
+     * Names share a copy only if they have the same readers. The inode numbers of an unknown file system may repeat. The copy of a
+     * recently changed file is compared again when that has settled.
+     */
+    Original original(Instant now) {
         String file = consistency == Consistency.COHERENT
                 ? identity() + " " + status.changed() + " " + sizeBytes()
                 : version().hex();
         return new Original(
-                consistency == Consistency.NO_CTIME ? Optional.empty() : Optional.of("share " + version()),
+                consistency == Consistency.NO_CTIME
+                        ? Optional.empty()
+                        : Optional.of((status.isRecent(now) ? "recent " : "share ") + version()),
                 Optional.of(file + " " + readers),
                 readers instanceof Readers.Group(int gid) ? OptionalInt.of(gid) : OptionalInt.empty(),
                 Optional.of(status.modified()));
