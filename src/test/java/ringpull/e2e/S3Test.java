@@ -101,7 +101,7 @@ class S3Test extends ClusterFixture {
         assertThat(temp.resolve("all/empty")).isEmptyFile();
         assertThat(temp.resolve("one/a b+c.bin")).hasSameBinaryContentAs(bucket.resolve("a b+c.bin"));
         assertThat(Cluster.fromOrigin(second)).isZero();
-        Programs.Outcome holders = run(second, List.of(endpoint), "holders", object);
+        Programs.Outcome holders = run(second, keys, "holders", object);
         assertEnds(holders, 0, "n1");
         assertThat(holders.output()).contains("n2");
         assertEnds(

@@ -85,6 +85,30 @@ class CsiBucketsTest extends CsiFixture {
     }
 
     @Test
+    void volumesWithKeysShareOnePrivateCopy() throws Exception {
+        List<LocalNode> nodes = ring.grow(2, config -> config.more("[[registry]]\nname = '" + store.host() + "'"));
+        for (LocalNode node : nodes) {
+            drive(node, "team-a=s3://models/*", "*=http://" + store.host());
+            publish(
+                    Code.OK,
+                    volume(node.name())
+                            .putSecrets("AWS_ACCESS_KEY_ID", node.name())
+                            .putSecrets("AWS_SECRET_ACCESS_KEY", "s"));
+
+            assertThat(kubelet.target(node.name()).resolve("b")).hasBinaryContent(WEIGHTS);
+            assertThat(node.send("GET", "/v2/any/blobs/" + Digest.of(WEIGHTS)).statusCode())
+                    .isEqualTo(404);
+            // No command names a private blob, but members announce in order.
+            node.awaitIdle();
+            KnownBlob later = ring.blob(1_000);
+            node.add(later);
+            ring.awaitHolder(node, later);
+        }
+
+        assertThat(nodes.getLast().fromOrigin()).isZero();
+    }
+
+    @Test
     void aVolumeHasTheEmptyFolders() throws Exception {
         store.objects.put("m/ensemble/1/", new byte[0]);
         allow("s3://models/*");

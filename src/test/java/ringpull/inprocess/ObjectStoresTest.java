@@ -186,6 +186,16 @@ class ObjectStoresTest extends LocalRingFixture {
     }
 
     @Test
+    void anAnonymousPullIsPublic() throws Exception {
+        Files.delete(temp.resolve("credentials"));
+        LocalNode node = members(true, "").getFirst();
+
+        pull(node, 0, FOLDER);
+
+        assertThat(node.storedFile(Digest.of(utf8("a")))).exists();
+    }
+
+    @Test
     void theRecordOfAPrivateFileOutlastsARestart() throws Exception {
         LocalNode node = members(true, "").getFirst();
         pull(node, 0, FOLDER);
@@ -203,8 +213,8 @@ class ObjectStoresTest extends LocalRingFixture {
         ring = LocalRing.withSecret(temp);
         return ring.grow(
                 2,
-                config -> config.more("[urls]\nprivate = " + arePrivate + "\n" + more + "\n[[registry]]\nname = '"
-                        + store.host() + "'"));
+                config -> config.more((arePrivate ? "" : "[urls]\nprivate = false\n") + more
+                        + "\n[[registry]]\nname = '" + store.host() + "'"));
     }
 
     private static List<JsonNode> folders(LocalNode node) {
@@ -455,7 +465,10 @@ class ObjectStoresTest extends LocalRingFixture {
         store.objects.put("m/replaced", next);
         full.stop();
         LocalNode updated = ring.start(node.config());
-        Await.until("it is updated", () -> Files.exists(updated.storedFile(Digest.of(next))));
+        Await.until(
+                "it is updated",
+                () -> folders(updated).stream()
+                        .anyMatch(folder -> folder.path("size_bytes").asInt() == (4 << 20) + next.length));
         awaitPrefetched(updated);
     }
 
@@ -479,8 +492,8 @@ class ObjectStoresTest extends LocalRingFixture {
         List<LocalNode> nodes = members(false, "");
         pull(nodes.getFirst(), 0, FOLDER + "a");
         nodes.getFirst().stop();
-        LocalNode first = ring.join(ring.config(nodes.getFirst().name())
-                .more("[urls]\nprivate = true\n[[registry]]\nname = '" + store.host() + "'"));
+        LocalNode first =
+                ring.join(ring.config(nodes.getFirst().name()).more("[[registry]]\nname = '" + store.host() + "'"));
 
         JsonNode rolledOut =
                 first.ringpull("pull", "--everywhere", "--json", FOLDER + "a").json();

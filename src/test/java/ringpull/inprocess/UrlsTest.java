@@ -80,8 +80,8 @@ class UrlsTest extends LocalRingFixture {
         assertThat(pulled).containsOnly(Digest.of(data));
         assertThat(server.sentBytes.get()).isBetween((long) data.length, 2L * data.length - 1);
         Await.until(
-                "a third node that knows the URL",
-                () -> nodes.get(2).run("holders", url).out().contains("n2 "));
+                "the other private copy",
+                () -> nodes.getFirst().run("holders", url).out().contains("n2 "));
         assertThat(nodes.getFirst().ringpull("trace", url).out())
                 .startsWith(Digest.of(data).toString());
         assertEnds(nodes.get(2).run("pull", url + "?Signature=expired", "--to", temp.toString()), 1, "403");
@@ -89,6 +89,10 @@ class UrlsTest extends LocalRingFixture {
 
         server.file = new byte[data.length];
         assertThat(pull(nodes.get(2), url)).isEqualTo(Digest.of(server.file));
+        nodes.getFirst().ringpull("rm", url);
+        Await.until(
+                "another node that knows the public file",
+                () -> nodes.getFirst().run("holders", url).out().contains("n3 "));
     }
 
     @Test

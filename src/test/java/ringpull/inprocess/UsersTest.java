@@ -301,7 +301,8 @@ class UsersTest extends HubRingFixture {
     @Test
     void rmFindsAUsersFileAfterADrainAndItsCopiesWithoutAName() throws Exception {
         try (WebServer web = new WebServer()) {
-            start("64 MiB", "25 %", "[[registry]]\nname = '" + web.host() + "'");
+            // Only a public file can be pulled by its digest.
+            start("64 MiB", "25 %", "[urls]\nprivate = false\n[[registry]]\nname = '" + web.host() + "'");
             String server = "http://" + web.host() + "/";
             KnownBlob file = KnownBlob.random(99, MIB);
             web.file = file.bytes();
@@ -351,7 +352,7 @@ class UsersTest extends HubRingFixture {
     @Test
     void rmFindsThePublicCopyOfAFileThatWasPulledAgainAsPrivate() throws Exception {
         try (WebServer web = new WebServer()) {
-            start("64 MiB", "25 %", "[urls]\nprivate = true\n[[registry]]\nname = '" + web.host() + "'");
+            start("64 MiB", "25 %", "[[registry]]\nname = '" + web.host() + "'");
             String url = "http://" + web.host() + "/data.bin";
             web.file = WEIGHTS;
             node.ringpull("pull", url, "--to=" + temp + "/a");

@@ -260,7 +260,7 @@ final class ConfigReader {
     }
 
     private static Config.Urls urls(Keys keys) {
-        Config.Urls urls = new Config.Urls(keys.get("private", false, Values::flag));
+        Config.Urls urls = new Config.Urls(keys.get("private", true, Values::flag));
         keys.end();
         return urls;
     }
