@@ -12,10 +12,13 @@ import ringpull.demo.NodeConfig;
 import ringpull.demo.NodeProcess;
 import ringpull.demo.Programs;
 
-/** The daemon of an earlier release, compiled from this clone's history. It runs with the libraries of the current build. */
+/**
+ * The daemon of an earlier release, compiled from this clone's history with its own {@code .proto} files. Its other libraries are
+ * those of the current build.
+ */
 final class PreviousRelease {
-    /** The commit of 0.7.0. {@code packaging/previous-release} names it too. */
-    static final String LAST = "bb9ca29d";
+    /** The commit of 0.8.0. {@code packaging/previous-release} names it too. */
+    static final String LAST = "0db94893";
 
     /** The commit of 0.4.0, which has no hidden names. */
     static final String WITHOUT_HIDDEN_NAMES = "8a3c6506";
@@ -27,13 +30,13 @@ final class PreviousRelease {
         set -e
         root=$1 commit=$2 jdk=$3 current=$4 old=$5
         cd "$(dirname "$old")"
-        git -C "$root" archive "$commit" pom.xml daemon/src/main | tar -x
+        git -C "$root" archive "$commit" pom.xml proto daemon/src/main | tar -x
         cp -r "${current%/*}/lib" "${current%/*}/native" .
         # Today's libraries lack the HTTP client that 0.1.0 used for S3, which no test of it needs.
         find daemon -name S3Objects.java -exec sed -i /UrlConnectionHttpClient/d {} +
-        # Today's messages have further bodies and states, which the release's own classes would not recognize.
-        find daemon -name HomeClient.java -exec sed -i 's/case UNRECOGNIZED ->/default ->/' {} +
-        grep -rl RingMessage daemon | xargs sed -i 's/case BODY_NOT_SET ->/default ->/'
+        JAVA_HOME=${jdk%/*} MAVEN_OPTS=-XX:TieredStopAtLevel=1 mvn -B -q -ntp -f proto/pom.xml process-classes
+        # The current jar's manifest names the library.
+        "$jdk/jar" -c -0 -f lib/ringpull-proto-*.jar -C proto/target/classes .
         find daemon -name '*.java' > sources
         "$jdk/javac" -J-XX:TieredStopAtLevel=1 -nowarn -proc:none -parameters -cp 'lib/*' -d classes @sources
         "$jdk/jar" -x -f "$current" META-INF/MANIFEST.MF
@@ -54,7 +57,7 @@ final class PreviousRelease {
     private final String current = System.getProperty("ringpull.daemon.jar");
     private final String old;
 
-    /** Takes some seconds. In a shallow clone, which lacks the commit, it skips the test, or fails it in CI. */
+    /** Takes about a minute. In a shallow clone, which lacks the commit, it skips the test, or fails it in CI. */
     PreviousRelease(String commit, Path folder) throws IOException, InterruptedException {
         old = Files.createDirectories(folder).resolve("ringpull.jar").toString();
         assumeTrue(
