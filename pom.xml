@@ -38,6 +38,7 @@
     <picocli.version>4.7.7</picocli.version>
     <jackson.version>2.22.4</jackson.version>
     <tomlj.version>2.2.0</tomlj.version>
+    <snakeyaml.version>3.2</snakeyaml.version>
     <httpclient.version>5.6.5</httpclient.version>
     <aws.version>2.59.7</aws.version>
     <zstd.version>1.5.7-23</zstd.version>

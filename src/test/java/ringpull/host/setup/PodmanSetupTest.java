@@ -107,6 +107,9 @@ class PodmanSetupTest {
         containers/certs.d/a.example:5000/ca.crt | a CA                                                       | would then fail
         containers/registries.d/a.yaml      | docker:;  a.example/team:;    sigstore: https://s.example # old | lookaside
         containers/registries.d/a.yaml      | docker:;  "*.example":;    lookaside: "file:///s"               | lookaside
+        containers/registries.d/a.yaml      | docker: {a.example: {lookaside: 'file:///s'}}                   | lookaside
+        containers/registries.d/a.yaml      | docker:;  b.example: &b {lookaside: 'file:///s'};  a.example: *b | lookaside
+        containers/registries.d/a.yaml      | docker:;  b.example: &b {lookaside: 'file:///s'};  a.example: {<<: *b} | lookaside
         containers/policy.json              | {"transports": {"docker": {"a.example": [{"type": "signedBy"}]}}} | GPG
         crio/policies/team.json             | {"transports": {"docker": {"*.example": [{"type": "signedBy"}]}}} | GPG
         containers/registries.conf | [[Registry]];Location = 'a.example';BLOCKED = true | blocks it
@@ -134,12 +137,23 @@ class PodmanSetupTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"docker: {a.example: {lookaside: 'file:///s'}}", "docker:\n  a.example: *other", "- a"})
-    void yamlThatIsNotUnderstoodMayHaveARule(String text) throws IOException, SetupFailed {
+    @ValueSource(strings = {"docker: {a.example:", "docker:\n  a.example: *other", "- a", "docker: &a {a.example: *a}"})
+    void invalidYamlMayHaveARule(String text) throws IOException, SetupFailed {
         write("containers/registries.d/a.yaml", text);
 
-        assertThat(setup("a.example").apply().findings()).hasSize(1);
+        assertThat(setup("a.example").apply().findings())
+                .singleElement()
+                .satisfies(finding -> assertThat(finding.asProblem().text()).contains("a.yaml is not valid: "));
         assertThat(file).doesNotExist();
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"", "# nothing", "docker:", "docker: {b.example: {lookaside: 'file:///s'}, a.example: {lookaside: }}"})
+    void yamlWithoutARuleForTheRegistryIsNoObstacle(String text) throws IOException, SetupFailed {
+        write("containers/registries.d/a.yaml", text);
+
+        assertThat(setup("a.example").apply().findings()).isEmpty();
+        assertThat(file).content().contains("a.example");
     }
 
     @Test

@@ -2,31 +2,37 @@ package ringpull.host.setup;
 
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
+import com.google.common.collect.Iterables;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.Comparator;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.snakeyaml.engine.v2.api.Load;
+import org.snakeyaml.engine.v2.api.LoadSettings;
+import org.snakeyaml.engine.v2.exceptions.YamlEngineException;
+import org.snakeyaml.engine.v2.schema.CoreSchema;
 import ringpull.core.text.Mapper;
 
 /**
  * Where podman and CRI-O look for signatures, according to {@code registries.d}. They look up the name of the host that served the
  * manifest, so a registry's settings do not apply to pulls through the mirror.
  *
- * @param unknown the files that use more of YAML than nested keys
+ * @param invalid the files that cannot be parsed, each with the cause
  * @param gpgPolicies the scopes for which a policy requires GPG signatures, each with its file
  * @param policyScopes all scopes that a policy names
  */
 record SignatureSettings(
-        List<Entry> entries, List<Path> unknown, Map<String, Path> gpgPolicies, List<String> policyScopes) {
+        List<Entry> entries, List<String> invalid, Map<String, Path> gpgPolicies, List<String> policyScopes) {
     static final String ATTACHMENTS = "use-sigstore-attachments";
 
     /** The scope of the settings for all registries. */
@@ -34,8 +40,7 @@ record SignatureSettings(
 
     private static final Set<String> LOOKASIDE = Set.of("lookaside", "sigstore");
     private static final Set<String> TRUE = Set.of("true", "yes", "on", "y");
-    private static final Pattern LINE = Pattern.compile("( *)(\"[^\"]*\"|'[^']*'|[\\w.-]\\S*) *:(?: +(.*))?");
-
+    
     /** One setting of a scope, which is a registry, a repository, a wildcard or {@link #ALL}. */
     record Entry(Path file, String scope, String key, String value) {}
 
@@ -45,10 +50,12 @@ record SignatureSettings(
      */
     static SignatureSettings read(List<Path> files, List<Path> policies) throws IOException {
         List<Entry> entries = new ArrayList<>();
-        List<Path> unknown = new ArrayList<>();
+        List<String> invalid = new ArrayList<>();
         for (Path file : files) {
-            if (!parse(file, HostsDirectory.read(file).orElse(""), entries)) {
-                unknown.add(file);
+            try {
+                entries.addAll(parse(file, HostsDirectory.read(file).orElse("")));
+            } catch (YamlEngineException e) {
+                invalid.add(file + " is not valid: " + String.valueOf(e.getMessage()).strip().replaceAll("\\s+", " "));
             }
         }
         Map<String, Path> gpg = new TreeMap<>();
@@ -61,40 +68,37 @@ record SignatureSettings(
                 }
             });
         }
-        return new SignatureSettings(entries, unknown, gpg, scopes);
+        return new SignatureSettings(entries, invalid, gpg, scopes);
     }
 
-    /** Returns false if a line is not understood. */
-    private static boolean parse(Path file, String text, List<Entry> entries) {
-        TreeMap<Integer, String> parents = new TreeMap<>();
-        for (String whole : text.lines().toList()) {
-            String content = whole.replaceFirst("(^|\\s)#.*", "").stripTrailing();
-            if (content.isEmpty() || content.equals("---")) {
-                continue;
+    /** Like podman, this reads only the first document. */
+    private static List<Entry> parse(Path file, String text) {
+        Load yaml = new Load(LoadSettings.builder().setLabel(file.getFileName().toString()).setSchema(new CoreSchema()).build());
+        Map<?, ?> document = mapping(Iterables.getFirst(yaml.loadAllFromString(text), null), "the document");
+        Map<Object, @Nullable Object> scopes = new LinkedHashMap<>(mapping(document.get("docker"), "docker"));
+        scopes.put(ALL, document.get("default-docker"));
+        List<Entry> entries = new ArrayList<>();
+        scopes.forEach((scope, settings) -> mapping(settings, "a scope").forEach((key, value) -> {
+            if (value != null) {
+                entries.add(new Entry(file, scalar(scope), scalar(key), scalar(value)));
             }
-            Matcher line = LINE.matcher(content);
-            if (!line.matches()) {
-                return false;
-            }
-            int indent = line.group(1).length();
-            parents.tailMap(indent).clear();
-            List<String> path = List.copyOf(parents.values());
-            String key = unquoted(line.group(2));
-            String value = line.group(3) == null ? "" : unquoted(line.group(3).strip());
-            if (value.matches("[{\\[&*|>!].*") && !value.equals("{}")) {
-                return false;
-            } else if (path.equals(List.of("default-docker"))) {
-                entries.add(new Entry(file, ALL, key, value));
-            } else if (path.size() == 2 && path.getFirst().equals("docker")) {
-                entries.add(new Entry(file, path.getLast(), key, value));
-            }
-            parents.put(indent, key);
+        }));
+        return entries;
+    }
+
+    private static Map<?, ?> mapping(@Nullable Object node, String name) {
+        return switch (node) {
+            case null -> Map.of();
+            case Map<?, ?> map -> map;
+            default -> throw new YamlEngineException(name + " must be a mapping");
+        };
+    }
+
+    private static String scalar(@Nullable Object node) {
+        if (node instanceof Map || node instanceof Collection) {
+            throw new YamlEngineException("a scope's name and its settings must be single values");
         }
-        return true;
-    }
-
-    private static String unquoted(String text) {
-        return text.replaceFirst("^([\"'])(.*)\\1$", "$2");
+        return String.valueOf(node);
     }
 
     private static Map<String, JsonNode> requirements(Path file) throws IOException {
@@ -114,12 +118,9 @@ record SignatureSettings(
 
     /** Returns why this registry's signatures would not be found through the mirror. */
     Optional<SetupFinding> obstacle(String registry) {
-        if (!unknown.isEmpty()) {
+        if (!invalid.isEmpty()) {
             return Optional.of(SetupFinding.rule(
-                    registry,
-                    unknown.getFirst()
-                            + " may say where its signatures are, in a form of YAML that Ringpull does not read",
-                    "write that file with one key per line, and without braces or anchors"));
+                    registry, "the location of its signatures is unknown, because " + invalid.getFirst(), "correct that file"));
         }
         Stream<String> lookaside = entries.stream()
                 .filter(entry ->
