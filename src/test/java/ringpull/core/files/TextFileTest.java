@@ -5,16 +5,19 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.Assumptions.assumeFalse;
 
 import java.io.IOException;
+import java.nio.charset.Charset;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import ringpull.MaySkip;
+import ringpull.core.tls.SecretFile;
 
 class TextFileTest {
     @TempDir
@@ -32,6 +35,17 @@ class TextFileTest {
                 .as("two files joined")
                 .isEqualTo("a\nb\n");
         assertThat(read("é".getBytes(StandardCharsets.UTF_16))).isEqualTo("é\n");
+    }
+
+    @Test
+    void utf16WithoutAMarkIsRefusedButASecretKeepsItsValue() throws IOException {
+        String secret = "0123456789abcdef".repeat(4);
+        for (Charset charset : List.of(StandardCharsets.UTF_16LE, StandardCharsets.UTF_16BE)) {
+            Path file = Files.writeString(directory.resolve("f"), "# ring\r\n" + secret + "\r\n", charset);
+
+            assertThatThrownBy(() -> TextFile.read(file, 1000)).hasMessageStartingWith(file + " contains zero bytes");
+            assertThat(SecretFile.read(file)).containsExactly(secret);
+        }
     }
 
     @Test

@@ -1,19 +1,17 @@
 package ringpull.core.files;
 
+import com.google.common.base.CharMatcher;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.ByteBuffer;
-import java.nio.CharBuffer;
 import java.nio.charset.CharacterCodingException;
 import java.nio.charset.Charset;
-import java.nio.charset.CharsetDecoder;
-import java.nio.charset.CodingErrorAction;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 
 /**
- * Reads text files from any editor or operating system: UTF-8 or UTF-16, with or without a byte-order mark, and with
+ * Reads text files in UTF-8, or in UTF-16 with a byte-order mark, with
  * any line endings. In the result every line ends with {@code \n}, including the last.
  */
 public final class TextFile {
@@ -28,19 +26,27 @@ public final class TextFile {
      */
     public static String read(Path file, int bytesMax) throws IOException {
         byte[] bytes = bytes(file, bytesMax);
+        ByteBuffer in = ByteBuffer.wrap(bytes);
+        String text;
         try {
-            return decode(bytes, CodingErrorAction.REPORT);
+            text = charset(bytes).newDecoder().decode(in).toString();
         } catch (CharacterCodingException e) {
+            int line = CharMatcher.is('\n').countIn(new String(bytes, 0, in.position(), charset(bytes))) + 1;
             throw new IOException(
-                    file + " is not UTF-8" + line(bytes) + ": save it as UTF-8, or convert it, for example with"
+                    file + " is not UTF-8 in line " + line + ": save it as UTF-8, or convert it, for example with"
                             + " iconv -f WINDOWS-1252 -t UTF-8",
                     e);
         }
+        if (text.contains("\0")) {
+            throw new IOException(file + " contains zero bytes, as UTF-16 without a byte-order mark does: save it as UTF-8");
+        }
+        return normalized(text);
     }
 
     /**
      * Reads a whole file whose syntax is ASCII. Invalid bytes can only be in comments, perhaps in a legacy code page,
-     * and are replaced with U+FFFD.
+     * and are replaced with U+FFFD. Zero bytes are skipped, so a secret or a checksum has the same value in UTF-16
+     * without a byte-order mark.
      *
      * @throws IOException naming the file, if it is unreadable or exceeds the limit
      */
@@ -49,8 +55,8 @@ public final class TextFile {
     }
 
     /** Decodes bytes as {@link #readAscii} does. They may be truncated. */
-    public static String ascii(byte[] bytes) throws CharacterCodingException {
-        return decode(bytes, CodingErrorAction.REPLACE);
+    public static String ascii(byte[] bytes) {
+        return normalized(new String(bytes, charset(bytes)).replace("\0", ""));
     }
 
     private static byte[] bytes(Path file, int bytesMax) throws IOException {
@@ -65,45 +71,14 @@ public final class TextFile {
         }
     }
 
-    private static String decode(byte[] bytes, CodingErrorAction onError) throws CharacterCodingException {
-        CharsetDecoder decoder =
-                charset(bytes).newDecoder().onMalformedInput(onError).onUnmappableCharacter(onError);
-        String text = decoder.decode(ByteBuffer.wrap(bytes)).toString();
-        // Concatenated files can have a byte-order mark in the middle.
-        text = text.replace(String.valueOf(MARK), "").replace("\r\n", "\n").replace('\r', '\n');
-        return text.isEmpty() || text.endsWith("\n") ? text : text + "\n";
-    }
-
-    /**
-     * Detects the encoding from the byte-order mark, or else from the position of the zero byte in an ASCII character.
-     */
+    /** The UTF-16 decoder takes the byte order from the mark. */
     private static Charset charset(byte[] bytes) {
-        if (bytes.length < 2) {
-            return StandardCharsets.UTF_8;
-        }
-        int first = bytes[0] & 0xff;
-        int second = bytes[1] & 0xff;
-        if ((first == 0xff && second == 0xfe) || (first != 0 && second == 0)) {
-            return StandardCharsets.UTF_16LE;
-        }
-        if ((first == 0xfe && second == 0xff) || (first == 0 && second != 0)) {
-            return StandardCharsets.UTF_16BE;
-        }
-        return StandardCharsets.UTF_8;
+        char first = bytes.length < 2 ? 0 : ByteBuffer.wrap(bytes).getChar();
+        return first == MARK || first == Character.reverseBytes(MARK) ? StandardCharsets.UTF_16 : StandardCharsets.UTF_8;
     }
 
-    /** Returns the line of the first invalid UTF-8 byte as part of a message, or an empty string for UTF-16. */
-    private static String line(byte[] bytes) {
-        if (!charset(bytes).equals(StandardCharsets.UTF_8)) {
-            return "";
-        }
-        ByteBuffer in = ByteBuffer.wrap(bytes);
-        CharsetDecoder decoder = StandardCharsets.UTF_8.newDecoder();
-        decoder.decode(in, CharBuffer.allocate(bytes.length), true);
-        int line = 1;
-        for (int i = 0; i < in.position(); i++) {
-            line += bytes[i] == '\n' ? 1 : 0;
-        }
-        return " in line " + line;
+    private static String normalized(String text) {
+        // Concatenated files can have a byte-order mark in the middle.
+        return text.replace(String.valueOf(MARK), "").indent(0);
     }
 }

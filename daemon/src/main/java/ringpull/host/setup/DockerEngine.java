@@ -6,6 +6,7 @@ import java.net.UnixDomainSocketAddress;
 import java.nio.channels.Channels;
 import java.nio.channels.SocketChannel;
 import java.nio.charset.StandardCharsets;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -79,7 +80,7 @@ record DockerEngine(long pid, Path socket) {
 
     /** The values of an option on dockerd's command line. */
     List<String> option(String name) throws IOException {
-        List<String> fields = List.of(TextFile.ascii(Files.readAllBytes(Path.of("/proc/" + pid + "/cmdline")))
+        List<String> fields = List.of(new String(Files.readAllBytes(Path.of("/proc/" + pid + "/cmdline")), StandardCharsets.UTF_8)
                 .split("\0"));
         List<String> values = new ArrayList<>();
         for (int i = 1; i < fields.size(); i++) {

@@ -1,7 +1,6 @@
 package ringpull.origin.url;
 
 import java.net.URLDecoder;
-import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
 import java.util.Optional;
 import java.util.regex.Pattern;
@@ -87,7 +86,7 @@ final class ChecksumFile {
         try {
             String text = TextFile.ascii(answer.body(BYTES_MAX));
             return new Response(200, MARKUP.matcher(text).lookingAt(), Optional.of(text));
-        } catch (OriginException.Malformed | CharacterCodingException e) {
+        } catch (OriginException.Malformed e) {
             return new Response(200, answer.mediaType().orElse("").equalsIgnoreCase("text/html"), Optional.empty());
         }
     }
