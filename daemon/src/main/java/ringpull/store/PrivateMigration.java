@@ -30,12 +30,12 @@ import ringpull.core.blob.VerifiedBlob;
 /**
  * Converts private blobs in format 1 ({@link PrivateTail}) when the store opens, before anything is served or announced. Each file
  * is cut to its original bytes and moved to the folder of private blobs. Nothing is copied, and where the index has the ladder
- * only the last chunk is hashed. This runs at every start, because a rollback may have written more of them.
+ * only the last chunk is hashed.
  *
  * <p>A file is first renamed into a staging folder, under its new name and size. So a crash at any step loses at most its record,
  * and the blob is then verified again.
  */
-final class PrivateMigration {
+final class PrivateMigration implements Migrations.Step {
     private static final Logger log = LoggerFactory.getLogger(PrivateMigration.class);
 
     private final StoreLayout layout;
@@ -63,8 +63,8 @@ final class PrivateMigration {
         }
     }
 
-    /** Returns the contents of the store after the conversion. */
-    Index.Contents run(Index.Contents before) throws IOException {
+    @Override
+    public Index.Contents run(Index.Contents before) throws IOException {
         BlobSummaries blobs = before.blobs();
         Map<Digest, Index.PartialRecord> partials = new HashMap<>(before.partials());
         Map<Digest, StoredBlob> converted = new HashMap<>();

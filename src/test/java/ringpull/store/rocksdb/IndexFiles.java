@@ -55,4 +55,13 @@ record IndexFiles(Path state) {
         }
         return files;
     }
+
+    /** Leaves a closed store as a release without a list of migrations does. */
+    static void forgetMigrations(Path state) throws IOException {
+        try (RocksIndex index = RocksIndex.open(new Database(state.resolve("index")))) {
+            index.migrated(0);
+        } catch (Database.Damaged e) {
+            throw new IOException(e);
+        }
+    }
 }

@@ -64,6 +64,7 @@ class PrivateBlobsTest {
         try (RocksBlobStore store = open()) {
             put(store, Digest.of(bytes), bytes, type, source);
         }
+        IndexFiles.forgetMigrations(state);
     }
 
     /** The store has this private blob and nothing else, as one file with exactly its bytes. */
@@ -138,6 +139,7 @@ class PrivateBlobsTest {
     @Test
     void aFileWithoutARecordIsConverted() throws Exception {
         open().close();
+        IndexFiles.forgetMigrations(state);
         Files.write(
                 state.resolve("blobs/sha256").resolve(Digest.of(tailed(layer)).hex()), tailed(layer));
 
@@ -166,6 +168,18 @@ class PrivateBlobsTest {
 
         try (RocksBlobStore store = open()) {
             assertHasOnly(store, layer);
+        }
+    }
+
+    @Test
+    void aStoreIsSearchedForFormatOneOnlyOnce() throws Exception {
+        Digest lookalike = Digest.of(tailed(layer));
+        try (RocksBlobStore store = open()) {
+            put(store, lookalike, tailed(layer), "", "");
+        }
+
+        try (RocksBlobStore store = open()) {
+            assertThat(store.blobs()).extracting(BlobSummary::digest).containsExactly(lookalike);
         }
     }
 

@@ -295,6 +295,7 @@ class SyncOrderTest {
                 store.find(other.digest()).orElseThrow(),
                 store.find(empty.digest()).orElseThrow());
         store.close();
+        IndexFiles.forgetMigrations(state);
         Disk.create(store.fileOf(blob.digest()), blob.size());
         assertThat(store.fileOf(blob.digest())).hasBinaryContent(new byte[blob.size()]); // now they are cached
 

@@ -73,7 +73,7 @@ final class IndexLoader {
                     case Records.BLOB -> blobs.add(Records.readBlob(key, value));
                     case Records.PARTIAL -> partials.put(Records.digest(key), Records.readPartial(key, value));
                     case Records.TAG -> tags.put(Records.tag(key), Records.readTag(key, value));
-                    case 'v' -> {} // read before
+                    case 'v', 's' -> {} // read separately
                     default -> throw new Records.Unreadable("its key has an unknown type");
                 }
             } catch (Records.Unreadable e) {

@@ -45,6 +45,9 @@ final class Records {
     /** The key of the index's version. */
     static final byte[] VERSION_KEY = {'v'};
 
+    /** The key of the number of migrations that are done. It is not 'm', which a scan skips together with the ladders. */
+    static final byte[] MIGRATIONS_KEY = {'s'};
+
     private static final int CHECKSUM_BYTES = Integer.BYTES;
 
     private Records() {}
@@ -110,6 +113,14 @@ final class Records {
 
     static int readVersion(byte[] value) throws Unreadable {
         return read(VERSION_KEY, value, DataInputStream::readInt);
+    }
+
+    static byte[] migrations(int steps) {
+        return write(MIGRATIONS_KEY, out -> out.writeInt(steps));
+    }
+
+    static int readMigrations(byte[] value) throws Unreadable {
+        return read(MIGRATIONS_KEY, value, DataInputStream::readInt);
     }
 
     static byte[] blob(StoredBlob blob) {
