@@ -20,9 +20,6 @@ final class PreviousRelease {
     /** The commit of 0.8.0. {@code packaging/previous-release} names it too. */
     static final String LAST = "0db94893";
 
-    /** The commit of 0.4.0, which has no hidden names. */
-    static final String WITHOUT_HIDDEN_NAMES = "8a3c6506";
-
     /** The commit of 0.1.0, whose private blobs and model records need a conversion. */
     static final String FIRST = "d25898db";
 

@@ -25,18 +25,16 @@ import ringpull.cli.Ran;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.PrivateNames;
 import ringpull.core.blob.TailedBlobs;
-import ringpull.core.config.Config;
 import ringpull.core.manifest.ManifestJson;
 import ringpull.core.pki.RingSecret;
 import ringpull.demo.NodeConfig;
 import ringpull.demo.NodeProcess;
 import ringpull.origin.hub.ModelHub;
-import ringpull.origin.share.ShareFolder;
 import ringpull.store.BlobStore;
 import ringpull.store.TestBlob;
 import ringpull.store.rocksdb.FilledStore;
 
-/** Updates, rollbacks and mixed rings, with the last release and with the first, which has other formats. */
+/** Updates and mixed rings with the last release, and updates from the first, which has other formats. */
 @NeedsPrograms({"docker-registry", "git", "curl"})
 @BesideOthers
 class PreviousReleaseTest extends ClusterFixture {
@@ -200,26 +198,6 @@ class PreviousReleaseTest extends ClusterFixture {
     }
 
     @Test
-    void anOlderReleaseTakesAUsersFileWithoutItsNameAndRmSaysSo(@TempDir(factory = ShareFolder.class) Path share)
-            throws IOException, InterruptedException {
-        Files.write(share.resolve("weights"), first.bytes());
-        NodeProcess current = cluster.start(
-                config("n1", "127.0.0.1").more("[users]\ngroups = ['*']\n[[share]]\npath = '" + share + "'"));
-        Ran pull = Ran.against(Config.Users.socket(current.socket()), "pull", "file://" + share, "--to=" + temp + "/a");
-        assertThat(pull.exitCode()).as("%s", pull).isZero();
-        NodeProcess old = new PreviousRelease(PreviousRelease.WITHOUT_HIDDEN_NAMES, build.resolve("older"))
-                .start(cluster, config("o1", "127.0.0.1").joining(current.control()));
-        Cluster.awaitAllEligible(List.of(old, current));
-
-        Ran drain = Ran.against(current.socket(), "drain");
-        Ran removal = Ran.against(current.socket(), "rm", "--everywhere", "file://" + share);
-
-        assertThat(drain.exitCode()).as("%s", drain).isZero();
-        assertThat(removal.err()).contains("o1: releases before 0.5.0");
-        assertThat(Ran.against(old.socket(), "ls", "--unnamed").out()).contains("3.0 MiB");
-    }
-
-    @Test
     void theLastReleaseRemovesAPathButNotAPublishedNameOfTheSameFiles() throws IOException, InterruptedException {
         NodeProcess old = lastRelease.start(cluster, config("o1", "127.0.0.1"));
         NodeProcess current = cluster.start(config("n1", "127.0.0.1").joining(old.control()));
@@ -301,40 +279,25 @@ class PreviousReleaseTest extends ClusterFixture {
         }
     }
 
-    /** Two holders at different addresses, because their matching signatures release chunks before the blob is verified. */
+    /** That release offers private blobs as public ones. */
     @Test
-    void neitherReleaseIsAWayAroundTheOther() throws IOException, InterruptedException {
-        NodeProcess old1 = firstRelease.start(cluster, config("o1", "127.0.0.1"));
-        NodeProcess old2 = firstRelease.start(cluster, config("o2", "::1").joining(old1.control()));
-        NodeProcess new1 = cluster.start(config("n1", "127.0.0.1").joining(old1.control()));
-        NodeProcess new2 = cluster.start(config("n2", "::1").joining(old1.control()));
-        Cluster.awaitAllEligible(List.of(old1, old2, new1, new2));
+    void theFirstReleaseIsRefusedUntilItIsUpdated() throws IOException, InterruptedException {
+        NodeProcess current = cluster.start(config("n1", "127.0.0.1"));
+        NodeConfig config = config("o1", "127.0.0.1").joining(current.control());
+        NodeProcess old = firstRelease.start(cluster, config);
+        assertPulls(old, first);
+        Cluster.awaitHolder(old, old.name(), oldName(first));
 
-        assertPulls(old1, first);
-        assertPulls(old2, first);
-        assertPulls(new1, second);
-        assertPulls(new2, second);
-        for (NodeProcess holder : List.of(old1, old2)) {
-            Cluster.awaitHolder(new1, holder.name(), oldName(first));
-        }
-        for (NodeProcess holder : List.of(new1, new2)) {
-            Cluster.awaitHolder(old1, holder.name(), newName(second));
-        }
+        Cluster.await(
+                "the problem",
+                () -> Ran.against(current.socket(), "status").out().contains("refuses o1"));
+        assertThat(Ran.against(current.socket(), "members").out()).doesNotContain("\no1");
+        assertRefuses(current, oldName(first));
 
-        assertThat(Ran.against(new1.socket(), "rm", "--everywhere", "debian").err())
-                .contains("o[1-2] (2 nodes): unable")
-                .doesNotContain("n2");
-        assertThat(Ran.against(new1.socket(), "members", "--json").json().findValuesAsText("version"))
-                .map(String::isEmpty)
-                .containsExactly(false, false, true, true);
-        assertRefuses(new1, oldName(first));
-        assertRefusesEveryName(old1, second);
-        assertPulls(new1, first);
-        assertPulls(old1, second);
-        for (NodeProcess node : List.of(new1, new2)) {
-            assertThat(Files.readString(node.log()))
-                    .doesNotContain(newName(second).hex());
-        }
+        old.stop();
+        Cluster.awaitAllEligible(List.of(current, cluster.start(config)));
+        Cluster.await(
+                "its end", () -> !Ran.against(current.socket(), "status").out().contains("refuses o1"));
     }
 
     private void assertLoads(NodeProcess node, ModelHub hub, String revision) throws IOException, InterruptedException {
@@ -350,25 +313,9 @@ class PreviousReleaseTest extends ClusterFixture {
         }
     }
 
-    /** The release does not know that these paths are files, and is the home of about half of them. */
-    private void assertLoadsKernel(NodeProcess node, ModelHub hub) throws IOException, InterruptedException {
-        for (int i = 0; i < 12; i++) {
-            byte[] library = TestBlob.of(i, i % 2 == 0 ? 200_000 : 4 << 20).bytes();
-            hub.with(i + ".so", library);
-            HttpRequest request = HttpRequest.newBuilder(
-                            node.mirror().resolve("/hf/kernels/" + ModelHub.MODEL + "/resolve/main/" + i + ".so"))
-                    .build();
-            HttpResponse<byte[]> answer = http.send(request, HttpResponse.BodyHandlers.ofByteArray());
-            assertThat(answer.headers().firstValue("x-repo-commit"))
-                    .as("%s: %s", i, answer.headers())
-                    .isPresent();
-            assertThat(Digest.of(answer.body())).isEqualTo(Digest.of(library));
-        }
-    }
-
     @Test
     @LongRun
-    void modelsLoadInAMixedRingAndFromTheRecordsOfTheRelease() throws IOException, InterruptedException {
+    void modelsLoadFromTheRecordsOfTheFirstRelease() throws IOException, InterruptedException {
         try (ModelHub hub =
                 new ModelHub().with("config.json", new byte[] {'{', '}'}).with("weights", first.bytes())) {
             String endpoints = "[hub]\nendpoints = ['" + hub.url() + "']";
@@ -380,23 +327,9 @@ class PreviousReleaseTest extends ClusterFixture {
 
             NodeProcess updated = cluster.start(config);
             assertLoads(updated, hub, "main");
-            updated.stop();
-
-            hub.refuse(503, 0, 0);
-            hub.commit("f".repeat(40), "weights", second.bytes());
-            old = firstRelease.start(cluster, config);
-            NodeProcess current =
-                    cluster.start(config("n2", "127.0.0.1").more(endpoints).joining(old.control()));
-            Cluster.awaitAllEligible(List.of(old, current));
-            for (String revision : List.of("f".repeat(40), "main")) {
-                assertLoads(current, hub, revision);
-                assertLoads(old, hub, revision);
-            }
-            assertLoadsKernel(current, hub);
         }
     }
 
-    /** Earlier releases do not report whether they are idle. */
     private static void awaitPrivateFile(NodeProcess node, Digest name) throws IOException, InterruptedException {
         Path file = node.config().directory().resolve("state/private/blobs/" + name.fileName());
         node.await("a private blob to be stored", Cluster.CEILING, () -> Files.exists(file));

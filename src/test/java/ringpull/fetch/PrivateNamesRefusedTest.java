@@ -30,13 +30,6 @@ class PrivateNamesRefusedTest extends FetchFixture {
         return new BlobRequest(asked, ContentKind.BLOB, Optional.empty());
     }
 
-    private Fetch fetchFromOlderMember(byte[] bytes) throws Exception {
-        ring.olderMembers = true;
-        transport.serve(TestHolders.address(1), serving(bytes));
-        ring.announce(Digest.of(bytes), TestHolders.member(1), bytes.length);
-        return finished(fetcher.deliver(anonymous(Digest.of(bytes))));
-    }
-
     @Test
     void aNameFromOutsideOpensNothing() throws Exception {
         store(store, name, content);
@@ -82,36 +75,6 @@ class PrivateNamesRefusedTest extends FetchFixture {
         assertThat(holder.open(fromOutside)).isEmpty();
         assertThat(holder.serve(fromOutside, range, TestHolders.address(2)).get())
                 .isEmpty();
-    }
-
-    @Test
-    void formatOneFromAnOlderMemberIsNeitherReleasedNorStored() throws Exception {
-        Fetch fetch = fetchFromOlderMember(tailed);
-
-        assertThat(fetch.state()).isEqualTo(Fetch.State.FAILED);
-        assertThat(fetch.releasedEnd(0)).isZero();
-        assertThat(fetch.arrivedEnd(0)).isZero();
-        assertThat(store.blobs()).isEmpty();
-        assertThat(store.partials()).isEmpty();
-    }
-
-    @Test
-    void aPublicBlobOfSuchASizeStillComesFromAnOlderMember() throws Exception {
-        Fetch fetch = fetchFromOlderMember(bytes(tailed.length, 3));
-
-        assertThat(fetch.state()).isEqualTo(Fetch.State.VERIFIED);
-        assertThat(fetch.releasedEnd(0)).isEqualTo(tailed.length);
-    }
-
-    /** Half of all GGUF files have such a size. */
-    @Test
-    void bytesFromTheOriginAreReleasedEarlyInARingWithOlderMembers() throws Exception {
-        ring.olderMembers = true;
-        Digest lookalike = origin.put(REPOSITORY, ContentKind.BLOB, "", tailed);
-
-        Fetch fetch = finished(fetcher.deliver(new BlobRequest(lookalike, ContentKind.BLOB, Optional.of(REPOSITORY))));
-
-        assertThat(fetch.releasedEnd(0)).isEqualTo(Chunk.lastOffset(tailed.length));
     }
 
     /** The file that an older release left is completed from a registry that the client runs. */

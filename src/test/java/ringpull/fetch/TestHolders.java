@@ -23,9 +23,6 @@ public final class TestHolders implements Holders {
     private final List<Announced> announced = new ArrayList<>();
     private final Set<MemberId> disowned = new HashSet<>();
 
-    /** Whether a member runs a release that offers private blobs as public ones. */
-    volatile boolean olderMembers;
-
     private record Announced(Digest blob, Holder holder) {}
 
     /** In place of what the member announced of this blob before. */
@@ -45,11 +42,6 @@ public final class TestHolders implements Holders {
                 .filter(known -> known.blob.equals(wanted))
                 .map(Announced::holder)
                 .toList();
-    }
-
-    @Override
-    public boolean mayOfferPrivateBlobs() {
-        return olderMembers;
     }
 
     @Override

@@ -100,7 +100,7 @@ class ProblemsEverywhereTest {
         try (LocalRing ring = LocalRing.plain(temp)) {
             LocalNode asking = ring.grow(1).getFirst();
             try (var _ = new SilentMember(asking.control())) {
-                awaitOutput(asking, SilentMember.NAME + ": the node's problems are unknown", "members");
+                awaitOutput(asking, SilentMember.NAME, "members");
 
                 var status = asking.run("status", "--everywhere");
                 assertThat(status.exitCode()).isEqualTo(ExitCode.ACTION_NEEDED);

@@ -36,7 +36,7 @@ public final class SimNode {
     public final Map<Digest, Long> unannounced = new HashMap<>();
 
     public long indexBytes = Long.MAX_VALUE;
-    public String version = "0.4.0";
+    public String version = "0.9.0";
 
     /** A daemon always does. Simulations of membership leave it out, so that ten thousand nodes fit into memory. */
     public boolean announcesEmptyStore;

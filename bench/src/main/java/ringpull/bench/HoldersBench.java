@@ -49,7 +49,15 @@ final class HoldersBench {
         String address = "10." + index / 62_500 + "." + index / 250 % 250 + "." + (1 + index % 250);
         MemberId id = new MemberId(String.format("%032x", 0xabc000L + index));
         return new Member(
-                id, 1_000, "node" + index, List.of(address), 7746, 7747, "rack" + index / 32, "", List.of("tcp"));
+                id,
+                1_000,
+                "node" + index,
+                List.of(address),
+                7746,
+                7747,
+                "rack" + index / 32,
+                "",
+                List.of("tcp", "v=0.9.0"));
     }
 
     String measure() {

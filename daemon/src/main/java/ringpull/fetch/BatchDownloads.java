@@ -75,7 +75,7 @@ final class BatchDownloads {
         HolderChoice choice = choices.apply(request);
         choice.search();
         List<Member> holders =
-                choice.trustedForParts().stream().map(Holder::member).toList();
+                choice.inGoodStanding().stream().map(Holder::member).toList();
         List<Member> nearest = holders.stream()
                 .takeWhile(member ->
                         sources.ring().distance(member) == sources.ring().distance(holders.getFirst()))

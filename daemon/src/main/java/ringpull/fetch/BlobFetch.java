@@ -8,7 +8,6 @@ import java.util.OptionalLong;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
-import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 import ringpull.core.blob.BlobFile;
 import ringpull.core.blob.ByteRange;
@@ -34,7 +33,6 @@ final class BlobFetch implements Fetch, VerificationListener {
 
     private final Digest digest;
     private final BlobStore store;
-    private final BooleanSupplier privateOffers;
     private final NamedOrigins origins = new NamedOrigins();
     private final SourceCounts counts = new SourceCounts(System::nanoTime);
     private final CountDownLatch failed = new CountDownLatch(1);
@@ -45,9 +43,6 @@ final class BlobFetch implements Fetch, VerificationListener {
     private volatile ReleasedChunks released;
     private volatile boolean early;
     private volatile boolean mayBePrivate;
-
-    /** Whether members may be sending a private blob in format 1. Then only bytes from the origin are released early. */
-    private volatile boolean distrustsMembers;
 
     private volatile boolean isManifest;
     private volatile boolean sizeIsOrigins;
@@ -61,12 +56,8 @@ final class BlobFetch implements Fetch, VerificationListener {
     private volatile String mediaType = "";
     private volatile FetchFailed failure = new FetchFailed(Reason.OK, "");
 
-    /**
-     * @param early whether bytes may be sent to clients before the whole blob is verified
-     * @param privateOffers whether a member may offer a private blob as a public one
-     */
-    BlobFetch(Digest digest, BlobStore store, boolean early, BooleanSupplier privateOffers) {
-        this.privateOffers = privateOffers;
+    /** @param early whether bytes may be sent to clients before the whole blob is verified */
+    BlobFetch(Digest digest, BlobStore store, boolean early) {
         this.digest = digest;
         this.store = store;
         this.early = early;
@@ -134,24 +125,18 @@ final class BlobFetch implements Fetch, VerificationListener {
     /** Called when the partial file is open and the size is known. */
     void opened(PartialBlob blob) {
         sizeIsOrigins = false;
-        boolean hasTailSize = !digest.isPrivate() && PrivateTail.isPossible(blob.sizeBytes());
-        distrustsMembers = hasTailSize && privateOffers.getAsBoolean();
-        mayBePrivate = distrustsMembers || (hasTailSize && blob.presentBytes() > 0);
+        mayBePrivate = !digest.isPrivate() && PrivateTail.isPossible(blob.sizeBytes()) && blob.presentBytes() > 0;
         released = new ReleasedChunks(blob.sizeBytes(), early);
         partial = blob;
         signal();
     }
 
     /**
-     * Whether this may be a private blob in format 1, from an older member or from a partial file of an older release.
+     * Whether this may be a private blob in format 1, because its partial file was there before.
      * If so, a matching digest releases nothing until the end of the file has been checked for a {@link PrivateTail}.
      */
     boolean mayBePrivate() {
         return mayBePrivate;
-    }
-
-    boolean distrustsMembers() {
-        return distrustsMembers;
     }
 
     /** Records that an origin reports the same size. */
@@ -171,10 +156,8 @@ final class BlobFetch implements Fetch, VerificationListener {
 
     @Override
     public void release(BitSet chunks) {
-        if (!distrustsMembers) {
-            released.add(chunks);
-            signal();
-        }
+        released.add(chunks);
+        signal();
     }
 
     @Override
@@ -291,7 +274,7 @@ final class BlobFetch implements Fetch, VerificationListener {
     public long arrivedEnd(long offset) {
         PartialBlob blob = partial;
         int chunk = (int) (offset / Chunk.SIZE_BYTES);
-        return blob != null && !distrustsMembers && offset < blob.sizeBytes() && blob.has(chunk)
+        return blob != null && offset < blob.sizeBytes() && blob.has(chunk)
                 ? Chunk.range(chunk, blob.sizeBytes()).end()
                 : releasedEnd(offset);
     }

@@ -15,7 +15,6 @@ import ringpull.cluster.ring.MemberId;
 import ringpull.cluster.ring.Restriction;
 import ringpull.core.blob.Chunk;
 import ringpull.core.blob.OriginReason;
-import ringpull.core.blob.PrivateTail;
 import ringpull.core.blob.Source;
 import ringpull.core.limits.Timeouts;
 import ringpull.core.limits.Wait;
@@ -104,11 +103,11 @@ final class HolderChoice {
         return preferred(asked().toList());
     }
 
-    /** The holders that {@link #trustedForParts} omits only to spare them. */
+    /** The holders that {@link #inGoodStanding} omits only to spare them. */
     List<Holder> sparedForParts() {
         Set<Holder> preferred = new HashSet<>(inGoodStanding());
         return withSpared().stream()
-                .filter(holder -> !preferred.contains(holder) && !mayOfferPrivateBlob(holder))
+                .filter(holder -> !preferred.contains(holder))
                 .toList();
     }
 
@@ -158,22 +157,6 @@ final class HolderChoice {
             case MANIFEST -> ManifestJson.BYTES_MAX;
             case BLOB -> Chunk.BLOB_BYTES_MAX;
         };
-    }
-
-    /**
-     * The holders in good standing, nearest first. Excludes those whose blob may end in a {@link PrivateTail},
-     * because reading a part does not reveal how the blob ends.
-     */
-    List<Holder> trustedForParts() {
-        return inGoodStanding().stream()
-                .filter(holder -> !mayOfferPrivateBlob(holder))
-                .toList();
-    }
-
-    private boolean mayOfferPrivateBlob(Holder holder) {
-        return PrivateTail.isPossible(holder.sizeBytes())
-                && !holder.member().transports().contains(Holders.PRIVATE_TRANSPORT)
-                && ring.mayOfferPrivateBlobs();
     }
 
     /** Whether this holder is suspected of having sent wrong bytes or announced a wrong size for this blob. */

@@ -39,7 +39,7 @@ class LabelGossipTest {
     @Test
     void allMembersLearnAChangeInFewRoundsAndThenSendNothing() throws Exception {
         for (int i = 0; i < 100; i++) {
-            var _ = add("0.5.0");
+            var _ = add();
         }
         settle();
         nodes.getLast().labels = GPU;
@@ -54,13 +54,14 @@ class LabelGossipTest {
 
     @Test
     void anAbsentMemberIsReportedOnlyIfItMatchesOrIsUnknown() throws Exception {
-        Node caller = add("0.5.0");
-        add("0.5.0").labels = GPU;
-        add("0.4.0").labels = GPU;
-        var _ = add("0.3.0");
-        add("0.5.0").labels = Map.of("long", "x".repeat(KnownLabels.ENTRY_BYTES_MAX));
-        var _ = add("0.5.0");
-        var _ = add("0.4.0");
+        Node caller = add();
+        add().labels = GPU;
+        add().labels = GPU;
+        Node silent = add();
+        add().labels = Map.of("long", "x".repeat(KnownLabels.ENTRY_BYTES_MAX));
+        var _ = add();
+        var _ = add();
+        silent.gossips = false;
         settle();
 
         for (Membership.Status status : Membership.Status.values()) {
@@ -78,8 +79,8 @@ class LabelGossipTest {
 
     @Test
     void theAnswerOfAMemberOverridesItsLastKnownLabels() throws Exception {
-        Node caller = add("0.5.0");
-        Node changed = add("0.4.0");
+        Node caller = add();
+        Node changed = add();
         settle();
         changed.labels = GPU;
 
@@ -93,10 +94,10 @@ class LabelGossipTest {
 
     @Test
     void aRestartedMemberLearnsAllLabelsAgainDespiteAFailedCall() throws Exception {
-        Node first = add("0.5.0");
-        var _ = add("0.5.0");
+        Node first = add();
+        var _ = add();
         settle();
-        Node restarted = new Node(1, 2, "0.5.0");
+        Node restarted = new Node(1, 2);
         nodes.set(1, restarted);
         restarted.labels = GPU;
         restarted.answers = false;
@@ -110,7 +111,7 @@ class LabelGossipTest {
 
     @Test
     void entriesAreCheckedAndEndWithTheirMember() {
-        Member member = add("0.5.0").self;
+        Member member = add().self;
         KnownLabels known = new KnownLabels();
         assertThatThrownBy(() -> known.merge(MemberLabels.getDefaultInstance()))
                 .isInstanceOf(IllegalArgumentException.class);
@@ -121,8 +122,8 @@ class LabelGossipTest {
         assertThat(known.of(member)).isEmpty();
     }
 
-    private Node add(String version) {
-        nodes.add(new Node(nodes.size(), 1, version));
+    private Node add() {
+        nodes.add(new Node(nodes.size(), 1));
         return nodes.getLast();
     }
 
@@ -133,7 +134,7 @@ class LabelGossipTest {
             assertThat(round).isLessThan(15);
             before = calls.get();
             for (Node node : nodes.reversed()) {
-                if (node.self.transports().contains("v=0.5.0")) {
+                if (node.gossips) {
                     node.gossip.round();
                 }
             }
@@ -147,8 +148,9 @@ class LabelGossipTest {
         Map<String, String> labels = Map.of();
         Membership.Status status = Membership.Status.ALIVE;
         boolean answers = true;
+        boolean gossips = true;
 
-        Node(int number, long epoch, String version) {
+        Node(int number, long epoch) {
             self = new Member(
                     new MemberId("%032x".formatted(number + 1)),
                     epoch,
@@ -158,7 +160,7 @@ class LabelGossipTest {
                     1,
                     "",
                     "",
-                    List.of("tcp", "v=" + version));
+                    List.of("tcp"));
             others = new OtherMembers(
                     this,
                     (member, call) -> call.accept(nodes.get(member.controlPort() - 1)),

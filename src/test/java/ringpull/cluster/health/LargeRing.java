@@ -26,20 +26,22 @@ public final class LargeRing implements Membership, Holders {
     private final List<MemberState> members = new ArrayList<>();
     private final Map<Digest, Set<Integer>> inventories = new HashMap<>();
 
+    private final List<Member> unannounced = new ArrayList<>();
+
     public LargeRing() {
         for (int number = 1; number <= SIZE; number++) {
-            members.add(state(number, Status.ALIVE, "0.4.0"));
+            members.add(state(number, Status.ALIVE));
         }
     }
 
-    /** Has a dead rack, bypassed nodes, a failed prefetch, a slow node, limited nodes and older ones. */
+    /** Has a dead rack, bypassed nodes, a failed prefetch, a slow node, limited nodes and ones whose inventories do not arrive. */
     public static LargeRing troubled() {
         LargeRing ring = new LargeRing();
         for (int number = 1; number <= SIZE; number++) {
             if (number > 400 && number <= 440) {
-                ring.set(number, Status.DEAD, "0.4.0");
+                ring.set(number, Status.DEAD);
             } else if (number > 990) {
-                ring.set(number, Status.ALIVE, "0.3.0");
+                ring.unannounced.add(ring.member(number));
             } else if (number % 19 == 0) {
                 ring.markers(number, ring.reputation).announce(List.of(ProblemType.PREFETCH_MISSING));
             } else if (number > 800 && number <= 808) {
@@ -53,7 +55,12 @@ public final class LargeRing implements Membership, Holders {
         return ring;
     }
 
-    private static MemberState state(int number, Status status, String version) {
+    @Override
+    public boolean receivesInventoryOf(Member member) {
+        return !unannounced.contains(member);
+    }
+
+    private static MemberState state(int number, Status status) {
         int rack = (number - 1) / 40;
         Member member = new Member(
                 new MemberId("%032x".formatted(number)),
@@ -64,12 +71,12 @@ public final class LargeRing implements Membership, Holders {
                 2,
                 "rack-" + (rack + 1),
                 "eu-" + (rack < 8 ? "a" : rack < 16 ? "b" : "c"),
-                MemberVersion.add(List.of("tcp"), version));
+                MemberVersion.add(List.of("tcp"), "0.9.0"));
         return new MemberState(member, status, "", 10, Duration.ZERO);
     }
 
-    public void set(int number, Status status, String version) {
-        members.set(number - 1, state(number, status, version));
+    public void set(int number, Status status) {
+        members.set(number - 1, state(number, status));
     }
 
     public Member member(int number) {

@@ -21,7 +21,7 @@ class CapsTest {
 
     private static Member member(int number) {
         MemberId id = new MemberId(String.format("%032x", 0xfff000L + number));
-        return new Member(id, 1, "x" + number, List.of("10.0.0.1"), 1 + number, 1, "", "", List.of());
+        return new Member(id, 1, "x" + number, List.of("10.0.0.1"), 1 + number, 1, "", "", List.of("v=0.9.0"));
     }
 
     private static Peers peers(Time time, Outbox outbox) {

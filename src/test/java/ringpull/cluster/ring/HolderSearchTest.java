@@ -143,17 +143,6 @@ class HolderSearchTest {
     }
 
     @Test
-    void membersOfEarlierReleasesAreNotAsked() {
-        start(5, node -> {
-            node.version = "0.3.0";
-            node.unannounced.put(blob(node, 0), 5L);
-        });
-        nodes.getFirst().happen(new RingEvent.Search(digest(7)));
-
-        assertThat(requests).isZero();
-    }
-
-    @Test
     void aBlobThatHasMovedIsFoundAgain() {
         start(NODES, node -> node.unannounced.put(blob(node, 0), 5L));
         SimNode asker = nodes.getFirst();

@@ -49,16 +49,15 @@ class KeepersTest {
         }
     }
 
-    private static MemberState member(int number, String version, Status status, boolean isEligible) {
-        List<String> transports = version.isEmpty() ? List.of("tcp") : MemberVersion.add(List.of("tcp"), version);
+    private static MemberState member(int number, Status status, boolean isEligible) {
         MemberId id = new MemberId("%032x".formatted(number));
-        Member member = new Member(id, 1, "node", List.of("10.0.0.1"), 1, 2, "", "", transports);
+        Member member = new Member(id, 1, "node", List.of("10.0.0.1"), 1, 2, "", "", List.of("tcp"));
         return new MemberState(member, status, ProblemType.OTHER, "", 0, Duration.ZERO, isEligible, 0, List.of());
     }
 
     private static List<MemberState> healthy(int count) {
         return IntStream.rangeClosed(1, count)
-                .mapToObj(number -> member(number, "0.3.0+20270101000000.1a2b3c4", Status.ALIVE, true))
+                .mapToObj(number -> member(number, Status.ALIVE, true))
                 .toList();
     }
 
@@ -77,18 +76,12 @@ class KeepersTest {
     }
 
     @Test
-    void oldDrainedSuspectedCordonedAndPausedHoldersDoNotCount() {
-        MemberState self = member(1, "0.3.0", Status.ALIVE, true);
-        MemberState paused = member(2, "0.3.0", Status.ALIVE, true);
-        MemberState cordoned = member(7, "0.3.0", Status.ALIVE, true);
-        List<MemberState> members = List.of(
-                self,
-                paused,
-                cordoned,
-                member(3, "", Status.ALIVE, true),
-                member(4, "0.2.0+20261226043000.1a2b3c4", Status.ALIVE, true),
-                member(5, "0.3.0", Status.ALIVE, false),
-                member(6, "0.3.0", Status.SUSPECT, true));
+    void drainedSuspectedCordonedAndPausedHoldersDoNotCount() {
+        MemberState self = member(1, Status.ALIVE, true);
+        MemberState paused = member(2, Status.ALIVE, true);
+        MemberState cordoned = member(7, Status.ALIVE, true);
+        List<MemberState> members =
+                List.of(self, paused, cordoned, member(5, Status.ALIVE, false), member(6, Status.SUSPECT, true));
 
         Keepers keepers = new View(
                         self.member(),

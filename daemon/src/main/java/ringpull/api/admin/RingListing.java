@@ -92,7 +92,7 @@ final class RingListing {
         return positions.computeIfAbsent(row, _ -> new Positions());
     }
 
-    /** Counts pins and downloads. Pins are read from the field that earlier releases send too. */
+    /** Counts pins and downloads. */
     private void count(ListEntry.Builder row, ListEntry entry) {
         Positions all = positions(row);
         int node = nodes.size() - 1;
@@ -147,7 +147,7 @@ final class RingListing {
         }
     }
 
-    /** Two whole copies can differ in the blobs that describe the model. Earlier releases call every model complete. */
+    /** Two whole copies can differ in the blobs that describe the model. */
     private static boolean isWholeModel(ListEntryOrBuilder entry) {
         return entry.getComplete() && entry.getBlobSet() != 0;
     }

@@ -15,10 +15,8 @@ import java.util.function.Function;
 import java.util.stream.Collectors;
 import ringpull.api.members.OtherMembers;
 import ringpull.api.members.Selection;
-import ringpull.catalog.name.NamePattern;
 import ringpull.catalog.name.Removal;
 import ringpull.cluster.ring.Member;
-import ringpull.cluster.ring.MemberVersion;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.Reference;
 import ringpull.core.limits.Wait;
@@ -82,13 +80,6 @@ final class RingRemoval {
         if (!digests.isEmpty()) {
             removeCopies(request, sent, includesSelf);
         }
-        if (request.getNamesList().stream().map(NamePattern::parse).anyMatch(NamePattern::isOfFiles)) {
-            answered.keySet().stream()
-                    .filter(MemberVersion::isBefore05)
-                    .map(Member::name)
-                    .sorted()
-                    .forEach(reply::addUnchecked);
-        }
 
         List<NodeRemoval.Builder> removals = new ArrayList<>(answered.values());
         removals.add(own);
@@ -120,9 +111,7 @@ final class RingRemoval {
             addOwn(node.remove(local.toBuilder().addAllUnnamedCopies(digests).build(), CALLER));
         }
         reply.addAllMissed(others.ask(
-                answered.keySet().stream()
-                        .filter(member -> !MemberVersion.isBefore05(member))
-                        .toList(),
+                List.copyOf(answered.keySet()),
                 Wait.ADMIN_CALL,
                 channel -> MemberAdminGrpc.newBlockingStub(channel).remove(request),
                 this::add));

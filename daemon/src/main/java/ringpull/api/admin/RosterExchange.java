@@ -16,7 +16,6 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import ringpull.api.members.OtherMembers;
 import ringpull.cluster.ring.Member;
-import ringpull.cluster.ring.MemberVersion;
 import ringpull.cluster.ring.Membership;
 import ringpull.cluster.ring.wire.Roster;
 import ringpull.cluster.rpc.Answers;
@@ -78,9 +77,7 @@ public final class RosterExchange implements AutoCloseable {
     }
 
     private void compare(int partners) throws InterruptedException {
-        List<Member> alive = members(Membership.Status.ALIVE::equals)
-                .filter(member -> !MemberVersion.isBefore06(member))
-                .collect(Collectors.toCollection(ArrayList::new));
+        List<Member> alive = members(Membership.Status.ALIVE::equals).collect(Collectors.toCollection(ArrayList::new));
         Collections.shuffle(alive);
         // Nodes that start together can tell each other nothing.
         if (!hasCompared) {
@@ -95,12 +92,7 @@ public final class RosterExchange implements AutoCloseable {
     synchronized void announce() throws InterruptedException {
         Optional<RosterEntries> notice = roster.setRetired(isRetired.getAsBoolean());
         if (notice.isPresent()) {
-            var _ = exchange(
-                    notice.get(),
-                    members(Membership.Status::counts)
-                            .filter(member -> !MemberVersion.isBefore06(member))
-                            .toList(),
-                    Wait.LABELS_CALL);
+            var _ = exchange(notice.get(), members(Membership.Status::counts).toList(), Wait.LABELS_CALL);
         }
     }
 

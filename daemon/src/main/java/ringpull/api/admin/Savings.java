@@ -5,7 +5,6 @@ import java.util.Comparator;
 import java.util.List;
 import ringpull.api.members.OtherMembers;
 import ringpull.cluster.ring.Member;
-import ringpull.cluster.ring.MemberVersion;
 import ringpull.cluster.ring.Membership;
 import ringpull.core.limits.Wait;
 import ringpull.core.metrics.Traffic;
@@ -52,8 +51,7 @@ public final class Savings {
         List<Member> asked = live.stream()
                 .filter(state -> state.status() == Membership.Status.ALIVE)
                 .map(Membership.MemberState::member)
-                .filter(member -> !member.id().equals(membership.self().id())
-                        && !MemberVersion.of(member).isEmpty())
+                .filter(member -> !member.id().equals(membership.self().id()))
                 .sorted(Comparator.comparing(Member::id))
                 .limit(MEMBERS_MAX - 1)
                 .toList();

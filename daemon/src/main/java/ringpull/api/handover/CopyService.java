@@ -21,7 +21,6 @@ import ringpull.api.members.OtherMembers;
 import ringpull.catalog.publish.PublishedNames;
 import ringpull.cluster.ring.Member;
 import ringpull.cluster.ring.MemberId;
-import ringpull.cluster.ring.MemberVersion;
 import ringpull.cluster.ring.Restriction;
 import ringpull.cluster.ring.RingLimits;
 import ringpull.cluster.ring.wire.RingNode;
@@ -84,8 +83,8 @@ public final class CopyService extends CopyingGrpc.CopyingImplBase {
         List<Member> candidates = candidates(request.getName());
         if (candidates.size() < wanted) {
             throw failure("--copies " + request.getCopies() + " needs " + wanted + " other nodes, and "
-                    + candidates.size() + " can take a copy: see ringpull members. Nodes that are drained, paused"
-                    + " or older than 0.3.0 do not count");
+                    + candidates.size() + " can take a copy: see ringpull members. Nodes that are drained or paused"
+                    + " do not count");
         }
         if (request.getRoot().isEmpty()) {
             return CopyReply.getDefaultInstance();
@@ -107,9 +106,7 @@ public final class CopyService extends CopyingGrpc.CopyingImplBase {
         Set<MemberId> staying = Handover.staying(ring);
         Set<MemberId> paused = ring.with(Restriction.PAUSED);
         return ring.order(Digest.of(name.getBytes(StandardCharsets.UTF_8)), RingLimits.MEMBERS).stream()
-                .filter(member -> staying.contains(member.id())
-                        && !paused.contains(member.id())
-                        && !MemberVersion.isBefore03(member))
+                .filter(member -> staying.contains(member.id()) && !paused.contains(member.id()))
                 .sorted(Comparator.comparingInt(member -> Math.floorMod(1 - ring.distance(member), 3)))
                 .toList();
     }

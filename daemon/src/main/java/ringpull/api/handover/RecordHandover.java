@@ -15,7 +15,6 @@ import ringpull.cluster.home.HomeClient;
 import ringpull.cluster.records.SharedRecords;
 import ringpull.cluster.ring.Member;
 import ringpull.cluster.ring.MemberId;
-import ringpull.cluster.ring.MemberVersion;
 import ringpull.cluster.ring.Restriction;
 import ringpull.cluster.ring.wire.RingNode;
 import ringpull.core.blob.Digest;
@@ -44,7 +43,7 @@ final class RecordHandover {
     private final RecordTransfer records;
     private final Deadline end;
     private final Set<MemberId> usable;
-    private String failure = "no other node with release 0.3.0 or later is available";
+    private String failure = "no other node is available";
 
     RecordHandover(RingNode ring, OtherMembers others, RecordTransfer records, Deadline end) {
         this.ring = ring;
@@ -92,7 +91,7 @@ final class RecordHandover {
     }
 
     private boolean isUsable(Member member) {
-        return usable.contains(member.id()) && !MemberVersion.isBefore03(member);
+        return usable.contains(member.id());
     }
 
     private boolean send(Member member, Map<ImageName, TagRecord> all, Predicate<StoredBlob> goesAlong) {

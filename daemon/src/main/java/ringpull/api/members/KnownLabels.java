@@ -36,7 +36,7 @@ public final class KnownLabels {
     }
 
     /** Whether the member has stated its labels since its last start. */
-    boolean isCurrent(Member member) {
+    private boolean isCurrent(Member member) {
         return entry(member)
                 .filter(entry -> entry.getVersion() >= member.epoch())
                 .isPresent();

@@ -4,8 +4,6 @@ import com.google.common.collect.Comparators;
 import com.google.common.collect.Lists;
 import io.grpc.Channel;
 import java.time.Duration;
-import java.util.ArrayList;
-import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
@@ -13,28 +11,23 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import ringpull.cluster.ring.Keepers;
 import ringpull.cluster.ring.Member;
-import ringpull.cluster.ring.MemberVersion;
 import ringpull.cluster.ring.Membership;
 import ringpull.cluster.ring.RingLimits;
 import ringpull.core.limits.Periodic;
 import ringpull.core.limits.Wait;
-import ringpull.v1.LabelsRequest;
 import ringpull.v1.MemberAdminGrpc;
 import ringpull.v1.MemberLabels;
 import ringpull.v1.ShareLabelsRequest;
 
 /**
  * Spreads the {@link KnownLabels}. A node sends each entry once to its partners: its successor in the order of ids, so that every member
- * is reached, and two others, so that few rounds are needed. A ring without changes sends nothing. Members of release 0.4 do not take
- * part, so their predecessor asks them once after each of their starts.
+ * is reached, and two others, so that few rounds are needed. A ring without changes sends nothing.
  */
 public final class LabelGossip implements AutoCloseable {
     private static final Duration PERIOD = Duration.ofSeconds(1);
     private static final int SHORTCUTS = 2;
-    private static final int ASKED_PER_ROUND = 8;
     private static final int ROUNDS_PER_CLEANUP = 600;
     private static final int ENTRIES_PER_CALL = RingLimits.MESSAGE_BYTES / KnownLabels.ENTRY_BYTES_MAX / 2;
 
@@ -70,31 +63,15 @@ public final class LabelGossip implements AutoCloseable {
         List<Member> following = all.stream()
                 .filter(state -> state.status() == Membership.Status.ALIVE)
                 .map(Membership.MemberState::member)
-                .filter(member -> !member.id().equals(self.id()) && !MemberVersion.isBefore04(member))
+                .filter(member -> !member.id().equals(self.id()))
                 .sorted(Comparator.comparing((Member member) -> member.id().compareTo(self.id()) < 0)
                         .thenComparing(Member::id))
                 .toList();
-        ask(following.stream().takeWhile(MemberVersion::isBefore05));
         share(
-                partners(following.stream()
-                        .filter(member -> !MemberVersion.isBefore05(member))
-                        .toList()),
+                partners(following),
                 all.stream()
                         .flatMap(state -> known.entry(state.member()).stream())
                         .collect(Collectors.toSet()));
-    }
-
-    private void ask(Stream<Member> older) throws InterruptedException {
-        List<Member> unknown =
-                older.filter(member -> !known.isCurrent(member)).collect(Collectors.toCollection(ArrayList::new));
-        Collections.shuffle(unknown); // members that keep failing must not hide the others
-        if (!unknown.isEmpty()) {
-            var _ = others.ask(
-                    unknown.stream().limit(ASKED_PER_ROUND).toList(),
-                    Wait.LABELS_CALL,
-                    channel -> MemberAdminGrpc.newBlockingStub(channel).labels(LabelsRequest.getDefaultInstance()),
-                    (member, reply) -> known.record(member, reply.getLabelsMap()));
-        }
     }
 
     private Set<Member> partners(List<Member> following) {

@@ -176,7 +176,7 @@ final class NodeRollout {
         }
     }
 
-    /** A node that has restarted, or runs release 0.4.0, has not held the content. Another run shows whether it lacks a blob. */
+    /** A node that has restarted has not held the content. Another run shows whether it lacks a blob. */
     void confirm(SentTask task) throws TaskFailed, InterruptedException {
         TaskState again = poll(task, true);
         if (again.getIsHeld()) {

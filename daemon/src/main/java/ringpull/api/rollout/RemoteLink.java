@@ -19,10 +19,8 @@ import ringpull.cluster.ring.Member;
 import ringpull.cluster.ring.Membership;
 import ringpull.core.limits.Timeouts;
 import ringpull.core.limits.Wait;
-import ringpull.v1.MemberAdminGrpc;
 import ringpull.v1.MemberRolloutsGrpc;
 import ringpull.v1.MissedNode;
-import ringpull.v1.TakeRecordsReply;
 import ringpull.v1.TakeRecordsRequest;
 import ringpull.v1.TaskPoll;
 import ringpull.v1.TaskState;
@@ -30,7 +28,6 @@ import ringpull.v1.TaskState;
 /** Calls another member, and waits for it while it restarts. */
 final class RemoteLink implements TaskLink {
     private static final Duration RETRY_PAUSE = Duration.ofSeconds(1);
-    private static final int REFUSALS_MAX = 15;
 
     /** A daemon that stops ends its running calls with one of these. */
     private static final Set<Status.Code> CUT_OFF =
@@ -78,21 +75,12 @@ final class RemoteLink implements TaskLink {
 
     @Override
     public TaskState start(SentTask task) throws TaskFailed, InterruptedException {
-        for (int refusals = 0; ; refusals++) {
-            TaskState state = call(channel -> {
-                TaskState.Builder reply = TaskState.newBuilder();
-                TakePieces.<TaskState>send(
-                        MemberRolloutsGrpc.newBlockingV2Stub(channel).start(), task.bytes(), reply::mergeFrom);
-                return reply.build();
-            });
-            // Release 0.4.0, which reports no platform, refuses tasks while it stops.
-            if (state.getPhase() != TaskState.Phase.FAILED
-                    || !state.getPlatform().isEmpty()
-                    || refusals == REFUSALS_MAX) {
-                return state;
-            }
-            Thread.sleep(RETRY_PAUSE);
-        }
+        return call(channel -> {
+            TaskState.Builder reply = TaskState.newBuilder();
+            TakePieces.<TaskState>send(
+                    MemberRolloutsGrpc.newBlockingV2Stub(channel).start(), task.bytes(), reply::mergeFrom);
+            return reply.build();
+        });
     }
 
     @Override
@@ -102,25 +90,7 @@ final class RemoteLink implements TaskLink {
 
     @Override
     public void send(Supplier<TakeRecordsRequest> records) throws TaskFailed, InterruptedException {
-        // Release 0.4.0 takes records only as in a drain, and so refuses them while it is cordoned.
-        var _ = call(channel -> succeeds(
-                        () -> MemberRolloutsGrpc.newBlockingStub(channel).takeRecords(records.get()),
-                        Status.Code.UNIMPLEMENTED)
-                || succeeds(
-                        () -> MemberAdminGrpc.newBlockingStub(channel).takeRecords(records.get()),
-                        Status.Code.FAILED_PRECONDITION));
-    }
-
-    private static boolean succeeds(Supplier<TakeRecordsReply> call, Status.Code tolerated) {
-        try {
-            var _ = call.get();
-            return true;
-        } catch (StatusRuntimeException e) {
-            if (e.getStatus().getCode() != tolerated) {
-                throw e;
-            }
-            return false;
-        }
+        var _ = call(channel -> MemberRolloutsGrpc.newBlockingStub(channel).takeRecords(records.get()));
     }
 
     private <T> T call(Function<Channel, T> call) throws TaskFailed, InterruptedException {

@@ -15,7 +15,6 @@ interface TaskLink {
 
     boolean isSelected() throws TaskFailed, InterruptedException;
 
-    /** Empty if the node runs release 0.4.0. */
     String platform() throws TaskFailed, InterruptedException;
 
     TaskState start(SentTask task) throws TaskFailed, InterruptedException;

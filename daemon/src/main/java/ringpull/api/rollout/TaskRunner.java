@@ -96,7 +96,6 @@ public record TaskRunner(
                 attempt(failures, () -> {
                     contents.add(admit(copy));
                     copies.add(copy);
-                    intake.adopt(copy.getRecordsList());
                 });
             }
             if (contents.isEmpty() && task.getFirstId().isEmpty()) {

@@ -10,7 +10,7 @@ public enum Note {
     DOWNLOAD_LIMIT("[limits] download delays transfers"),
     ORIGIN_LIMIT("[limits] origin delays transfers"),
     MIRROR_UNUSED("no client has used the mirror since the start, so pulls may bypass it"),
-    NOT_ANNOUNCED("the node's problems are unknown here: it runs an earlier release, or announces only to its zone");
+    NOT_ANNOUNCED("the node's problems are unknown here: it announces only to its zone");
 
     private final String summary;
 

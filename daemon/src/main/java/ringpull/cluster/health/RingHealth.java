@@ -10,7 +10,6 @@ import ringpull.cluster.blame.Standing;
 import ringpull.cluster.ring.Holders;
 import ringpull.cluster.ring.Member;
 import ringpull.cluster.ring.MemberId;
-import ringpull.cluster.ring.MemberVersion;
 import ringpull.cluster.ring.Membership;
 import ringpull.cluster.ring.Membership.MemberState;
 import ringpull.cluster.ring.Restriction;
@@ -88,7 +87,7 @@ public final class RingHealth {
             all.add(SUSPECT);
         }
         all.addAll(besideOwnProblems(member));
-        if (MemberVersion.isBefore04(member) || !holders.receivesInventoryOf(member)) {
+        if (!holders.receivesInventoryOf(member)) {
             all.add(Finding.of(Note.NOT_ANNOUNCED, ""));
         }
         return all;

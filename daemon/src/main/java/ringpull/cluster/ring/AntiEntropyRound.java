@@ -55,7 +55,6 @@ final class AntiEntropyRound implements Exchanges.Reply {
     /** The same, at the start of the current batch of parts. */
     private List<Version> differing = List.of();
 
-    private boolean isFast;
     private int questions;
     private int wantedMembers;
     private long salt;
@@ -126,7 +125,6 @@ final class AntiEntropyRound implements Exchanges.Reply {
 
     @Override
     public void answered(GossipMessage message) {
-        isFast = message.has(GossipMessage.FAST_REPAIR);
         switch (message.body()) {
             case MessageBody.Compared compared -> compared(message.sender(), compared);
             case MessageBody.Listed listed -> listed(message.sender(), listed);
@@ -204,9 +202,7 @@ final class AntiEntropyRound implements Exchanges.Reply {
     private void next() {
         MessageBody.Part part = part();
         // A node that can search for holders need not wait for the inventories.
-        if ((part == MessageBody.Part.STATES
-                        || (sameMembers && isFast && !progress.hasJoined() && !peers.hasMemberBefore04()))
-                && !isIncomplete) {
+        if ((part == MessageBody.Part.STATES || (sameMembers && !progress.hasJoined())) && !isIncomplete) {
             progress.fullySynced();
         }
         ArrayDeque<Bucket> open = buckets(part);
@@ -263,7 +259,7 @@ final class AntiEntropyRound implements Exchanges.Reply {
         hasGained |= givenMembers > 0;
         isIncomplete |= givenMembers < wantedMembers || wantedMembers >= BucketListings.MEMBERS_WANTED_MAX;
         Bundle bundle = new Bundle(Differences.INVENTORY_BYTES);
-        differences.inventories().give(wanted, bundle, isFast);
+        differences.inventories().give(wanted, bundle);
         if (!bundle.isEmpty()) {
             // Send a Repair, not a Ping: the receiver treats the contents of a Ping as news and gossips them further.
             MessageBody.Repair gift = new MessageBody.Repair(List.of(), List.of(), 0);
@@ -271,7 +267,7 @@ final class AntiEntropyRound implements Exchanges.Reply {
         }
         // A large inventory arrives in parts. Request the rest now, because the next round's peer may have less of it.
         askedInventories = differences.unfinished(askedInventories);
-        if (askedInventories.isEmpty() && isFast) {
+        if (askedInventories.isEmpty()) {
             differing = differences.stillMissing(differing);
             askedInventories = differing;
         }

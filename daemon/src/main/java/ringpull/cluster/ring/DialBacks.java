@@ -4,7 +4,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.stream.Stream;
 import ringpull.core.limits.Wait;
 import ringpull.core.text.Problem;
 import ringpull.core.text.ProblemType;
@@ -113,7 +112,7 @@ final class DialBacks {
                     @Override
                     public void answered(GossipMessage message) {
                         if (message.body() instanceof MessageBody.Checked checked) {
-                            problem = relevant(checked.problem(), peers.self().member());
+                            problem = checked.problem();
                             dueAtNanos = problem.isEmpty() ? Time.NEVER : dueAtNanos;
                             ended(Optional.of(problem));
                         } else {
@@ -127,18 +126,6 @@ final class DialBacks {
                         ended(Optional.empty());
                     }
                 });
-    }
-
-    /**
-     * A member that runs 0.1.0 lists every address that it cannot reach, in order, although it reads only from the first. Its report
-     * is dropped if that address works.
-     */
-    static String relevant(String report, Member self) {
-        boolean concernsOthers = self.addresses().stream()
-                .skip(1)
-                .flatMap(host -> Stream.of(new Address(host, self.controlPort()), new Address(host, self.dataPort())))
-                .anyMatch(address -> report.startsWith("cannot be dialled back at " + address + " "));
-        return concernsOthers ? "" : report;
     }
 
     private void ended(Optional<String> result) {

@@ -244,7 +244,7 @@ final class Differences {
     /** Responds with the entries that the requester lacks, and lists the inventories in which this node is behind. */
     void repair(long exchange, GossipMessage message, MessageBody.Repair question) {
         Rumor asker = message.sender();
-        if (message.has(GossipMessage.FAST_REPAIR) && givesFirstCopies(exchange, asker, question.known())) {
+        if (givesFirstCopies(exchange, asker, question.known())) {
             return;
         }
         if (refusesBusy(exchange, asker, false, MEMBER_BYTES)) {
@@ -265,7 +265,7 @@ final class Differences {
             }
         }
         message.rumors().forEach(rumor -> correct(rumor, bundle));
-        List<Version> lacking = inventories.give(question.known(), bundle, message.has(GossipMessage.FAST_REPAIR));
+        List<Version> lacking = inventories.give(question.known(), bundle);
         spend(bundle.usedBytes());
         exchanges.answer(exchange, asker, new MessageBody.Repaired(lacking), bundle);
     }
@@ -282,7 +282,7 @@ final class Differences {
             return true;
         }
         Bundle bundle = new Bundle(FIRST_COPY_BYTES);
-        inventories.give(first, bundle, true);
+        inventories.give(first, bundle);
         firstCopyBudget.spend(bundle.usedBytes());
         exchanges.answer(exchange, asker, new MessageBody.Repaired(List.of()), bundle);
         return true;

@@ -29,7 +29,10 @@ public record GossipMessage(
     /** The protocol version of this release. */
     public static final int PROTOCOL = 2;
 
-    /** The capability to receive the first copy of an inventory at a high rate, and to search for holders until then. */
+    /**
+     * The capability to receive the first copy of an inventory at a high rate, and to search for holders until then. Every member has
+     * it, and release 0.8.0 checks it.
+     */
     static final long FAST_REPAIR = 1;
 
     public GossipMessage {
@@ -60,9 +63,5 @@ public record GossipMessage(
             List<Delta> deltas,
             MessageBody body) {
         this(cluster, protocol, capabilities, sender, 0, rumors, List.of(), Hashes.NONE, deltas, body);
-    }
-
-    boolean has(long capability) {
-        return (capabilities & capability) != 0;
     }
 }

@@ -158,7 +158,7 @@ final class GossipQueue {
             }
         }
         if (peers.sharesInventories(to)) {
-            takeInventories(bundle, copies, to);
+            takeInventories(bundle, copies);
         }
         budget.spend(bundle.usedBytes());
         return bundle;
@@ -219,7 +219,7 @@ final class GossipQueue {
         }
     }
 
-    private void takeInventories(Bundle bundle, int copies, Member to) {
+    private void takeInventories(Bundle bundle, int copies) {
         if (inventories.isEmpty()) {
             return;
         }
@@ -233,7 +233,7 @@ final class GossipQueue {
                     : null;
             boolean current =
                     inventory != null && (inventory.ahead() != null || isRemembered(inventory, news.afterVersion));
-            if (inventory != null && !takeInventory(owner, inventory, news.afterVersion, bundle, to)) {
+            if (inventory != null && !takeInventory(owner, inventory, news.afterVersion, bundle)) {
                 break;
             }
             news.copiesSent++;
@@ -244,9 +244,9 @@ final class GossipQueue {
     }
 
     /** False if the changes do not fit. */
-    private boolean takeInventory(int owner, Inventory inventory, long from, Bundle bundle, Member to) {
+    private boolean takeInventory(int owner, Inventory inventory, long from, Bundle bundle) {
         Delta ahead = inventory.ahead();
-        if (ahead != null && !MemberVersion.isBefore04(to)) {
+        if (ahead != null) {
             return ahead.encodedBytesMax() <= bundle.bytesLeft() && bundle.add(ahead);
         }
         return !isRemembered(inventory, from) || bundle.add(peers.rumor(owner), inventory, from);

@@ -12,8 +12,10 @@ final class GossipReceiver {
     private final Peers peers;
     private final GossipQueue news;
     private final Prober prober;
+    private final OldMembers oldMembers;
 
-    GossipReceiver(Time time, Peers peers, GossipQueue news, Prober prober) {
+    GossipReceiver(Time time, Peers peers, GossipQueue news, Prober prober, OldMembers oldMembers) {
+        this.oldMembers = oldMembers;
         this.time = time;
         this.peers = peers;
         this.news = news;
@@ -59,6 +61,10 @@ final class GossipReceiver {
 
     /** @param repairs whether the rumor came from anti-entropy; peers already know a member discovered that way */
     private void learn(Rumor rumor, boolean repairs) {
+        // A record of this node from before its update must still be refuted.
+        if (!peers.isSelf(rumor.id()) && oldMembers.refuses(rumor)) {
+            return;
+        }
         Rumor before = peers.self();
         Peers.Learned learned = peers.learn(rumor);
         switch (learned) {
@@ -112,10 +118,7 @@ final class GossipReceiver {
         Inventory.Outcome outcome = inventory.apply(delta, peers.index(), owner);
         if (outcome == Inventory.Outcome.APPLIED || outcome == Inventory.Outcome.AHEAD) {
             peers.hashTrees().inventoryChanged(owner, hash);
-            // Earlier releases would get the additional messages too, and ignore them.
-            if (!repairs
-                    && delta.changes().size() <= GossipQueue.CHANGES_PER_INVENTORY
-                    && (outcome == Inventory.Outcome.APPLIED || !peers.hasMemberBefore04())) {
+            if (!repairs && delta.changes().size() <= GossipQueue.CHANGES_PER_INVENTORY) {
                 news.inventoryChanged(owner, before);
             }
         }

@@ -69,7 +69,6 @@ final class HolderSearch {
         return IntStream.range(0, table.capacity()).anyMatch(this::isUnknown);
     }
 
-    /** An earlier release does not announce an empty store, so it counts only if entries were dropped. */
     private boolean isUnknown(int number) {
         Inventory inventory = table.inventoryOrNull(number);
         return (inventory == null || !inventory.isComplete())
@@ -81,8 +80,7 @@ final class HolderSearch {
         return member != null
                 && number != peers.selfOrdinal()
                 && table.counts(number)
-                && peers.sharesInventories(member)
-                && !MemberVersion.isBefore04(member);
+                && peers.sharesInventories(member);
     }
 
     private boolean isAlive(int member) {

@@ -7,16 +7,8 @@ import ringpull.core.blob.Digest;
 
 /** Looks up which members hold a blob. Only {@link #find} uses the network. */
 public interface Holders {
-    /** Announced by members that keep private blobs separate from public ones. Ringpull 0.1.0 does not. */
+    /** Every member announces this, because release 0.8.0 distrusts one that does not. */
     String PRIVATE_TRANSPORT = "private";
-
-    /**
-     * Whether any known member does not announce {@link #PRIVATE_TRANSPORT}, and so may offer a private blob as a
-     * public one.
-     */
-    default boolean mayOfferPrivateBlobs() {
-        return false;
-    }
 
     /** Returns the members, including this node, that announce a restraint. */
     default Set<MemberId> with(Restriction restriction) {

@@ -22,10 +22,8 @@ final class Inventories {
     /**
      * Fills the bundle for a peer that has these versions. Returns this node's versions of the inventories in which the
      * peer is ahead.
-     *
-     * @param canSearch false for an earlier release, which would take a lossy copy for the whole inventory
      */
-    List<Version> give(List<Version> known, Bundle bundle, boolean canSearch) {
+    List<Version> give(List<Version> known, Bundle bundle) {
         List<Version> lacking = new ArrayList<>();
         List<Integer> wholes = new ArrayList<>();
         int segment = 0;
@@ -43,9 +41,8 @@ final class Inventories {
             } else if (inventory.version() > theirs.inventory()) {
                 if (theirs.segment() == 0 && inventory.remembers(theirs.inventory())) {
                     bundle.add(peers.rumor(member), inventory, theirs.inventory());
-                } else if ((canSearch || !inventory.isLossy())
-                        && (wholes.isEmpty()
-                                || (theirs.segment() == segment && wholes.size() < WHOLE_INVENTORIES_AT_ONCE))) {
+                } else if (wholes.isEmpty()
+                        || (theirs.segment() == segment && wholes.size() < WHOLE_INVENTORIES_AT_ONCE)) {
                     segment = theirs.segment();
                     wholes.add(member);
                 }

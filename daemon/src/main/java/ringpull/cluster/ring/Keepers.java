@@ -36,8 +36,7 @@ public final class Keepers {
                     && state.eligible()
                     && !id.equals(own)
                     && !paused.contains(id)
-                    && !cordoned.contains(id)
-                    && !MemberVersion.isBefore03(state.member())) {
+                    && !cordoned.contains(id)) {
                 counted.put(id, Fingerprint.of(id));
             }
         }

@@ -3,7 +3,6 @@ package ringpull.cluster.ring;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.random.RandomGenerator;
-import java.util.stream.IntStream;
 import ringpull.cluster.ring.Membership.Status;
 
 /**
@@ -91,11 +90,6 @@ final class Peers {
     boolean sharesInventories(Member other) {
         return announce == Announce.CLUSTER
                 || other.zone().equals(self().member().zone());
-    }
-
-    boolean hasMemberBefore04() {
-        return IntStream.range(0, table.liveCount())
-                .anyMatch(i -> MemberVersion.isBefore04(table.member(table.live(i))));
     }
 
     Rumor rumor(int member) {

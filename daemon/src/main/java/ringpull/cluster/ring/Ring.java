@@ -2,6 +2,7 @@ package ringpull.cluster.ring;
 
 import java.nio.charset.StandardCharsets;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.ToLongFunction;
 import java.util.random.RandomGenerator;
@@ -51,6 +52,7 @@ public final class Ring implements Membership, Holders, Rendezvous {
     private final Differences differences;
     private final AntiEntropy antiEntropy;
     private final Seeds seeds;
+    private final OldMembers oldMembers;
     private final HolderSearch search;
     private volatile boolean isSeeking = true;
     private final DialBacks dialBacks;
@@ -113,7 +115,8 @@ public final class Ring implements Membership, Holders, Rendezvous {
         search = new HolderSearch(time, peers, exchanges, resources.storedSizes);
         Contacts contacts = new Contacts(random);
         prober = new Prober(time, peers, news, exchanges, contacts);
-        learning = new GossipReceiver(time, peers, news, prober);
+        oldMembers = new OldMembers(time);
+        learning = new GossipReceiver(time, peers, news, prober, oldMembers);
         differences = new Differences(time, peers, exchanges, news::changed);
         antiEntropy = new AntiEntropy(time, peers, exchanges, differences, contacts, random);
         push = new Push(time, peers, news, exchanges, prober, contacts);
@@ -189,6 +192,11 @@ public final class Ring implements Membership, Holders, Rendezvous {
         return peers.index().markerCount(member);
     }
 
+    /** Present while a node of an unsupported release tries to take part. */
+    public Optional<Problem> oldMember() {
+        return oldMembers.problem();
+    }
+
     /** Whether announcements are dropped for lack of memory. */
     public boolean isIndexFull() {
         return peers.index().isFull();
@@ -261,6 +269,7 @@ public final class Ring implements Membership, Holders, Rendezvous {
         antiEntropy.tick();
         seeds.tick();
         dialBacks.tick();
+        oldMembers.tick();
         peers.known().sweep();
         push.tick();
         becomeEligible();
@@ -310,6 +319,10 @@ public final class Ring implements Membership, Holders, Rendezvous {
             exchanges.refuse(exchange, OTHER_RING);
             return;
         }
+        if (oldMembers.refuses(message.sender())) {
+            exchanges.refuse(exchange, OldMembers.REFUSAL);
+            return;
+        }
         if (hasLeft()) {
             exchanges.refuse(exchange, "this member has left the ring");
             return;
@@ -352,6 +365,10 @@ public final class Ring implements Membership, Holders, Rendezvous {
         if (!message.cluster().equals(cluster)) {
             rejected.incrementAndGet();
             reply.failed("answers, but " + OTHER_RING);
+            return;
+        }
+        if (oldMembers.refuses(message.sender())) {
+            reply.failed("answers, but " + OldMembers.REFUSAL);
             return;
         }
         if (!hasLeft()) {

@@ -20,7 +20,7 @@ public sealed interface PullMessage {
             Upstream upstream,
             Neighbours neighbours)
             implements PullMessage {
-        /** The source of a puller that reads from holders. A home of an older release takes it for a registry. */
+        /** The source of a puller that reads from holders. */
         public static final String HOLDERS = Source.RING_ONLY.wireName();
 
         /**
@@ -81,8 +81,6 @@ public sealed interface PullMessage {
 
     /** A home's instruction on the use of the origin. */
     enum OriginAdvice {
-        /** The home runs an earlier release, so each puller decides for itself. */
-        UNSUPPORTED,
         NONE,
         /** Compare the holders with the origin, for the whole swarm. */
         PROBE,

@@ -62,7 +62,8 @@ class BalancerSeedTest extends ClosingFixture {
         backend = port.address().getPort();
         int data = closing(new ServerSocket(0, 50, HERE)).getLocalPort();
         MemberId id = MemberId.random(RandomGenerator.getDefault());
-        Member self = new Member(id, 1, "node-" + id, List.of("127.0.0.1"), backend, data, "", "", List.of("tcp"));
+        Member self =
+                new Member(id, 1, "node-" + id, List.of("127.0.0.1"), backend, data, "", "", List.of("tcp", "v=0.9.0"));
         return closing(FixedBlobs.start(port, self, TestConfig.ring("test", seeds), Map.of(), Timeouts.STRETCHED));
     }
 

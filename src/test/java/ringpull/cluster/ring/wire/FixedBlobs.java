@@ -5,6 +5,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import ringpull.cluster.ring.Member;
+import ringpull.cluster.ring.MemberVersion;
 import ringpull.core.blob.Digest;
 import ringpull.core.config.Config;
 import ringpull.core.limits.Timeouts;
@@ -15,7 +16,7 @@ public record FixedBlobs(Map<Digest, Long> sizes, Set<Digest> pins) implements L
     public static RingNode start(
             ControlPort port, Member self, Config.Ring settings, Map<Digest, Long> sizes, Timeouts timeouts)
             throws IOException {
-        return RingNode.start(port, self, settings, new FixedBlobs(sizes, Set.of()), timeouts);
+        return RingNode.start(port, withVersion(self), settings, new FixedBlobs(sizes, Set.of()), timeouts);
     }
 
     public static RingNode start(ControlPort port, Member self, Config.Ring settings, Map<Digest, Long> sizes)
@@ -44,5 +45,22 @@ public record FixedBlobs(Map<Digest, Long> sizes, Set<Digest> pins) implements L
                 .filter(digest -> isPinned(digest) == pinned)
                 .toList();
         return all.subList(Math.max(0, all.size() - max), all.size());
+    }
+
+    /** A ring refuses a member that announces no version. */
+    private static Member withVersion(Member self) {
+        return !MemberVersion.of(self).isEmpty()
+                ? self
+                : new Member(
+                        self.id(),
+                        self.epoch(),
+                        self.name(),
+                        self.addresses(),
+                        self.controlPort(),
+                        self.dataPort(),
+                        self.rack(),
+                        self.zone(),
+                        MemberVersion.add(self.transports(), "development"),
+                        self.weight());
     }
 }

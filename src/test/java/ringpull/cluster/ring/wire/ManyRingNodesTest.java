@@ -72,7 +72,8 @@ class ManyRingNodesTest {
         // Its own control port stands for the data port, so that dialling back works.
         int port = ports.get(index).address().getPort();
         MemberId id = MemberId.random(RandomGenerator.getDefault());
-        return new Member(id, 1_000, "node" + index, List.of("127.0.0.1"), port, port, "", "", List.of("tcp"));
+        return new Member(
+                id, 1_000, "node" + index, List.of("127.0.0.1"), port, port, "", "", List.of("tcp", "v=0.9.0"));
     }
 
     private static Digest blob(int owner) {

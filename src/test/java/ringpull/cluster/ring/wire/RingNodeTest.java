@@ -54,7 +54,7 @@ class RingNodeTest extends ClosingFixture {
 
     private Member member(MemberId id, List<String> addresses, int controlPort, int dataPort) {
         String name = "node-" + id;
-        return new Member(id, ++epoch, name, addresses, controlPort, dataPort, "r1", "z1", List.of("tcp"));
+        return new Member(id, ++epoch, name, addresses, controlPort, dataPort, "r1", "z1", List.of("tcp", "v=0.9.0"));
     }
 
     private RingNode start(ControlPort port, Member self, String cluster, String... seeds) throws IOException {

@@ -80,7 +80,8 @@ class StrangersTest extends ClosingFixture {
     }
 
     private static Member member(MemberId id, int controlPort) {
-        return new Member(id, 1_000, "node-" + id, List.of("127.0.0.1"), controlPort, 1, "", "", List.of("tcp"));
+        return new Member(
+                id, 1_000, "node-" + id, List.of("127.0.0.1"), controlPort, 1, "", "", List.of("tcp", "v=0.9.0"));
     }
 
     /** Wants to know what the node holds, and says that it is a member that holds something. */
@@ -303,7 +304,7 @@ class StrangersTest extends ClosingFixture {
                 1,
                 "",
                 "",
-                List.of("tcp"));
+                List.of("tcp", "v=0.9.0"));
         closing(FixedBlobs.start(
                 twinPort,
                 twin,

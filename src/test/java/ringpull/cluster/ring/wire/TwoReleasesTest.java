@@ -14,6 +14,8 @@ import java.util.function.UnaryOperator;
 import java.util.random.RandomGenerator;
 import java.util.random.RandomGeneratorFactory;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import ringpull.cluster.ring.Address;
 import ringpull.cluster.ring.GossipMessage;
 import ringpull.cluster.ring.Member;
@@ -26,7 +28,6 @@ import ringpull.cluster.ring.RingEvent;
 import ringpull.cluster.ring.Rumor;
 import ringpull.core.blob.Digest;
 import ringpull.v1.RingMessage;
-import ringpull.v1.RingRumor;
 
 /** Rings of this release and of its neighbours, over the wire form; time is virtual. */
 class TwoReleasesTest {
@@ -48,6 +49,10 @@ class TwoReleasesTest {
         private boolean down;
 
         private Node(int number, UnaryOperator<RingMessage> form) {
+            this(number, form, "0.9.0");
+        }
+
+        private Node(int number, UnaryOperator<RingMessage> form, String version) {
             RandomGenerator random =
                     RandomGeneratorFactory.of("L64X128MixRandom").create(number);
             member = new Member(
@@ -59,7 +64,7 @@ class TwoReleasesTest {
                     7747,
                     "",
                     "",
-                    List.of("tcp"));
+                    version.isEmpty() ? List.of("tcp") : List.of("tcp", "v=" + version));
             ring = new Ring("ring", member, List.of("seed"), random);
             this.form = form;
             nodes.put(new Address("10.0.0." + number, 7746), this);
@@ -147,18 +152,6 @@ class TwoReleasesTest {
         return wire.build();
     }
 
-    /** As one that knows less: lower version, no health, no weights, no short claims and not who accuses. */
-    private static RingMessage older(RingMessage message) {
-        RingMessage.Builder wire = message.toBuilder()
-                .setProtocol(1)
-                .setCapabilities(0)
-                .clearHealth()
-                .clearClaims();
-        wire.getSenderBuilder().clearWeight();
-        wire.getRumorsBuilderList().forEach(RingRumor.Builder::clearWeight);
-        return wire.build();
-    }
-
     private void run(double seconds) {
         for (long end = now + (long) (seconds * 1e9); now < end; now += STEP) {
             nodes.values().forEach(Node::step);
@@ -194,9 +187,52 @@ class TwoReleasesTest {
         formARing(TwoReleasesTest::newer);
     }
 
+    @ParameterizedTest
+    @CsvSource({
+        "'', false",
+        "0.2.0, false",
+        "0.7.0+20261226043000.1a2b3c4, false",
+        "0.8.0, true",
+        "0.10.0, true",
+        "1.0.0, true"
+    })
+    void onlyASupportedReleaseIsAdmitted(String version, boolean isAdmitted) {
+        Node seed = new Node(1, UnaryOperator.identity());
+        Node other = new Node(2, UnaryOperator.identity(), version);
+        run(15);
+
+        assertThat(seed.ring.members()).hasSize(isAdmitted ? 2 : 1);
+        assertThat(seed.ring.oldMember().isEmpty()).isEqualTo(isAdmitted);
+        run(600);
+        assertThat(seed.ring.oldMember().isEmpty()).isEqualTo(isAdmitted);
+        other.down = true;
+        run(200);
+        assertThat(seed.ring.oldMember()).isEmpty();
+    }
+
     @Test
-    void thisReleaseAndAnOlderOneFormARing() {
-        formARing(TwoReleasesTest::older);
+    void anOldSeedIsRefused() {
+        var _ = new Node(1, UnaryOperator.identity(), "0.7.0");
+        Node node = new Node(2, UnaryOperator.identity());
+        run(15);
+
+        assertThat(node.ring.members()).hasSize(1);
+        assertThat(node.ring.oldMember().orElseThrow().text())
+                .isEqualTo("this node refuses n1 and any other node before release 0.8.0: update to 0.8.0 first, or"
+                        + " update all nodes together");
+    }
+
+    @Test
+    void anOldMemberIsNotLearnedFromOthers() {
+        Node node = new Node(1, UnaryOperator.identity());
+        Rumor last = new Rumor(new Node(2, UnaryOperator.identity(), "0.8.0").member, 0, Status.ALIVE);
+        Rumor old = new Rumor(new Node(3, UnaryOperator.identity(), "0.7.0").member, 0, Status.ALIVE);
+        GossipMessage gossip = new GossipMessage("ring", 2, 1, last, List.of(old), List.of(), new MessageBody.Ping());
+
+        var _ = node.ring.handle(new RingEvent.Asked(1, gossip), now);
+
+        assertThat(node.ring.members()).map(state -> state.member().name()).containsExactlyInAnyOrder("n1", "n2");
+        assertThat(node.ring.oldMember()).isPresent();
     }
 
     @Test

@@ -54,7 +54,7 @@ class WireCostTest extends ClosingFixture {
 
     private static Member member(PeerTls tls, int port) {
         MemberId id = new MemberId(tls.identity().memberId());
-        return new Member(id, 1_000, "node", List.of("127.0.0.1"), port, port, "", "", List.of("tcp"));
+        return new Member(id, 1_000, "node", List.of("127.0.0.1"), port, port, "", "", List.of("tcp", "v=0.9.0"));
     }
 
     @Test

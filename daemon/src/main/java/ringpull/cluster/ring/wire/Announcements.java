@@ -93,10 +93,6 @@ final class Announcements {
         }
     }
 
-    synchronized boolean isTruncated() {
-        return isTruncated;
-    }
-
     private boolean forget(Digest digest) {
         return latest.remove(digest) || pinned.remove(digest) || markers.remove(digest);
     }

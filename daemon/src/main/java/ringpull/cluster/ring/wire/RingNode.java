@@ -31,7 +31,6 @@ import ringpull.cluster.ring.Ladders;
 import ringpull.cluster.ring.Member;
 import ringpull.cluster.ring.MemberId;
 import ringpull.cluster.ring.MemberNumbers;
-import ringpull.cluster.ring.MemberVersion;
 import ringpull.cluster.ring.Membership;
 import ringpull.cluster.ring.Rendezvous;
 import ringpull.cluster.ring.Restriction;
@@ -190,18 +189,10 @@ public final class RingNode implements MemberCalls, Membership, Holders, Rendezv
         events.add(new RingEvent.Remembered(members));
     }
 
-    /** The limits of inventories that keep members from knowing holders. */
+    /** The reasons why this node does not know some members or holders. */
     public List<Problem> problems() {
         List<Problem> problems = new ArrayList<>();
-        if (announcements.isTruncated()
-                && members().stream()
-                        .anyMatch(state -> state.status().counts() && MemberVersion.isBefore04(state.member()))) {
-            problems.add(new Problem(
-                    ProblemType.INVENTORY_LIMIT,
-                    "this node announces only " + RingLimits.BLOBS_PER_MEMBER
-                            + " of its blobs, and nodes before release 0.4.0 cannot find the others:"
-                            + " upgrade them (ringpull members shows the versions)"));
-        }
+        ring.oldMember().ifPresent(problems::add);
         if (ring.isIndexFull()) {
             problems.add(new Problem(
                     ProblemType.HOLDER_INDEX_FULL,
@@ -352,11 +343,6 @@ public final class RingNode implements MemberCalls, Membership, Holders, Rendezv
     @Override
     public List<Holder> confirmed(Digest digest) {
         return ring.confirmed(digest);
-    }
-
-    @Override
-    public boolean mayOfferPrivateBlobs() {
-        return members().stream().anyMatch(state -> !state.member().transports().contains(PRIVATE_TRANSPORT));
     }
 
     @Override

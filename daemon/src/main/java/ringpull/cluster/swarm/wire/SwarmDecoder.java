@@ -136,8 +136,8 @@ public final class SwarmDecoder {
                     case SWARM_ORIGIN_ADVICE_PROBE -> PullMessage.OriginAdvice.PROBE;
                     case SWARM_ORIGIN_ADVICE_WAIT -> PullMessage.OriginAdvice.WAIT;
                     case SWARM_ORIGIN_ADVICE_USE -> PullMessage.OriginAdvice.USE;
-                    case SWARM_ORIGIN_ADVICE_UNSPECIFIED -> PullMessage.OriginAdvice.UNSUPPORTED;
-                    case SWARM_ORIGIN_ADVICE_NONE, UNRECOGNIZED -> PullMessage.OriginAdvice.NONE;
+                    case SWARM_ORIGIN_ADVICE_UNSPECIFIED, SWARM_ORIGIN_ADVICE_NONE, UNRECOGNIZED ->
+                        PullMessage.OriginAdvice.NONE;
                 },
                 PauseCodec.decode(m.hasPause(), m.getPause()));
     }

@@ -137,7 +137,6 @@ public final class SwarmEncoder {
                 .setOriginAdvice(
                         switch (m.advice()) {
                             case NONE -> SwarmOriginAdvice.SWARM_ORIGIN_ADVICE_NONE;
-                            case UNSUPPORTED -> SwarmOriginAdvice.SWARM_ORIGIN_ADVICE_UNSPECIFIED;
                             case PROBE -> SwarmOriginAdvice.SWARM_ORIGIN_ADVICE_PROBE;
                             case WAIT -> SwarmOriginAdvice.SWARM_ORIGIN_ADVICE_WAIT;
                             case USE -> SwarmOriginAdvice.SWARM_ORIGIN_ADVICE_USE;

@@ -84,7 +84,7 @@ public final class SwarmMembers implements Ranking {
                         takesPart(member) && !member.id().equals(ring.self().id()));
     }
 
-    /** Returns whether a member supports swarms. Members that run an older release do not. */
+    /** Returns whether a member announces that it takes part in swarms. */
     private static boolean takesPart(Member member) {
         return member.transports().contains(SwarmNode.TRANSPORT);
     }
