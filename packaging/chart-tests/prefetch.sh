@@ -8,14 +8,8 @@ for empty in '' config.prefetch=null config.prefetch.images=null,config.prefetch
   has "$empty"
   in_file lists.toml '[prefetch]' || fail "the lists' file has no table with '$empty'"
 done
-for tag in '' 0.4.0_20270101000000.1a2b3c4 0.30.0; do
-  has "config.prefetch.models={s3://models/small/},image.tag=$tag"
-  in_file lists.toml s3://models/small/ && ! in_file ringpull.toml s3://models/small/ || fail "a change of the lists restarts the Pods of '$tag'"
-done
-for tag in 0.3.0 0.3.0_20261201000000.1a2b3c4; do
-  has "config.prefetch.images={registry.example/app:1},config.prefetch.group[0].selector=gpu=a,image.tag=$tag"
-  in_file ringpull.toml registry.example/app:1 && ! in_file ringpull.toml group || fail "the image $tag does not get the lists that it knows"
-done
+has 'config.prefetch.models={s3://models/small/}'
+in_file lists.toml s3://models/small/ && ! in_file ringpull.toml s3://models/small/ || fail "a change of the lists restarts the Pods"
 has prefetchPullSecret.existing=login,hubToken.existing=hub 'docker_config = "/etc/ringpull/pull-secret/.dockerconfigjson"' token_file \
   'mountPath: /etc/ringpull/pull-secret,' 'secretName: login, defaultMode: 0400, optional: true'
 has prefetchPullSecret.existing=login '{name: REGISTRY_AUTH_FILE, value: "/etc/ringpull/pull-secret/.dockerconfigjson"}'

@@ -114,10 +114,7 @@ settings, or by the hosts.toml of a Pod that was killed. Its connections are the
 {{- /* The verifier would report each pull that bypasses the mirror. Its other checks do not depend on this key. */}}
 {{- if ne (include "ringpull.verifier" $) "off" }}{{ $_ := set $all.mirror "check_runtime" false }}{{ end }}
 {{- end }}
-{{- $prefetch := omit ($all.prefetch | default dict) "group" }}
-{{- /* Releases up to 0.3.0 do not read the lists' own file, and would unpin everything. */}}
-{{- $isEarlier := regexMatch "^v?0\\.[1-3]\\." (toString .Values.image.tag) }}
-{{- set $all "prefetch" ($isEarlier | ternary $prefetch (omit $prefetch "images" "models")) | toYaml }}
+{{- set $all "prefetch" (omit ($all.prefetch | default dict) "group" "images" "models") | toYaml }}
 {{- end }}
 
 {{/* Writes a tree of tables as TOML. */}}

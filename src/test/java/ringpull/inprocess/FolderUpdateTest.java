@@ -164,12 +164,12 @@ class FolderUpdateTest extends FolderFixture {
             String root = publish(files);
             // That release writes the files, and marks the folder with an extended attribute.
             Files.setAttribute(write(to, files), "user:" + POLICY, root.getBytes(UTF_8));
-            String next = publish(Map.of("a", "after " + step));
+            publish(Map.of("a", "after " + step));
 
             pull(POLICY, "--wait");
 
             assertThat(content(to)).isEqualTo(Map.of("a", "after " + step));
-            assertThat(Files.getAttribute(to, "user:" + POLICY)).isEqualTo(next.getBytes(UTF_8));
+            assertThat(Files.readAttributes(to, "user:*")).isEmpty();
         }
     }
 }

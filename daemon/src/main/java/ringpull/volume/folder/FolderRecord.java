@@ -26,7 +26,7 @@ import ringpull.host.os.Descriptor;
  * so all nodes that mount it agree. Each entry is the name of an empty directory: that works on every file system, is never half
  * written, and adds no file that a loader or a checksum list would pick up.
  *
- * <p>Release 0.2.0 kept the version in an extended attribute, which is maintained as well.
+ * <p>Release 0.2.0 kept the version in an extended attribute. It is read, and removed at the next write.
  */
 public final class FolderRecord {
     private static final String VERSION = "version-";
@@ -96,7 +96,7 @@ public final class FolderRecord {
         }
     }
 
-    /** The version as release 0.2.0 reads and writes it. */
+    /** The version that release 0.2.0 has written. */
     static Optional<String> attribute(Path folder, String name) {
         ByteBuffer value = ByteBuffer.allocate(ATTRIBUTE_BYTES_MAX);
         try {
@@ -108,14 +108,11 @@ public final class FolderRecord {
         }
     }
 
-    private void writeAttribute(String root) throws IOException {
-        try {
+    /** A remaining attribute would contradict the record. */
+    private void removeAttribute() throws IOException {
+        if (attribute(target.path(), name).isPresent()) {
             Files.getFileAttributeView(target.path(), UserDefinedFileAttributeView.class)
-                    .write(name, UTF_8.encode(root));
-        } catch (IOException e) {
-            if (attribute(target.path(), name).isPresent()) {
-                throw e; // it would contradict the record
-            }
+                    .delete(name);
         }
     }
 
@@ -140,9 +137,9 @@ public final class FolderRecord {
         Set<String> entries = entries(files);
         add(entries);
         target.sync(); // once the record has a version, the files of release 0.2.0 are not looked up again
-        writeAttribute("");
         entries.add(INCOMPLETE);
         replace(entries);
+        removeAttribute();
     }
 
     /** Called after the last change. The files, and then the version, are durable when it returns. */
@@ -151,7 +148,7 @@ public final class FolderRecord {
         Set<String> entries = entries(files);
         entries.add(VERSION + root.hex());
         replace(entries);
-        writeAttribute(root.toString());
+        removeAttribute();
         target.sync();
     }
 
