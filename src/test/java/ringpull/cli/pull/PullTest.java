@@ -27,13 +27,11 @@ import ringpull.api.control.TestImages;
 import ringpull.api.control.TestImages.Entry;
 import ringpull.cli.DaemonFixture;
 import ringpull.cli.Ran;
-import ringpull.cli.ScriptedControl;
 import ringpull.core.blob.Digest;
 import ringpull.v1.Contents;
 import ringpull.v1.FetchRequest;
 import ringpull.v1.ImagePullEvent;
 import ringpull.v1.ResolveRequest;
-import ringpull.v1.StatusReply;
 
 /** {@code ringpull pull} against a daemon that really fetches. */
 class PullTest extends DaemonFixture {
@@ -136,18 +134,6 @@ class PullTest extends DaemonFixture {
 
         assertThat(ringpull("pull", small.toString()).out()).contains("2.9 KiB from other nodes", " 0 B already here");
         assertThat(ringpull("pull", "--platform=linux/amd64", IMAGE).out()).contains(" 0 B already here");
-    }
-
-    @Test
-    void patternsOfAPinAreNotSentToADaemonThatWouldIgnoreThem() throws IOException {
-        Path socket = directory.resolve("old.sock");
-        try (var _ = new ScriptedControl(
-                socket, List.of(StatusReply.newBuilder().setVersion("0.4.0").build()))) {
-            Ran ran = Ran.against(socket, "pin", "--include=*.json", "hf://team/model");
-
-            assertThat(ran.exitCode()).isEqualTo(1);
-            assertThat(ran.err()).contains("cannot pin selected files");
-        }
     }
 
     @Test

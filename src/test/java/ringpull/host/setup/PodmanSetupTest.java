@@ -148,7 +148,13 @@ class PodmanSetupTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"", "# nothing", "docker:", "docker: {b.example: {lookaside: 'file:///s'}, a.example: {lookaside: }}"})
+    @ValueSource(
+            strings = {
+                "",
+                "# nothing",
+                "docker:",
+                "docker: {b.example: {lookaside: 'file:///s'}, a.example: {lookaside: }}"
+            })
     void yamlWithoutARuleForTheRegistryIsNoObstacle(String text) throws IOException, SetupFailed {
         write("containers/registries.d/a.yaml", text);
 

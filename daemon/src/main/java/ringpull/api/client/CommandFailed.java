@@ -19,7 +19,7 @@ public final class CommandFailed extends IOException {
         this.reason = reason;
     }
 
-    /** Whether the daemon has reported this reason. Earlier releases report none. */
+    /** Whether the daemon has reported this reason. */
     public boolean is(Reason wanted) {
         return reason.equals(wanted.toString());
     }

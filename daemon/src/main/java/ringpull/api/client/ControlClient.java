@@ -133,7 +133,6 @@ public final class ControlClient implements AutoCloseable {
     private final Path socket;
     private final EventLoopGroup eventLoop;
     private final ManagedChannel channel;
-    private volatile boolean knowsPrivateUrls;
     private volatile boolean wasConnected;
     private volatile boolean hasOneConnection;
     private volatile boolean isAborted;
@@ -345,22 +344,7 @@ public final class ControlClient implements AutoCloseable {
         return new PullStream(() -> ControlGrpc.newBlockingStub(channel).read(request), _ -> {}, this::explain);
     }
 
-    /** Whether the daemon is of a release before 0.5.0. */
-    public boolean isBefore050() throws CommandFailed {
-        return status().getVersion().matches("0\\.[0-4]\\..*");
-    }
-
-    /** Fails if the daemon would ignore that a URL is private, and store its file for all clients. */
-    public void requirePrivateUrls() throws CommandFailed {
-        if (!knowsPrivateUrls && status().getVersion().matches("0\\.[0-5]\\..*")) {
-            throw new CommandFailed(
-                    ExitCode.FAILED,
-                    "the daemon runs an earlier release, which cannot keep these files private: update and restart it");
-        }
-        knowsPrivateUrls = true;
-    }
-
-    /** Borrows a blob that this client may read, with its ladder or else verified. Empty if the daemon cannot lend it, or is too old. */
+    /** Borrows a blob that this client may read, with its ladder or else verified. Empty if the daemon cannot lend it. */
     public Optional<LendReply> lend(Digest digest, boolean wantsLadder) {
         LendRequest request = LendRequest.newBuilder()
                 .setWantsLadder(wantsLadder)
@@ -478,12 +462,11 @@ public final class ControlClient implements AutoCloseable {
         return admin(stub -> stub.releaseOn(request));
     }
 
-    /** Fails for a daemon of a release before 0.4.0. */
     public Map<String, String> labels() throws CommandFailed {
         return admin(stub -> stub.labels(LabelsRequest.getDefaultInstance())).getLabelsMap();
     }
 
-    /** Adds the login to each image of a rollout. Above the limit each login is sent once, which 0.4.0 uses only for its first name. */
+    /** Adds the login to each image of a rollout. Above the limit each login is sent once. */
     public RolloutRequest withLogins(RolloutRequest request, int bytesMax) {
         RolloutRequest.Builder result = request.toBuilder();
         for (RolloutRequest.Name.Builder name : result.getNamesBuilderList()) {
@@ -521,18 +504,16 @@ public final class ControlClient implements AutoCloseable {
         });
     }
 
-    /** Has no timeout: the daemon syncs the files in this call. A daemon of release 0.1.0 records no names, and passes. */
+    /** Has no timeout: the daemon syncs the files in this call. */
     public void nameAdded(NameAddedRequest request) throws CommandFailed {
         try {
             var _ = AdminGrpc.newBlockingStub(channel).nameAdded(request);
         } catch (StatusRuntimeException e) {
-            if (e.getStatus().getCode() != Status.Code.UNIMPLEMENTED) {
-                throw explain(e);
-            }
+            throw explain(e);
         }
     }
 
-    /** Empty if the daemon is of an earlier release, or does not answer. */
+    /** Empty if the daemon does not answer. */
     public Optional<SavingsReply> savings() {
         try {
             return Optional.of(admin(stub -> stub.savings(SavingsRequest.getDefaultInstance())));

@@ -1,10 +1,10 @@
 package ringpull.api.control;
 
+import com.google.common.collect.Streams;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.LongSupplier;
-import java.util.stream.IntStream;
 import ringpull.core.text.Problem;
 import ringpull.core.text.ProblemType;
 import ringpull.v1.VolumeReport;
@@ -48,12 +48,8 @@ public final class VolumeReports {
                 : problemsOf(current());
     }
 
-    /** A driver of 0.3.0 or earlier sends no ids. */
     private static List<Problem> problemsOf(VolumeReport report) {
-        return IntStream.range(0, report.getProblemsCount())
-                .mapToObj(i -> Problem.reported(
-                        i < report.getProblemIdsCount() ? report.getProblemIds(i) : "csi-driver:" + i,
-                        report.getProblems(i)))
+        return Streams.zip(report.getProblemIdsList().stream(), report.getProblemsList().stream(), Problem::reported)
                 .toList();
     }
 }

@@ -4,7 +4,6 @@ import java.util.ArrayList;
 import java.util.List;
 import picocli.CommandLine.Option;
 import ringpull.api.client.CommandFailed;
-import ringpull.api.client.ControlClient;
 import ringpull.api.client.ExitCode;
 import ringpull.core.blob.Reference;
 import ringpull.core.config.NodeSelector;
@@ -42,7 +41,7 @@ public final class NodesOption {
     }
 
     /** Returns the selector, which is empty for all nodes. */
-    public String selector(ControlClient daemon) throws CommandFailed {
+    public String selector() throws CommandFailed {
         if (on.isEmpty()) {
             return "";
         }
@@ -50,10 +49,7 @@ public final class NodesOption {
             throw new CommandFailed(ExitCode.WRONG_USAGE, "use either --everywhere or --on, not both");
         }
         try {
-            String text = NodeSelector.parse(String.join(",", on)).text();
-            // A daemon of an earlier release fails here. It would ignore the selector, and address all nodes.
-            var _ = daemon.labels();
-            return text;
+            return NodeSelector.parse(String.join(",", on)).text();
         } catch (IllegalArgumentException e) {
             throw new CommandFailed(ExitCode.WRONG_USAGE, "--on: " + e.getMessage());
         }

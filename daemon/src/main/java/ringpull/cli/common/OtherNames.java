@@ -157,7 +157,7 @@ public final class OtherNames {
         return daemon.list(ListRequest.newBuilder()
                 .setName(name)
                 .setEverywhere(nodes.isWanted())
-                .setOn(nodes.selector(daemon))
+                .setOn(nodes.selector())
                 .build());
     }
 }

@@ -119,7 +119,7 @@ public final class StatusCommand extends ControlCommand {
         try {
             return new TreeMap<>(daemon.labels());
         } catch (CommandFailed e) {
-            return Map.of(); // an ordinary user, or a daemon of an earlier release
+            return Map.of(); // an ordinary user
         }
     }
 

@@ -125,11 +125,6 @@ public final class PinCommand extends ControlCommand {
         PathFilter filter = sources.filter();
         PinRequest.Builder request = PinRequest.newBuilder().setName(NameArgument.of(name));
         if (reference instanceof Reference.Model && !filter.selectsAll()) {
-            if (daemon.isBefore050()) { // it would pin all files that it has
-                throw new CommandFailed(
-                        ExitCode.FAILED,
-                        "the daemon runs an earlier release, which cannot pin selected files: update and restart it");
-            }
             request.addAllInclude(filter.include()).addAllExclude(filter.exclude());
         }
         Optional<CommandFailed> notPulled = Optional.empty();

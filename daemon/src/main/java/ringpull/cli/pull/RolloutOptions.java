@@ -70,7 +70,7 @@ final class RolloutOptions {
     /** Checks the options, and returns a request without names. */
     RolloutRequest.Builder request(ControlClient daemon, TaskOptions.Builder options) throws CommandFailed {
         return RolloutRequest.newBuilder()
-                .setOn(nodes.selector(daemon))
+                .setOn(nodes.selector())
                 .setTimeoutMillis(timeoutMillis())
                 .setOptions(options.setDryRun(dryRun));
     }

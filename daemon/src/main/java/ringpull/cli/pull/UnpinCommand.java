@@ -80,7 +80,7 @@ public final class UnpinCommand extends ControlCommand {
     private int askNodes(ControlClient daemon) throws CommandFailed {
         ReleaseOnRequest request = ReleaseOnRequest.newBuilder()
                 .setName(NameArgument.of(name))
-                .setOn(nodes.selector(daemon))
+                .setOn(nodes.selector())
                 .build();
         ReleaseOnReply reply = daemon.release(request);
         if (json()) {

@@ -38,7 +38,8 @@ public final class TextFile {
                     e);
         }
         if (text.contains("\0")) {
-            throw new IOException(file + " contains zero bytes, as UTF-16 without a byte-order mark does: save it as UTF-8");
+            throw new IOException(
+                    file + " contains zero bytes, as UTF-16 without a byte-order mark does: save it as UTF-8");
         }
         return normalized(text);
     }
@@ -74,7 +75,9 @@ public final class TextFile {
     /** The UTF-16 decoder takes the byte order from the mark. */
     private static Charset charset(byte[] bytes) {
         char first = bytes.length < 2 ? 0 : ByteBuffer.wrap(bytes).getChar();
-        return first == MARK || first == Character.reverseBytes(MARK) ? StandardCharsets.UTF_16 : StandardCharsets.UTF_8;
+        return first == MARK || first == Character.reverseBytes(MARK)
+                ? StandardCharsets.UTF_16
+                : StandardCharsets.UTF_8;
     }
 
     private static String normalized(String text) {

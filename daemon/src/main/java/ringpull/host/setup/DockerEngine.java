@@ -6,7 +6,6 @@ import java.net.UnixDomainSocketAddress;
 import java.nio.channels.Channels;
 import java.nio.channels.SocketChannel;
 import java.nio.charset.StandardCharsets;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -80,8 +79,9 @@ record DockerEngine(long pid, Path socket) {
 
     /** The values of an option on dockerd's command line. */
     List<String> option(String name) throws IOException {
-        List<String> fields = List.of(new String(Files.readAllBytes(Path.of("/proc/" + pid + "/cmdline")), StandardCharsets.UTF_8)
-                .split("\0"));
+        List<String> fields =
+                List.of(new String(Files.readAllBytes(Path.of("/proc/" + pid + "/cmdline")), StandardCharsets.UTF_8)
+                        .split("\0"));
         List<String> values = new ArrayList<>();
         for (int i = 1; i < fields.size(); i++) {
             if (fields.get(i - 1).equals(name)) {

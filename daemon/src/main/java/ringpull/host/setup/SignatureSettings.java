@@ -40,7 +40,7 @@ record SignatureSettings(
 
     private static final Set<String> LOOKASIDE = Set.of("lookaside", "sigstore");
     private static final Set<String> TRUE = Set.of("true", "yes", "on", "y");
-    
+
     /** One setting of a scope, which is a registry, a repository, a wildcard or {@link #ALL}. */
     record Entry(Path file, String scope, String key, String value) {}
 
@@ -55,7 +55,8 @@ record SignatureSettings(
             try {
                 entries.addAll(parse(file, HostsDirectory.read(file).orElse("")));
             } catch (YamlEngineException e) {
-                invalid.add(file + " is not valid: " + String.valueOf(e.getMessage()).strip().replaceAll("\\s+", " "));
+                invalid.add(file + " is not valid: "
+                        + String.valueOf(e.getMessage()).strip().replaceAll("\\s+", " "));
             }
         }
         Map<String, Path> gpg = new TreeMap<>();
@@ -73,7 +74,10 @@ record SignatureSettings(
 
     /** Like podman, this reads only the first document. */
     private static List<Entry> parse(Path file, String text) {
-        Load yaml = new Load(LoadSettings.builder().setLabel(file.getFileName().toString()).setSchema(new CoreSchema()).build());
+        Load yaml = new Load(LoadSettings.builder()
+                .setLabel(file.getFileName().toString())
+                .setSchema(new CoreSchema())
+                .build());
         Map<?, ?> document = mapping(Iterables.getFirst(yaml.loadAllFromString(text), null), "the document");
         Map<Object, @Nullable Object> scopes = new LinkedHashMap<>(mapping(document.get("docker"), "docker"));
         scopes.put(ALL, document.get("default-docker"));
@@ -120,7 +124,9 @@ record SignatureSettings(
     Optional<SetupFinding> obstacle(String registry) {
         if (!invalid.isEmpty()) {
             return Optional.of(SetupFinding.rule(
-                    registry, "the location of its signatures is unknown, because " + invalid.getFirst(), "correct that file"));
+                    registry,
+                    "the location of its signatures is unknown, because " + invalid.getFirst(),
+                    "correct that file"));
         }
         Stream<String> lookaside = entries.stream()
                 .filter(entry ->

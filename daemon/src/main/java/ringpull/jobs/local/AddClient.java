@@ -43,7 +43,7 @@ public final class AddClient implements AutoCloseable {
     }
 
     /**
-     * Checks that this many bytes fit into the store. A daemon of an earlier release does not know the question, and passes.
+     * Checks that this many bytes fit into the store.
      *
      * @throws IOException with both sizes, if they do not fit
      */

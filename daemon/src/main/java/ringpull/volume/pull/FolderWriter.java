@@ -105,7 +105,7 @@ public abstract sealed class FolderWriter implements AutoCloseable permits Atomi
                 }
                 DaemonLayers source = connect(daemon);
                 ListedEntries entries = ListedEntries.ofDaemon(
-                        all.targets(), daemon, !request.getDigest().isEmpty());
+                        all.targets(), !request.getDigest().isEmpty());
                 listed = new ListedCopies(all.targets(), entries, openForListed(source.store(), entries), source);
             }
             ahead.passTo(listed);

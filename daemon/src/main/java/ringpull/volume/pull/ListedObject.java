@@ -59,36 +59,19 @@ record ListedObject(BucketObject object) implements ListedFile {
                 object.digest().ifPresent(digest -> request.setDigest(digest.toString()));
             }
             FileLink link = object.link();
-            if (link.isPrivate()) {
-                daemon.requirePrivateUrls();
-            }
             // A digest identifies the version already.
             request.setUrl(link.url())
                     .setBearer(link.bearer())
                     .setPrivateUrl(link.isPrivate())
                     .setRenews(true)
                     .setWantsUrlVersion(request.getDigest().isEmpty());
-            Contents contents = send(daemon, request, listener);
+            Contents contents = daemon.resolve(request.build(), listener);
             if (contents.hasUrlVersion()) {
                 Contents.UrlVersion sent = contents.getUrlVersion();
                 object.checkListed(new RemoteFile.Version(sent.getSizeBytes(), sent.getValidator()));
             }
             return contents;
         });
-    }
-
-    /** Earlier daemons refuse an ordinary user who asks for a URL's version. With them, only the final listing finds a change. */
-    private static Contents send(
-            ControlClient daemon, ResolveRequest.Builder request, Consumer<ImagePullEvent> listener)
-            throws CommandFailed {
-        try {
-            return daemon.resolve(request.build(), listener);
-        } catch (CommandFailed e) {
-            if (!request.getWantsUrlVersion() || !daemon.isBefore050()) {
-                throw e;
-            }
-            return daemon.resolve(request.clearWantsUrlVersion().build(), listener);
-        }
     }
 
     @Override

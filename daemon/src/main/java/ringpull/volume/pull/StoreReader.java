@@ -143,7 +143,6 @@ public final class StoreReader implements AutoCloseable {
                 : daemon.lend(blob.digest(), true).flatMap(this::descriptor);
     }
 
-    /** A daemon of release 0.5.0 sends none. */
     private static Optional<Ladder> ladder(LendReply loan, ContentPart blob) {
         try {
             return Optional.of(new Ladder(
