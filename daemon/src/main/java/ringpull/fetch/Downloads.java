@@ -103,7 +103,7 @@ final class Downloads implements AutoCloseable {
 
     /** Starts the download of a file under a provisional name. The caller closes it. */
     ProvisionalDownload begin(BlobRequest request, long sizeBytes, ProvisionalDownload.Role role) {
-        BlobFetch fetch = new BlobFetch(request.digest(), store, false, () -> false);
+        BlobFetch fetch = new BlobFetch(request.digest(), store, false);
         fetch.origins().join(request);
         var _ = fetch.onChange(() -> {}); // the caller waits until it closes the download
         Journal events = new Journal(InstantSource.system());

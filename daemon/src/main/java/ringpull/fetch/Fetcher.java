@@ -138,7 +138,7 @@ public final class Fetcher implements Blobs, AutoCloseable {
     /** The members from which ranges of a blob may be read, nearest first. */
     public List<Holder> trustedHolders(Digest digest) {
         BlobRequest request = new BlobRequest(digest, ContentKind.BLOB, Optional.empty());
-        return choice(request).trustedForParts();
+        return choice(request).inGoodStanding();
     }
 
     @Override
@@ -300,7 +300,7 @@ public final class Fetcher implements Blobs, AutoCloseable {
         }
         HolderChoice choice = choice(request);
         choice.search();
-        List<Holder> holders = choice.trustedForParts();
+        List<Holder> holders = choice.inGoodStanding();
         return parts.read(
                 new Wanted(
                         digest,
@@ -340,7 +340,7 @@ public final class Fetcher implements Blobs, AutoCloseable {
         BlobTrace trace = trace(digest);
         trace.received(Meters.Source.PEER, holder, bytes.remaining());
         meters.carried("inline", "", bytes.remaining());
-        BlobFetch fetch = new BlobFetch(digest, store, false, () -> false);
+        BlobFetch fetch = new BlobFetch(digest, store, false);
         fetch.origins().end();
         if (running.putIfAbsent(digest, fetch) != null) {
             return false;
@@ -367,7 +367,7 @@ public final class Fetcher implements Blobs, AutoCloseable {
 
     private BlobFetch newFetch(BlobRequest request) {
         Digest digest = request.digest();
-        BlobFetch fetch = new BlobFetch(digest, store, maySendEarly(digest), sources.ring()::mayOfferPrivateBlobs);
+        BlobFetch fetch = new BlobFetch(digest, store, maySendEarly(digest));
         fetch.origins().join(request);
         fetch.listedSizeBytes(manifestSizes.of(digest));
         if (ManifestSizes.isManifest(request)) {
@@ -449,7 +449,7 @@ public final class Fetcher implements Blobs, AutoCloseable {
         if (usesHolders) {
             HolderChoice choice = choice(request);
             choice.search();
-            read.run(choice.trustedForParts(), choice.sparedForParts());
+            read.run(choice.inGoodStanding(), choice.sparedForParts());
         } else {
             read.run(List.of(), List.of());
         }

@@ -208,9 +208,7 @@ final class PartialDownload implements Arrival, AutoCloseable {
 
     @Override
     public void release(ByteRange range) {
-        if (!fetch.distrustsMembers()) {
-            fetch.release(range);
-        }
+        fetch.release(range);
     }
 
     /** Records bytes from an origin, and releases them to clients if the origin is authenticated. */

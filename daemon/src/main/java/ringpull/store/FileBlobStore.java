@@ -82,9 +82,7 @@ public abstract class FileBlobStore implements BlobStore {
         this.index = index;
 
         removals = new Removals(layout, index);
-        PrivateMigration migration = new PrivateMigration(layout, index, removals, names);
-        migration.resume();
-        Index.Contents contents = migration.run(new Recovery(layout, index, removals).run());
+        Index.Contents contents = Migrations.open(layout, index, removals, names);
         complete = new CompleteBlobs(layout, index, removals, clock, contents.blobs());
         sync = new BlobSync(layout, complete, removals);
         pins = new BlobPins(complete, clock);

@@ -70,6 +70,12 @@ public interface Index extends AutoCloseable {
 
     void removeTag(ImageName tag) throws IOException;
 
+    /** How many of the {@link Migrations} are known to be done. */
+    int migrations() throws IOException;
+
+    /** Records how many of the {@link Migrations} are done. Durable. */
+    void migrated(int steps) throws IOException;
+
     /** Makes all earlier changes durable. */
     void sync() throws IOException;
 

@@ -1,11 +1,7 @@
 package ringpull.store;
 
 import java.io.IOException;
-import java.nio.channels.FileChannel;
 import java.nio.file.Files;
-import java.nio.file.Path;
-import java.nio.file.attribute.BasicFileAttributes;
-import java.nio.file.attribute.FileTime;
 import java.time.Instant;
 import java.util.HashMap;
 import java.util.List;
@@ -14,13 +10,10 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import ringpull.core.blob.BlobFile;
 import ringpull.core.blob.Chunk;
 import ringpull.core.blob.Digest;
-import ringpull.core.blob.DigestMismatch;
 import ringpull.core.files.WholeFile;
 import ringpull.core.limits.FoldedLog;
-import ringpull.host.os.Disk;
 
 /**
  * Reconciles the index with the files when a store opens. A record whose file is missing or has a different size is dropped. A
@@ -63,15 +56,10 @@ final class Recovery {
             BlobSummaries.Row blob = records.find(digest).orElse(null);
             if (blob == null) {
                 unrecorded.put(digest, StoreLayout.sizeOf(file));
-            } else if (file.isSymbolicLink()
-                    || (file.size() == blob.sizeBytes() && !hasLostWrites(digest, file, blob.lastUse()))) {
+            } else if (file.isSymbolicLink() || file.size() == blob.sizeBytes()) {
                 records.checked(digest, file.isSymbolicLink());
             } else {
-                damaged.put(
-                        digest,
-                        file.size() == blob.sizeBytes()
-                                ? "a power cut has damaged its file"
-                                : mismatch(file.size(), blob.sizeBytes()));
+                damaged.put(digest, mismatch(file.size(), blob.sizeBytes()));
                 Files.deleteIfExists(layout.blob(digest));
             }
         });
@@ -84,31 +72,6 @@ final class Recovery {
             removals.add(digest);
         });
         return unrecorded;
-    }
-
-    /**
-     * Up to release 0.2.0, a power cut could leave the record of a removed blob beside the unsynced file of a later download. Such
-     * a file is newer than its record, and has holes. Only then is it hashed: the files of a copied store are all newer, and must
-     * not delay the start.
-     */
-    private boolean hasLostWrites(Digest digest, BasicFileAttributes attributes, Instant lastUse) {
-        try {
-            if (attributes.lastModifiedTime().toMillis() > lastUse.toEpochMilli()) {
-                Path path = layout.blob(digest);
-                WholeFile.sync(path);
-                if (Disk.hasHole(path, attributes.size())) {
-                    try (BlobFile file = new BlobFile(digest, attributes.size(), FileChannel.open(path))) {
-                        var _ = FileVerification.of(file, () -> true);
-                    }
-                }
-                Files.setLastModifiedTime(path, FileTime.from(lastUse)); // the next start skips it
-            }
-        } catch (DigestMismatch e) {
-            return true;
-        } catch (IOException e) {
-            checks.warn("cannot check the file of {}: {}", digest, e.toString());
-        }
-        return false;
     }
 
     /**

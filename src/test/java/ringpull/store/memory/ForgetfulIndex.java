@@ -122,6 +122,14 @@ final class ForgetfulIndex implements Index {
     }
 
     @Override
+    public int migrations() {
+        return 0;
+    }
+
+    @Override
+    public void migrated(int steps) {}
+
+    @Override
     public void sync() {}
 
     @Override

@@ -96,7 +96,7 @@ public final class ListCommand extends ControlCommand {
         ListRequest request = ListRequest.newBuilder()
                 .setName(NameArgument.local(daemon, name))
                 .setEverywhere(nodes.isWanted())
-                .setOn(nodes.selector(daemon))
+                .setOn(nodes.selector())
                 .setUnnamed(unnamed)
                 .build();
         ListReply reply = daemon.list(request);

@@ -71,7 +71,7 @@ public final class RemoveCommand extends ControlCommand {
         RemoveRequest request = RemoveRequest.newBuilder()
                 .addAllNames(names.stream().map(NameArgument::of).toList())
                 .setEverywhere(nodes.isWanted())
-                .setOn(nodes.selector(daemon))
+                .setOn(nodes.selector())
                 .setDryRun(dryRun)
                 .setForce(force)
                 .build();

@@ -81,11 +81,10 @@ final class Fallback {
         int others = pullers == null ? 0 : pullers.downloading() - 1 + pullers.otherRacks();
         boolean checksHolders = !source.isEmpty() && mayLeaveHolders() && (others <= 0 || advice.allowsProbe());
 
-        boolean isOnItsOwn = advice == PullMessage.OriginAdvice.UNSUPPORTED && !holders.isEmpty();
         if (mayLeaveHolders() && context.comparison().areSlow(source, holders.usable(), context.nowNanos())) {
             hasMeasuredOrigin = true;
             leaveHolders(List.of());
-        } else if (speed.measured(totals, checksHolders ? sizeBytes : 0, isOnItsOwn ? 1 : others, leases.isReading())) {
+        } else if (speed.measured(totals, checksHolders ? sizeBytes : 0, others, leases.isReading())) {
             slow();
         }
         boolean isAdvancing = advice == PullMessage.OriginAdvice.WAIT

@@ -1,11 +1,12 @@
 package ringpull.host.setup;
 
 import java.io.IOException;
-import java.io.InputStream;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
@@ -176,7 +177,8 @@ final class HostsDirectory {
     /** Also rewrites an unchanged file that has a byte-order mark or is UTF-16, because containerd cannot read it. */
     private void put(Path file, Optional<String> present, String text, Path like) throws IOException {
         String next = hosts.replacing(present.orElse(""), text);
-        if (present.equals(Optional.of(next)) && isPlain(file)) {
+        if (present.equals(Optional.of(next))
+                && Arrays.equals(Files.readAllBytes(file), next.getBytes(StandardCharsets.UTF_8))) {
             changes.inPlace(file);
         } else {
             changes.write(file, next, like);
@@ -203,13 +205,6 @@ final class HostsDirectory {
             changes.keep(file);
         }
         changes.write(file, hosts.replacing(present, extended.get()));
-    }
-
-    private static boolean isPlain(Path file) throws IOException {
-        try (InputStream in = Files.newInputStream(file)) {
-            byte[] start = in.readNBytes(2);
-            return start.length < 2 || (start[0] > 0 && start[1] > 0);
-        }
     }
 
     /**

@@ -203,6 +203,21 @@ final class RocksIndex implements Index {
     }
 
     @Override
+    public int migrations() throws IOException {
+        try {
+            byte[] value = database.get(Records.MIGRATIONS_KEY);
+            return value == null ? 0 : Records.readMigrations(value);
+        } catch (Records.Unreadable | Database.Damaged e) {
+            return 0; // the steps are safe to repeat
+        }
+    }
+
+    @Override
+    public void migrated(int steps) throws IOException {
+        database.write(true, batch -> batch.put(Records.MIGRATIONS_KEY, Records.migrations(steps)));
+    }
+
+    @Override
     public void sync() throws IOException {
         database.write(true, _ -> {});
     }

@@ -249,12 +249,8 @@ public final class CsiVolumes {
     /** See {@link Mounter.Downloads} for the two versions of a download. */
     private static void requireVersion(String ofPod, String version, String ofContent) throws IOException {
         if (!ofPod.equals(version) && !ofPod.equals(ofContent)) {
-            throw new IOException(
-                    ofContent.isEmpty()
-                            ? "the daemon runs an earlier release than the driver, and cannot tell whether the files"
-                                    + " have changed since this Pod started: update and restart it"
-                            : "it has changed since this Pod started, and the node has lost the Pod's version " + ofPod
-                                    + ": delete the Pod, so that a new one gets the current files");
+            throw new IOException("it has changed since this Pod started, and the node has lost the Pod's version "
+                    + ofPod + ": delete the Pod, so that a new one gets the current files");
         }
     }
 

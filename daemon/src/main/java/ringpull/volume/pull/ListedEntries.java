@@ -9,8 +9,6 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Predicate;
-import ringpull.api.client.CommandFailed;
-import ringpull.api.client.ControlClient;
 import ringpull.core.manifest.ContentPart;
 import ringpull.host.os.Consistency;
 import ringpull.volume.folder.ArtifactLayers;
@@ -40,14 +38,12 @@ final class ListedEntries {
     }
 
     /**
-     * For files that the daemon downloads. Releases up to 0.4.0 may deliver another version than the listed one.
+     * For files that the daemon downloads.
      *
      * @param hasDigest whether the user has stated a digest, which then decides the content
      */
-    static ListedEntries ofDaemon(List<PullTarget> targets, ControlClient daemon, boolean hasDigest)
-            throws CommandFailed {
-        boolean isExact = !hasDigest && !daemon.isBefore050();
-        return new ListedEntries(targets, _ -> isExact);
+    static ListedEntries ofDaemon(List<PullTarget> targets, boolean hasDigest) {
+        return new ListedEntries(targets, _ -> !hasDigest);
     }
 
     /** For files that the command reads itself, through the page cache. */
