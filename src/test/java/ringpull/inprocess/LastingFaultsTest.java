@@ -118,6 +118,7 @@ class LastingFaultsTest {
         "HUB, CONTENT_403, 3",
         "HUB, PASSING_503, 3",
         "URL, ALL_429, 3",
+        "S3, PASSING_503, 3",
         "GOOGLE, PASSING_503, 3"
     })
     void sample(SpoiledSource source, Fault fault, int nodes) throws Exception {
@@ -202,11 +203,17 @@ class LastingFaultsTest {
         return spoiledAtNanos;
     }
 
-    /** Each node may begin with one request for each of the two files, as a direct client would. A file at a URL has more first requests. */
+    /**
+     * Each node may begin with one request for each of the two files, as a direct client would. A file at a URL has more first requests.
+     * Otherwise a second node must fail before the pause applies to all.
+     */
     private static int bound(SpoiledSource source, Fault fault, int nodes, List<Long> spoiledAtNanos) {
         int files = source == SpoiledSource.URL ? 1 : 2;
         boolean isUrl = source != SpoiledSource.REGISTRY && source != SpoiledSource.HUB;
-        int firstAttempts = isUrl || fault == Fault.PASSING_OUTAGE ? files * nodes : files + 2;
+        int firstAttempts = isUrl || fault == Fault.PASSING_OUTAGE ? files * nodes : 2 * files + 2;
+        // Google and Azure give each command a token of its own, and a pause never applies to another credential.
+        int credentials = source == SpoiledSource.GOOGLE || source == SpoiledSource.AZURE ? nodes : 1;
+        int probes = credentials * probes(spoiledAtNanos);
         // The hub still answers HEAD. A node that probes with it ends the pause, but only once, and the short pauses
         // then recur.
         boolean answersHead = source == SpoiledSource.HUB
@@ -219,10 +226,10 @@ class LastingFaultsTest {
                     case CONTENT_403 -> (isUrl ? 4 : 3) * files * nodes;
                     // Each command lists a bucket itself, and sends up to five requests of its own in that time.
                     case PASSING_OUTAGE ->
-                        firstAttempts + probes(spoiledAtNanos) + (isUrl && source != SpoiledSource.URL ? 5 * nodes : 0);
+                        firstAttempts + probes + (isUrl && source != SpoiledSource.URL ? 5 * nodes : 0);
                     case SLOW -> 2 * firstAttempts + 2 * nodes;
-                    case CONTENT_500 -> 2 * firstAttempts + probes(spoiledAtNanos);
-                    default -> firstAttempts + probes(spoiledAtNanos);
+                    case CONTENT_500 -> 2 * firstAttempts + probes;
+                    default -> firstAttempts + probes;
                 };
     }
 

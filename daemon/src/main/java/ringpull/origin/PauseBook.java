@@ -1,8 +1,12 @@
 package ringpull.origin;
 
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import ringpull.core.blob.OriginPause;
 import ringpull.core.limits.Caches;
 import ringpull.core.limits.Retry;
@@ -10,8 +14,11 @@ import ringpull.core.limits.Timeouts;
 import ringpull.core.limits.Wait;
 
 /**
- * Decides when a paused kind of request may probe its origin. The home of a pause keeps it for the whole ring, and each node has a book for
- * the pauses that it cannot share. Thread-safe.
+ * Decides what a pause covers, and when a request may probe the origin. The home of a group keeps its pauses for the whole ring, and each
+ * node has a book for the pauses that it cannot share.
+ *
+ * <p>A failure pauses its item on its node. A second node's failure widens that pause to all nodes. The failure of a second item, with no
+ * success in between, pauses the group too. The credential is part of the key, so no pause reaches another one. Thread-safe.
  */
 public final class PauseBook {
     static final int PAUSES_MAX = 4_096;
@@ -20,22 +27,36 @@ public final class PauseBook {
     static final Duration HUB_LIMIT_MAX = Duration.ofMinutes(5);
 
     private final Timeouts timeouts;
-    private final Map<String, Entry> entries;
+    private final Map<OriginPause.Key, Entry> entries = Caches.map(PAUSES_MAX);
 
-    /** What a node reports about a kind of request. */
+    /** For each group, the item that has failed last, unless a request has succeeded since. */
+    private final Map<OriginPause.Key, OriginPause.Key> lastFailed = Caches.map(PAUSES_MAX);
+
     public enum Event {
-        /** It has such a request, and asks whether it may send it. */
+        /** The node asks whether it may send the request. */
         ASKED,
-        /** A request has failed. The pause has the origin's Retry-After. */
         FAILED,
         PROBE_FAILED,
-        /** A request that began before the pause has succeeded. */
+        /** A request that was no probe has succeeded. */
         SUCCEEDED,
         PROBE_SUCCEEDED
     }
 
     /**
-     * @param pause empty if the request may be sent
+     * What a node reports about a request.
+     *
+     * @param pause has the key of the request's item; after a failure also the origin's response, with its Retry-After
+     * @param concernsGroup whether a failure counts towards a pause of the group
+     */
+    public record Report(Event event, OriginPause pause, boolean concernsGroup) {
+        /** A report of anything but a failure. */
+        public static Report of(Event event, OriginPause.Key item) {
+            return new Report(event, new OriginPause(item, false, 0, "", Duration.ZERO), false);
+        }
+    }
+
+    /**
+     * @param pause of the item or its group; empty if the request may be sent
      * @param isProbe whether it is sent although the pause has not ended
      */
     public record Decision(Optional<OriginPause> pause, boolean isProbe) {
@@ -43,6 +64,12 @@ public final class PauseBook {
     }
 
     private static final class Entry {
+        final OriginPause.Key key;
+
+        /** The first node that has failed. */
+        final String node;
+
+        boolean isRingWide;
         OriginPause cause;
         int probes;
         boolean isProbing;
@@ -50,67 +77,162 @@ public final class PauseBook {
         /** The start or the failure of the last request. */
         long triedNanos;
 
+        /** The same for the last request whose item had not failed before. */
+        long newItemNanos;
+
         /** The end of the origin's Retry-After. */
         long statedNanos;
 
-        Entry(OriginPause cause, long nowNanos) {
+        Entry(OriginPause.Key key, String node, OriginPause cause, long nowNanos) {
+            this.key = key;
+            this.node = node;
             this.cause = cause;
             triedNanos = nowNanos;
+            newItemNanos = nowNanos;
             statedNanos = nowNanos;
+        }
+
+        boolean covers(String other) {
+            return isRingWide || node.equals(other);
+        }
+
+        void tried(boolean isNewItem, long nowNanos) {
+            triedNanos = nowNanos;
+            newItemNanos = isNewItem ? nowNanos : newItemNanos;
+        }
+
+        void failed(Report report, String reporter, boolean isNewItem, long nowNanos) {
+            boolean isProbe = report.event == Event.PROBE_FAILED && covers(reporter);
+            long untilNanos = nowNanos + bounded(report.pause).remaining().toNanos();
+            cause = report.pause;
+            isRingWide |= !node.equals(reporter);
+            if (isProbe || untilNanos - statedNanos > 0) {
+                statedNanos = untilNanos;
+            }
+            if (isProbe) {
+                isProbing = false;
+                tried(isNewItem, nowNanos);
+            }
         }
     }
 
     public PauseBook(Timeouts timeouts) {
         this.timeouts = timeouts;
-        this.entries = Caches.map(PAUSES_MAX);
     }
 
-    public synchronized Decision decide(Event event, OriginPause reported) {
-        String key = reported.key();
+    /** @param node identifies the reporter */
+    public synchronized Decision decide(String node, Report report) {
+        OriginPause.Key item = report.pause.key();
         long nowNanos = timeouts.clock().getAsLong();
-        Entry entry = entries.get(key);
-        // A fault that nobody has met for a while has probably passed, and the next one starts with a short pause.
-        if (entry != null && nowNanos - endNanos(entry) > timeouts.nanos(Wait.ORIGIN_PROBE_INTERVAL)) {
-            entries.remove(key);
-            entry = null;
+        return switch (report.event) {
+            case ASKED -> asked(node, item, nowNanos);
+            case FAILED, PROBE_FAILED -> paused(failed(node, report, nowNanos), nowNanos);
+            case SUCCEEDED, PROBE_SUCCEEDED -> {
+                lastFailed.remove(item.wholeGroup());
+                for (Entry entry : covering(node, item, nowNanos)) {
+                    if (report.event == Event.PROBE_SUCCEEDED || nowNanos - entry.statedNanos >= 0) {
+                        entries.remove(entry.key);
+                    }
+                }
+                List<Entry> left = covering(node, item, nowNanos);
+                yield left.isEmpty() ? Decision.SEND : paused(left.getFirst(), nowNanos);
+            }
+        };
+    }
+
+    /** The probes of items that keep failing do not delay that of a new item, which may show that the rest of the group works. */
+    private Decision asked(String node, OriginPause.Key item, long nowNanos) {
+        List<Entry> covering = covering(node, item, nowNanos);
+        boolean isNewItem = find(item, nowNanos) == null;
+        for (Entry entry : covering) {
+            if (nowNanos - (isNewItem ? entry.newItemNanos : entry.triedNanos) < probeIntervalNanos(entry)) {
+                return paused(entry, nowNanos);
+            }
         }
-        if (event == Event.FAILED || event == Event.PROBE_FAILED) {
-            entry = entry == null ? new Entry(reported, nowNanos) : entry;
-            entries.put(key, entry);
-            failed(entry, reported, event == Event.PROBE_FAILED, nowNanos);
-        } else if (entry == null) {
-            return Decision.SEND;
-        } else if (event == Event.PROBE_SUCCEEDED || (event == Event.SUCCEEDED && nowNanos - entry.statedNanos >= 0)) {
-            entries.remove(key);
-            return Decision.SEND;
-        } else if (event == Event.ASKED && nowNanos - probeNanos(entry) >= 0) {
-            // The next probe is scheduled now, in case this one never ends.
+        // The next probe is scheduled now, in case this one never ends.
+        for (Entry entry : covering) {
             entry.probes++;
             entry.isProbing = true;
-            entry.triedNanos = nowNanos;
-            return new Decision(Optional.empty(), true);
+            entry.tried(isNewItem, nowNanos);
         }
-        long shortestNanos = Retry.pause(timeouts, 0).toNanos();
-        long leftNanos = (entry.isProbing ? entry.statedNanos : endNanos(entry)) - nowNanos;
-        return new Decision(Optional.of(entry.cause.lasting(leftNanos > 0 ? leftNanos : shortestNanos)), false);
+        return new Decision(Optional.empty(), !covering.isEmpty());
     }
 
-    private static void failed(Entry entry, OriginPause failure, boolean isProbe, long nowNanos) {
-        long statedNanos = nowNanos + bounded(failure).remaining().toNanos();
-        entry.cause = failure;
-        if (isProbe || statedNanos - entry.statedNanos > 0) {
-            entry.statedNanos = statedNanos;
+    /** Returns the widest pause that the failure has begun or renewed. */
+    private Entry failed(String node, Report report, long nowNanos) {
+        OriginPause.Key key = report.pause.key();
+        Entry before = find(key, nowNanos);
+        Entry item = before == null ? new Entry(key, node, report.pause, nowNanos) : before;
+        entries.put(key, item);
+        item.failed(report, node, before == null, nowNanos);
+        if (!report.concernsGroup) {
+            return item;
         }
-        if (isProbe) {
-            entry.isProbing = false;
-            entry.triedNanos = nowNanos;
+        OriginPause.Key previous = lastFailed.put(key.wholeGroup(), key);
+        Entry group = find(key.wholeGroup(), nowNanos);
+        if (group != null) {
+            if (!group.covers(node) && !isSameFault(group, item)) {
+                return item;
+            }
+            group.failed(report, node, before == null, nowNanos);
+            return group;
         }
+        Entry other = previous == null || previous.equals(key) ? null : find(previous, nowNanos);
+        return other != null && isSameFault(other, item) ? widen(other, item, nowNanos) : item;
+    }
+
+    /** One node's rate limit and another node's server error do not confirm each other. */
+    private static boolean isSameFault(Entry one, Entry other) {
+        return one.cause.isRateLimit() == other.cause.isRateLimit();
+    }
+
+    /** Pauses the group for as long as both items are paused. */
+    private Entry widen(Entry first, Entry second, long nowNanos) {
+        Entry group = new Entry(second.key.wholeGroup(), second.node, second.cause, nowNanos);
+        group.isRingWide = first.isRingWide || second.isRingWide || !first.node.equals(second.node);
+        group.probes = Math.max(first.probes, second.probes);
+        group.statedNanos = nowNanos + Math.min(first.statedNanos - nowNanos, second.statedNanos - nowNanos);
+        group.newItemNanos = nowNanos + Math.max(first.newItemNanos - nowNanos, second.newItemNanos - nowNanos);
+        entries.put(group.key, group);
+        return group;
+    }
+
+    /** The pauses that apply to a request, the group's first. */
+    private List<Entry> covering(String node, OriginPause.Key item, long nowNanos) {
+        return Stream.of(item.wholeGroup(), item)
+                .map(key -> find(key, nowNanos))
+                .filter(Objects::nonNull)
+                .filter(entry -> entry.covers(node))
+                .toList();
+    }
+
+    /** A fault that nobody has met for a while has probably passed, and the next one starts with a short pause. */
+    private @Nullable Entry find(OriginPause.Key key, long nowNanos) {
+        Entry entry = entries.get(key);
+        if (entry != null && nowNanos - endNanos(entry) > timeouts.nanos(Wait.ORIGIN_PROBE_INTERVAL)) {
+            entries.remove(key);
+            return null;
+        }
+        return entry;
+    }
+
+    private Decision paused(Entry entry, long nowNanos) {
+        long leftNanos = (entry.isProbing ? entry.statedNanos : endNanos(entry)) - nowNanos;
+        Duration left = leftNanos > 0 ? Duration.ofNanos(leftNanos) : Retry.pause(timeouts, 0);
+        return new Decision(
+                Optional.of(new OriginPause(
+                        entry.key, entry.isRingWide, entry.cause.status(), entry.cause.message(), left)),
+                false);
     }
 
     static OriginPause bounded(OriginPause pause) {
-        return RequestKind.isHubLimit(pause.key())
+        return isHubLimit(pause)
                 ? pause.lasting(Math.min(pause.remaining().toNanos(), HUB_LIMIT_MAX.toNanos()))
                 : pause;
+    }
+
+    static boolean isHubLimit(OriginPause pause) {
+        return pause.isRateLimit() && pause.key().requests().countAtHub();
     }
 
     private long endNanos(Entry entry) {
@@ -118,11 +240,10 @@ public final class PauseBook {
                 + Math.max(Retry.pause(timeouts, entry.probes).toNanos(), entry.statedNanos - entry.triedNanos);
     }
 
-    private long probeNanos(Entry entry) {
+    private long probeIntervalNanos(Entry entry) {
         long lengthNanos = endNanos(entry) - entry.triedNanos;
-        return entry.triedNanos
-                + (RequestKind.isHubLimit(entry.cause.key())
-                        ? lengthNanos
-                        : Math.min(lengthNanos, timeouts.nanos(Wait.ORIGIN_PROBE_INTERVAL)));
+        return isHubLimit(entry.cause)
+                ? lengthNanos
+                : Math.min(lengthNanos, timeouts.nanos(Wait.ORIGIN_PROBE_INTERVAL));
     }
 }

@@ -1,8 +1,6 @@
 package ringpull.origin;
 
 import java.nio.charset.StandardCharsets;
-import java.time.Duration;
-import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
@@ -15,6 +13,7 @@ import java.util.function.Predicate;
 import java.util.stream.Stream;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.OriginPause;
+import ringpull.core.blob.OriginPause.Requests;
 import ringpull.core.blob.Source;
 import ringpull.core.limits.Caches;
 import ringpull.core.limits.Retry;
@@ -23,50 +22,61 @@ import ringpull.core.limits.Wait;
 import ringpull.core.text.Problem;
 import ringpull.core.text.ProblemType;
 import ringpull.core.text.SafeText;
+import ringpull.origin.PauseBook.Decision;
+import ringpull.origin.PauseBook.Event;
+import ringpull.origin.PauseBook.Report;
 
 /**
  * Holds back this node's requests to origins that have answered 429 or a server error. Every request passes {@link #attempt}, so a failing origin
  * gets only probes, however often its callers repeat their requests.
  *
  * <p>A node knows a pause from its own failure, or from the member that read the origin for it. Only then does it ask the pause's home, whose
- * {@link PauseBook} grants one probe at a time to the whole ring. Requests to a healthy origin cost no message. See docs/design/downloads.md.
- * Thread-safe.
+ * {@link PauseBook} decides how wide the pause is, and grants one probe at a time. Requests to a healthy origin cost no message. See
+ * docs/design/downloads.md. Thread-safe.
  */
 public final class Pauses {
-    /** Separates a key's description from its credentials. */
-    private static final String LOGIN = "\t";
+    /** This node's name in its own book. */
+    private static final String SELF = "";
 
     private static final int LISTED_MAX = 32_768;
+    private static final int URLS_MAX = 10_000;
     private static final int PROBLEMS_MAX = 10;
-    private static final int SUBJECT_CHARS_MAX = 1_200;
 
     private final Timeouts timeouts;
     private final Home home;
     private final Executor background;
     private final PauseBook own;
-    private final Map<String, Known> known = Caches.map(PauseBook.PAUSES_MAX);
+    private final Map<OriginPause.Key, Known> known = Caches.map(PauseBook.PAUSES_MAX);
+
+    /** For each item that was refused, when the home is asked about it again. */
+    private final Map<OriginPause.Key, Long> refusedUntilNanos = Caches.map(PauseBook.PAUSES_MAX);
+
+    /** The groups whose last request has failed. Their home must learn of the next success. */
+    private final Set<OriginPause.Key> failing = Caches.set(PauseBook.PAUSES_MAX);
+
     private final Set<Digest> listed = Caches.set(LISTED_MAX);
+    private final Map<Source, RequestKind> urls = Caches.map(URLS_MAX);
     private volatile Function<Source, String> routes = _ -> "";
 
-    /** The member that decides about a pause. */
+    /** The member that decides about a group's pauses. */
     @FunctionalInterface
     public interface Home {
         /** Blocks briefly. Returns empty if this node must decide. */
-        Optional<PauseBook.Decision> decide(PauseBook.Event event, OriginPause pause) throws InterruptedException;
+        Optional<Decision> decide(Report report) throws InterruptedException;
     }
 
     /**
      * @param ownMessage for this node's status; it may name a URL that the pause hides
-     * @param askNanos when the home is asked again
+     * @param askNanos when a probe may be due, or may have ended the pause
      */
     private record Known(OriginPause pause, String ownMessage, long sinceNanos, long untilNanos, long askNanos) {}
 
-    /** Permission to send one request. It has the keys of the pauses that it probes. */
-    public record Turn(RequestKind kind, List<String> probes) {}
+    /** Permission to send one request. */
+    public record Turn(RequestKind kind, boolean isProbe) {}
 
     /** Creates pauses that are not shared. */
     public Pauses(Timeouts timeouts) {
-        this(timeouts, (_, _) -> Optional.empty(), Runnable::run);
+        this(timeouts, _ -> Optional.empty(), Runnable::run);
     }
 
     /** @param background reports successes, so that they delay no download */
@@ -87,9 +97,14 @@ public final class Pauses {
         listed.add(digest);
     }
 
-    /** Decides about a pause as its home. */
-    public PauseBook.Decision decide(PauseBook.Event event, OriginPause pause) {
-        return own.decide(event, pause);
+    /** Records which requests the hash of a URL stands for, so that {@link #current} finds the pause of its download. */
+    public void identify(Source url, RequestKind kind) {
+        urls.put(url, kind);
+    }
+
+    /** Decides about another member's request, as the home. */
+    public Decision decide(String member, Report report) {
+        return own.decide(member, report);
     }
 
     /** Makes one attempt, unless such requests are paused. The exception for a pause has its remaining time. */
@@ -113,7 +128,7 @@ public final class Pauses {
         } catch (OriginException e) {
             if (e.status() == 0
                     || e.isOverload()
-                    || !turn.probes.isEmpty()
+                    || turn.isProbe
                     || current(turn.kind).isPresent()) {
                 throw e;
             }
@@ -123,24 +138,23 @@ public final class Pauses {
 
     /** The first step of {@link #attempt}. The caller ends the turn with {@link #failed} or {@link #succeeded}. */
     public Turn begin(RequestKind kind) throws OriginException, InterruptedException {
-        List<String> probes = new ArrayList<>();
-        for (String key : knownKeys(kind)) {
-            Known pause = known.get(key);
-            if (pause != null && now() - pause.askNanos < 0) {
-                throw OriginException.of(remaining(pause), kind.isShared());
-            }
+        if (known(kind).findAny().isEmpty()) {
+            return new Turn(kind, false);
         }
-        for (String key : knownKeys(kind)) {
-            PauseBook.Decision decision =
-                    report(kind, PauseBook.Event.ASKED, new OriginPause(key, 0, "", Duration.ZERO));
-            if (decision.pause().isPresent()) {
-                throw OriginException.of(decision.pause().get(), kind.isShared());
-            }
-            if (decision.isProbe()) {
-                probes.add(key);
-            }
+        OriginPause.Key item = key(kind);
+        long nowNanos = now();
+        Optional<OriginPause> pause = widest(kind, _ -> true)
+                .filter(left -> left.remaining().isPositive())
+                .filter(_ -> nowNanos - refusedUntilNanos.getOrDefault(item, nowNanos) < 0);
+        Decision decision = pause.isPresent() ? new Decision(pause, false) : report(kind, Report.of(Event.ASKED, item));
+        if (decision.pause().isPresent()) {
+            throw failure(decision.pause().get());
         }
-        return new Turn(kind, probes);
+        return new Turn(kind, decision.isProbe());
+    }
+
+    private static OriginException failure(OriginPause pause) {
+        return OriginException.of(pause, pause.isRingWide());
     }
 
     /** Returns the exception for the caller. Any response but 429 or a server error shows that the origin works. */
@@ -153,56 +167,73 @@ public final class Pauses {
                     ? lost.unanswered()
                     : failure;
         }
-        RequestKind kind = turn.kind;
-        boolean coversGroup = kind.digest().map(listed::contains).orElse(failure instanceof OriginException.Busy);
-        String key = key(coversGroup ? kind.group() : kind.item(), kind);
+        OriginPause.Key item = key(turn.kind);
         String message = SafeText.shorten(String.valueOf(failure.getMessage()), OriginPause.TEXT_CHARS_MAX / 2, "…");
         OriginPause cause = new OriginPause(
-                key,
+                item,
+                false,
                 failure.status(),
-                kind.isSecret() ? "the server answered " + failure.status() : message,
+                // Other members and users must not see a URL's path.
+                item.requests() == Requests.WEB ? item.group() + " answered " + failure.status() : message,
                 failure.retryAfter());
-        PauseBook.Event event = turn.probes.contains(key) ? PauseBook.Event.PROBE_FAILED : PauseBook.Event.FAILED;
-        Duration remaining = report(kind, event, cause).pause().orElse(cause).remaining();
-        keep(cause.lasting(remaining.toNanos()), message);
+        failing.add(item.wholeGroup());
+        Report report = new Report(turn.isProbe ? Event.PROBE_FAILED : Event.FAILED, cause, concernsGroup(cause));
+        OriginPause pause = report(turn.kind, report).pause().orElse(cause);
+        keep(pause, message);
         // This caller comes a little late for the next probe. The fault may be its own, and another request then ends
         // the pause.
-        return OriginException.of(
-                        cause.lasting(
-                                remaining.toNanos() + Retry.pause(timeouts, 0).toNanos() / 10),
-                        kind.isShared())
-                .withMessage(message);
+        long lateNanos = Retry.pause(timeouts, 0).toNanos() / 10;
+        return failure(pause.lasting(pause.remaining().toNanos() + lateNanos)).withMessage(message);
+    }
+
+    /** A client must not pause the requests of others by provoking errors with names that it has made up. */
+    private boolean concernsGroup(OriginPause failure) {
+        return switch (failure.key().requests()) {
+            case MANIFESTS, BLOBS ->
+                Digest.tryParse(failure.key().item()).filter(listed::contains).isPresent();
+            case LOOKUPS, HUB_FILES, HUB_API -> failure.isRateLimit();
+            case HUB_CONTENT, WEB -> true;
+        };
     }
 
     public void succeeded(Turn turn) {
-        for (String key : knownKeys(turn.kind)) {
-            boolean isProbe = turn.probes.contains(key);
-            if (isProbe) {
-                known.remove(key);
-            }
-            background.execute(() -> {
-                try {
-                    var _ = report(
-                            turn.kind,
-                            isProbe ? PauseBook.Event.PROBE_SUCCEEDED : PauseBook.Event.SUCCEEDED,
-                            new OriginPause(key, 0, "", Duration.ZERO));
-                } catch (InterruptedException e) {
-                    Thread.currentThread().interrupt();
-                }
-            });
+        if (known.isEmpty()) {
+            return;
         }
+        OriginPause.Key item = key(turn.kind);
+        if (!failing.remove(item.wholeGroup())
+                && !turn.isProbe
+                && known(turn.kind).findAny().isEmpty()) {
+            return;
+        }
+        if (turn.isProbe) {
+            forget(item);
+        }
+        background.execute(() -> {
+            try {
+                var _ = report(turn.kind, Report.of(turn.isProbe ? Event.PROBE_SUCCEEDED : Event.SUCCEEDED, item));
+            } catch (InterruptedException e) {
+                Thread.currentThread().interrupt();
+            }
+        });
     }
 
-    private PauseBook.Decision report(RequestKind kind, PauseBook.Event event, OriginPause pause)
-            throws InterruptedException {
-        Optional<PauseBook.Decision> shared = kind.isShared() ? home.decide(event, pause) : Optional.empty();
-        PauseBook.Decision decision = shared.orElseGet(() -> own.decide(event, pause));
+    private Decision report(RequestKind kind, Report report) throws InterruptedException {
+        Optional<Decision> shared = kind.isShared() ? home.decide(report) : Optional.empty();
+        Decision decision = shared.orElseGet(() -> own.decide(SELF, report));
+        OriginPause.Key item = report.pause().key();
         if (decision.pause().isPresent()) {
             keep(decision.pause().get());
+            refusedUntilNanos.put(item, askNanos(decision.pause().get()));
         } else if (!decision.isProbe()) {
-            known.remove(pause.key());
+            forget(item);
         }
         return decision;
+    }
+
+    private void forget(OriginPause.Key item) {
+        known.remove(item);
+        known.remove(item.wholeGroup());
     }
 
     private void keep(OriginPause pause) {
@@ -225,68 +256,60 @@ public final class Pauses {
                         ownMessage,
                         before == null ? nowNanos : before.sinceNanos,
                         nowNanos + leftNanos,
-                        nowNanos
-                                + Math.min(
-                                        leftNanos, Retry.longestPause(timeouts).toNanos())));
+                        askNanos(pause)));
     }
 
-    /** Records a pause that another member has passed on. It holds requests back for seconds at most, and then its home is asked. */
+    private long askNanos(OriginPause pause) {
+        return now()
+                + Math.min(
+                        pause.remaining().toNanos(),
+                        Retry.longestPause(timeouts).toNanos());
+    }
+
+    /** Records a pause that another member has passed on, unless it is only that member's. Requests then need the consent of its home. */
     public void adopt(OriginPause pause) {
-        // A pause that returns through other members is a little longer. If that renewed it, nobody would ask the home
-        // again.
-        Duration margin = timeouts.of(Wait.ORIGIN_PAUSE);
-        if (find(pause.key())
-                .map(old -> remaining(old).remaining())
-                .filter(left -> left.isPositive() && left.plus(margin).compareTo(pause.remaining()) >= 0)
-                .isEmpty()) {
+        if (pause.isRingWide()
+                && (pause.remaining().isPositive() || find(pause.key()).isEmpty())) {
             keep(pause);
         }
     }
 
-    /** Records the pause with which a home has answered this node's own request. That home asks for the next probe. */
-    public void adoptAnswer(OriginPause pause) {
-        keep(pause);
-    }
-
-    /** Records a rate limit that was met by another kind of request, or by a member of an earlier release. */
-    public void adoptLimit(RequestKind kind, String message, Duration retryAfter) {
-        adopt(new OriginPause(key(kind.group(), kind), 429, message, retryAfter));
-    }
-
     /** Returns the failure of such a request, if it is paused now and no probe may be due. Asks nobody. */
     public Optional<OriginException> current(RequestKind kind) {
-        return latest(kind, pause -> now() - pause.askNanos < 0 || RequestKind.isHubLimit(pause.pause.key()))
+        return widest(
+                        urls.getOrDefault(kind.source(), kind),
+                        pause -> now() - pause.askNanos < 0 || PauseBook.isHubLimit(pause.pause))
                 .filter(pause -> pause.remaining().isPositive())
-                .map(pause -> OriginException.of(pause, kind.isShared()));
+                .map(Pauses::failure);
     }
 
     /** Returns the pause for a member whose request to this node has failed, also if a probe is due. */
     public Optional<OriginPause> forMember(RequestKind kind) {
-        return latest(kind, _ -> true)
+        return widest(kind, _ -> true)
                 .map(pause -> pause.lasting(Math.max(
                         pause.remaining().toNanos(), Retry.pause(timeouts, 0).toNanos())));
     }
 
-    private Optional<OriginPause> latest(RequestKind kind, Predicate<Known> counts) {
-        return knownKeys(kind).stream()
-                .flatMap(key -> find(key).stream())
+    /** Prefers a pause that has not ended, and then one that other members should learn. */
+    private Optional<OriginPause> widest(RequestKind kind, Predicate<Known> counts) {
+        return known(kind)
                 .filter(counts)
                 .map(this::remaining)
-                .max(Comparator.comparing(OriginPause::remaining));
+                .max(Comparator.comparing(
+                                (OriginPause pause) -> pause.remaining().isPositive())
+                        .thenComparing(OriginPause::isRingWide)
+                        .thenComparing(OriginPause::remaining));
     }
 
-    private List<String> knownKeys(RequestKind kind) {
+    private Stream<Known> known(RequestKind kind) {
         if (known.isEmpty()) {
-            return List.of(); // a key may need a file of credentials
+            return Stream.empty(); // a key may need a file of credentials
         }
-        return Stream.of(kind.group(), kind.item())
-                .distinct()
-                .map(subject -> key(subject, kind))
-                .filter(key -> find(key).isPresent())
-                .toList();
+        OriginPause.Key item = key(kind);
+        return Stream.of(item.wholeGroup(), item).flatMap(key -> find(key).stream());
     }
 
-    private Optional<Known> find(String key) {
+    private Optional<Known> find(OriginPause.Key key) {
         Known pause = known.get(key);
         if (pause != null && now() - pause.untilNanos > timeouts.nanos(Wait.ORIGIN_PROBE_INTERVAL)) {
             known.remove(key, pause);
@@ -295,13 +318,17 @@ public final class Pauses {
         return Optional.ofNullable(pause);
     }
 
-    private String key(String subject, RequestKind kind) {
-        String login = kind.authorization()
-                .map(header -> header.isEmpty()
-                        ? ""
-                        : Digest.of(header.getBytes(StandardCharsets.UTF_8)).hex())
-                .orElseGet(() -> routes.apply(kind.source()));
-        return SafeText.shorten(subject, SUBJECT_CHARS_MAX, "…") + LOGIN + login;
+    private OriginPause.Key key(RequestKind kind) {
+        OriginPause.Key key = kind.key();
+        String login = kind.authorization().map(Pauses::hash).orElseGet(() -> routes.apply(kind.source()));
+        return new OriginPause.Key(key.requests(), key.group(), key.item(), key.credential() + login);
+    }
+
+    /** Keeps the empty text, which stands for no credential. */
+    static String hash(String text) {
+        return text.isEmpty()
+                ? ""
+                : Digest.of(text.getBytes(StandardCharsets.UTF_8)).hex();
     }
 
     private OriginPause remaining(Known pause) {
@@ -313,7 +340,7 @@ public final class Pauses {
     }
 
     /** The pauses that last for more than a few seconds, and that a request has met recently. */
-    private Stream<OriginPause> lasting() {
+    private Stream<Known> lasting() {
         return List.copyOf(known.keySet()).stream()
                 .flatMap(key -> find(key).stream())
                 .filter(pause -> pause.untilNanos - pause.sinceNanos
@@ -322,27 +349,27 @@ public final class Pauses {
                                         .toNanos()
                         && now() - pause.untilNanos
                                 < Retry.longestPause(timeouts).toNanos()
-                        && now() - pause.askNanos < timeouts.nanos(Wait.ORIGIN_PROBE_INTERVAL) * 5)
-                .map(known ->
-                        new OriginPause(known.pause.key(), known.pause.status(), known.ownMessage, Duration.ZERO));
+                        && now() - pause.askNanos < timeouts.nanos(Wait.ORIGIN_PROBE_INTERVAL) * 5);
     }
 
     /** Returns the number of lasting pauses after a 429, or else after a server error. */
     public long count(boolean isRateLimit) {
-        return lasting().filter(pause -> (pause.status() == 429) == isRateLimit).count();
+        return lasting()
+                .filter(known -> known.pause.isRateLimit() == isRateLimit)
+                .count();
     }
 
     public List<Problem> problems() {
         Map<String, Problem> problems = new TreeMap<>();
-        lasting().forEach(pause -> {
-            String subject = SafeText.line(pause.key().split(LOGIN, 2)[0]);
+        lasting().forEach(known -> {
+            String subject = SafeText.line(known.pause.key().toString());
             problems.put(
                     subject,
                     new Problem(
                             ProblemType.ORIGIN_PAUSED,
                             subject,
-                            subject + " are paused (" + pause.message() + "): "
-                                    + (pause.status() == 429
+                            subject + " are paused (" + known.ownMessage + "): "
+                                    + (known.pause.isRateLimit()
                                             ? "wait, or use a login with a higher limit"
                                             : "check that server")
                                     + ". The first request that succeeds ends the pause"));

@@ -202,7 +202,7 @@ class StrangeMessagesTest {
         private Optional<OriginPause> pause() {
             return random.nextBoolean()
                     ? Optional.empty()
-                    : Optional.of(new OriginPause("blobs", 503, "", Duration.ofNanos(number(1L << 60))));
+                    : Optional.of(new OriginPause(TestReport.BLOBS, true, 503, "", Duration.ofNanos(number(1L << 60))));
         }
 
         private Report report(Digest about) {

@@ -11,6 +11,8 @@ import ringpull.core.blob.OriginPause;
 
 /** A report of a puller that wants nothing and has nothing, until it is said otherwise. */
 final class TestReport {
+    static final OriginPause.Key BLOBS = new OriginPause.Key(OriginPause.Requests.BLOBS, "a/b", "", "");
+
     private final Digest digest;
     private final MemberId puller;
     private int hops;
@@ -82,7 +84,7 @@ final class TestReport {
 
     TestReport busy(long nanos) {
         trouble = PullMessage.Trouble.BUSY;
-        pause = Optional.of(new OriginPause("blobs", 429, "the origin answered 429", Duration.ofNanos(nanos)));
+        pause = Optional.of(new OriginPause(BLOBS, true, 429, "the origin answered 429", Duration.ofNanos(nanos)));
         return this;
     }
 

@@ -143,16 +143,16 @@ class HubOriginTest {
     }
 
     @Test
-    void aPauseHoldsForOtherPathsToo() {
+    void aLimitForTwoPathsPausesOtherPathsToo() {
         hub.refuse(429);
-        for (String file : List.of("config.json", "model.safetensors")) {
+        for (String file : List.of("config.json", "config.json", "model.safetensors", "a.json", "b.json")) {
             assertThatThrownBy(() -> ask(FOLDER + file))
                     .isInstanceOfSatisfying(
                             OriginException.Busy.class,
                             busy -> assertThat(busy.retryAfter())
                                     .isBetween(Duration.ofSeconds(1), Duration.ofSeconds(31)));
         }
-        assertThat(hub.requests()).hasSize(1);
+        assertThat(hub.requests()).hasSize(2);
     }
 
     @Test

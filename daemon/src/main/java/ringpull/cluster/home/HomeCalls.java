@@ -139,7 +139,7 @@ final class HomeCalls {
         /** Whether the member has responded to a ping or to the last call. Its lack of an answer is then final. */
         private volatile boolean responds;
 
-        /** Whether the origin has answered it with a server error. Its own proxy may be the cause, so a substitute is asked too. */
+        /** Whether a pause applies to this member alone. Its own address or proxy may be the cause, so a substitute is asked too. */
         private volatile boolean isFailing;
 
         private Home(Member member, boolean isSubstitute, Timeouts timeouts) {
@@ -155,7 +155,7 @@ final class HomeCalls {
         /** Records the pause that keeps the member from answering. */
         void passedOn(OriginPause pause) {
             paused.accept(pause);
-            isFailing = pause.status() != 429;
+            isFailing = !pause.isRingWide();
         }
 
         /** As {@link HomeCalls#ask}. A call that has timed out because this node was delayed is repeated once. */

@@ -5,13 +5,13 @@ import io.grpc.Metadata;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import java.nio.charset.StandardCharsets;
-import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import ringpull.cluster.ring.Member;
 import ringpull.cluster.swarm.wire.PauseCodec;
+import ringpull.cluster.swarm.wire.SwarmDecoder;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.OriginPause;
 import ringpull.core.limits.Wait;
@@ -42,39 +42,44 @@ final class PauseCalls implements Pauses.Home {
     }
 
     @Override
-    public Optional<PauseBook.Decision> decide(PauseBook.Event event, OriginPause pause) throws InterruptedException {
+    public Optional<PauseBook.Decision> decide(PauseBook.Report report) throws InterruptedException {
         SwarmPauseEvent question = request.get()
-                .setEvent(SwarmPauseEvent.Event.valueOf(event.name()))
-                .setPause(PauseCodec.encode(pause))
+                .setEvent(SwarmPauseEvent.Event.valueOf(report.event().name()))
+                .setPause(PauseCodec.encode(report.pause()))
+                .setConcernsGroup(report.concernsGroup())
                 .build();
+        OriginPause.Key item = report.pause().key();
+        String group = "pause " + question.getPause().getRequestsValue() + " " + item.group() + " " + item.credential();
         return calls.askPromptly(
-                homes.apply(Digest.of(("pause " + pause.key()).getBytes(StandardCharsets.UTF_8))),
-                home -> home.ask(Wait.HOME_PAUSE, false, on -> decision(pause.key(), on.pause(question))));
+                homes.apply(Digest.of(group.getBytes(StandardCharsets.UTF_8))),
+                home -> home.ask(Wait.HOME_PAUSE, false, on -> decision(item, on.decidePause(question))));
     }
 
-    private static PauseBook.Decision decision(String key, SwarmPauseDecision answer) {
-        if (answer.hasPause() && !answer.getPause().getKey().equals(key)) {
+    private static PauseBook.Decision decision(OriginPause.Key item, SwarmPauseDecision answer) {
+        Optional<OriginPause> pause =
+                answer.hasPause() ? Optional.of(PauseCodec.decode(answer.getPause())) : Optional.empty();
+        if (pause.isPresent()
+                && !List.of(item, item.wholeGroup()).contains(pause.get().key())) {
             throw new IllegalArgumentException("a decision about another pause");
         }
-        return new PauseBook.Decision(
-                answer.hasPause() ? Optional.of(PauseCodec.decode(answer.getPause())) : Optional.empty(),
-                answer.getProbe());
+        return new PauseBook.Decision(pause, answer.getProbe());
     }
 
     /** Answers as the home. */
     static SwarmPauseDecision answer(Pauses pauses, SwarmPauseEvent question) {
         PauseBook.Event event = PauseBook.Event.valueOf(question.getEvent().name());
         PauseBook.Decision decision = pauses.decide(
-                event,
+                SwarmDecoder.member(question.getSender()).hex(),
                 event == PauseBook.Event.FAILED || event == PauseBook.Event.PROBE_FAILED
-                        ? PauseCodec.decode(question.getPause())
-                        : new OriginPause(PauseCodec.text(question.getPause().getKey()), 0, "", Duration.ZERO));
+                        ? new PauseBook.Report(
+                                event, PauseCodec.decode(question.getPause()), question.getConcernsGroup())
+                        : PauseBook.Report.of(event, PauseCodec.key(question.getPause())));
         SwarmPauseDecision.Builder answer = SwarmPauseDecision.newBuilder().setProbe(decision.isProbe());
         decision.pause().map(PauseCodec::encode).ifPresent(answer::setPause);
         return answer.build();
     }
 
-    /** The failure of a home that is paused. Earlier releases see only its status. */
+    /** The failure of a home that is paused. */
     static StatusRuntimeException failure(OriginPause pause) {
         Metadata trailers = new Metadata();
         trailers.put(TRAILER, PauseCodec.encode(pause).toByteArray());

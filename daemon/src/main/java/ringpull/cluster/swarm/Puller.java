@@ -323,11 +323,16 @@ final class Puller {
     }
 
     void ended(SwarmEvent.Ended read) {
+        boolean isPausedAlone =
+                read.outcome() == SwarmEvent.Outcome.BUSY && read.pause().isEmpty() && leases.isOriginRead(read.read());
         if (transfers == null) {
             leases.ended(read, null);
         } else {
             transfers.ended(read);
             reportIfDue();
+        }
+        if (isPausedAlone && mode == Mode.ORIGIN_LEASES && !isPresent) {
+            fallback.originPaused(read.pauseNanos()); // no grant has this pause
         }
     }
 

@@ -3,6 +3,7 @@ package ringpull.origin.hub;
 import java.net.URI;
 import java.nio.ByteBuffer;
 import java.time.Duration;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -10,6 +11,7 @@ import java.util.OptionalLong;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Function;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import ringpull.core.blob.ByteRange;
 import ringpull.core.blob.ContentKind;
 import ringpull.core.blob.Digest;
@@ -155,17 +157,13 @@ public final class HubOrigin implements Origin {
         return StorageLinks.File.of(path.text(), answer.file().orElseThrow().digest(), authorization);
     }
 
-    /** Records that the hub rate limited this node or another member. Returns the remaining delay. */
-    public Duration pause(HubPath path, Duration retryAfter) {
-        RequestKind kind = RequestKind.ofHub(path.text());
-        if (retryAfter.isPositive()) {
-            httpEnvironment.pauses().adoptLimit(kind, "the hub is rate limiting requests; try again later", retryAfter);
-        }
-        return httpEnvironment
-                .pauses()
-                .current(kind)
+    /** Returns the remaining time for which the hub limits this node's anonymous requests for a path, or its download. */
+    public Duration pause(HubPath path) {
+        return Stream.of(RequestKind.ofHub(path.text()), RequestKind.ofHubContent(path.text()))
+                .flatMap(kind -> httpEnvironment.pauses().current(kind).stream())
                 .filter(OriginException.Busy.class::isInstance)
                 .map(OriginException::retryAfter)
+                .max(Comparator.naturalOrder())
                 .orElse(Duration.ZERO);
     }
 
@@ -388,9 +386,6 @@ public final class HubOrigin implements Origin {
     private OriginStream download(HubPath path, Download download) throws OriginException, InterruptedException {
         try {
             return download.open();
-        } catch (OriginException.Busy e) {
-            var _ = pause(path, e.retryAfter());
-            throw e;
         } catch (OriginException.Denied | OriginException.NotFound | OriginException.Malformed e) {
             try {
                 HubAnswer answer = ask(path);

@@ -68,13 +68,18 @@ public final class UrlOrigin implements Origin {
         String key = renewal.isPresent() || link.isPrivate() ? text + "#" + UUID.randomUUID() : text;
         // Credentials that appear later must not fill a public file.
         Predicate<FileLink> mayReplace = next -> isPrivate || !isPrivate(next);
+        UrlRequests requests =
+                new UrlRequests(link, pools.apply(url.hostAndPort(), reach), httpEnvironment, renewal, mayReplace);
         return new WebFile(
                 key,
                 isPrivate,
-                new UrlRequests(link, pools.apply(url.hostAndPort(), reach), httpEnvironment, renewal, mayReplace),
+                requests,
                 renewal.isPresent() ? Instant.MAX : UrlExpiry.of(url),
                 httpEnvironment.clock(),
-                files::put);
+                (name, reader) -> {
+                    files.put(name, reader);
+                    httpEnvironment.pauses().identify(name, requests.kind());
+                });
     }
 
     private boolean isPrivate(FileLink link) {

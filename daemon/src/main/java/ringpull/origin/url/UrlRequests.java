@@ -8,6 +8,8 @@ import java.util.Optional;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Predicate;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import ringpull.core.blob.ImageName;
 import ringpull.core.limits.Wait;
 import ringpull.origin.OriginException;
@@ -24,6 +26,10 @@ import ringpull.origin.http.HttpUrl;
 /** Sends the requests for one URL. It replaces a signature that has expired, and waits for a store that is overloaded. Thread-safe. */
 final class UrlRequests {
     private static final int ERROR_BYTES_MAX = 16 << 10;
+
+    /** The id of the key that has signed a link to S3, Google's storage or CloudFront. A date follows it after a slash. */
+    private static final Pattern KEY_ID = Pattern.compile(
+            "(?i)[?&](?:x-amz-credential|x-goog-credential|AWSAccessKeyId|GoogleAccessId|Key-Pair-Id)=([^&]+?)(?:%2F|[/&]|$)");
 
     private final HttpEndpoint endpoint;
     private final Failover<HttpEndpoint> site;
@@ -58,10 +64,21 @@ final class UrlRequests {
         this.mayReplace = mayReplace;
         this.endpoint = new HttpEndpoint(url.at("/"), pool, true);
         this.site = new Failover<>(List.of(endpoint), httpEnvironment);
-        this.kind = RequestKind.ofWeb(UrlNames.source(url, ""));
+        this.kind = RequestKind.ofWeb(url.site(), url.path(), caller(url, link.bearer()));
         this.renewal = renewal;
         this.isOfBucket = renewal.isPresent() || link.isPrivate();
         this.current = new Signed(url, isOfBucket ? link.headers() : Map.of(), new AtomicBoolean(true));
+    }
+
+    /** Identifies whose requests the server counts. Any part of a query may be a token, unless the query names its key. */
+    static String caller(HttpUrl url, String bearer) {
+        Matcher keyId = KEY_ID.matcher(url.query());
+        String user = url.userInfo().replaceFirst(":.*", "");
+        return String.join("\n", user, bearer, keyId.find() ? keyId.group(1) : url.query());
+    }
+
+    RequestKind kind() {
+        return kind;
     }
 
     /** Whether the URL has a query or a token, which are meant for this file alone. */

@@ -123,9 +123,10 @@ public final class SimulatedOrigin {
     }
 
     Pauses pauses(SimulatedNode node) {
-        return pauses.computeIfAbsent(
-                node,
-                _ -> new Pauses(timeouts, (event, pause) -> Optional.of(book.decide(event, pause)), Runnable::run));
+        return pauses.computeIfAbsent(node, _ -> {
+            String name = String.valueOf(pauses.size());
+            return new Pauses(timeouts, report -> Optional.of(book.decide(name, report)), Runnable::run);
+        });
     }
 
     void read(SimulatedPull reader, long read, long offset) {

@@ -33,6 +33,7 @@ import ringpull.v1.SwarmMessage;
 import ringpull.v1.SwarmReport;
 
 class SwarmCodecTest {
+    private static final OriginPause.Key PAUSED = new OriginPause.Key(OriginPause.Requests.BLOBS, "a/b", "c", "1");
     private static final Digest DIGEST = Digest.parse("sha256:" + "ab".repeat(32));
     private static final MemberId A = new MemberId("0".repeat(31) + "1");
     private static final MemberId B = new MemberId("f".repeat(32));
@@ -57,7 +58,7 @@ class SwarmCodecTest {
                         true,
                         List.of(new ChunkRun(3, 5), new ChunkRun(5, 9)),
                         PullMessage.OriginAdvice.USE,
-                        Optional.of(new OriginPause("blobs of a/b\t1", 429, "a answered 429", Duration.ofSeconds(1)))),
+                        Optional.of(new OriginPause(PAUSED, true, 429, "a answered 429", Duration.ofSeconds(1)))),
                 new PullMessage.Bye(DIGEST, true),
                 new PullMessage.Probe(A, B, -1),
                 new PullMessage.Alive(A, B, Long.MIN_VALUE),
@@ -93,7 +94,7 @@ class SwarmCodecTest {
                 new Report.Upstream(
                         "registry.example/team/app",
                         trouble,
-                        Optional.of(new OriginPause("blobs of a/b\t1", status, "a has failed", Duration.ofSeconds(1)))),
+                        Optional.of(new OriginPause(PAUSED, true, status, "a has failed", Duration.ofSeconds(1)))),
                 new Report.Neighbours(20, List.of(A)));
     }
 

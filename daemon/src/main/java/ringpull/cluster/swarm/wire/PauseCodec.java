@@ -12,7 +12,11 @@ public final class PauseCodec {
 
     public static SwarmPause encode(OriginPause pause) {
         return SwarmPause.newBuilder()
-                .setKey(pause.key())
+                .setRequests(SwarmPause.Requests.valueOf(pause.key().requests().name()))
+                .setGroup(pause.key().group())
+                .setItem(pause.key().item())
+                .setCredential(pause.key().credential())
+                .setRingWide(pause.isRingWide())
                 .setStatus(pause.status())
                 .setMessage(pause.message())
                 .setRemainingNanos(pause.remaining().toNanos())
@@ -24,17 +28,26 @@ public final class PauseCodec {
             throw new IllegalArgumentException("a pause for the status " + pause.getStatus());
         }
         return new OriginPause(
-                text(pause.getKey()),
+                key(pause),
+                pause.getRingWide(),
                 pause.getStatus(),
                 SafeText.line(text(pause.getMessage())),
                 Duration.ofNanos(pause.getRemainingNanos()));
+    }
+
+    public static OriginPause.Key key(SwarmPause pause) {
+        return new OriginPause.Key(
+                OriginPause.Requests.valueOf(pause.getRequests().name()),
+                text(pause.getGroup()),
+                text(pause.getItem()),
+                text(pause.getCredential()));
     }
 
     static Optional<OriginPause> decode(boolean isPresent, SwarmPause pause) {
         return isPresent ? Optional.of(decode(pause)) : Optional.empty();
     }
 
-    public static String text(String text) {
+    private static String text(String text) {
         if (text.length() > OriginPause.TEXT_CHARS_MAX) {
             throw new IllegalArgumentException("a pause with a text of " + text.length() + " characters");
         }
