@@ -216,6 +216,10 @@ int id_bind(handle id, const struct sockaddr *address) { WITH_ID(id, rdma_bind_a
 
 int id_traffic_class(handle id, uint8_t value) { WITH_ID(id, rdma_set_option(object, RDMA_OPTION_ID, RDMA_OPTION_ID_TOS, &value, sizeof value)); }
 
+int id_ack_timeout(handle id, uint8_t exponent) {
+  WITH_ID(id, rdma_set_option(object, RDMA_OPTION_ID, RDMA_OPTION_ID_ACK_TIMEOUT, &exponent, sizeof exponent));
+}
+
 int id_listen(handle id, int backlog) { WITH_ID(id, rdma_listen(object, backlog)); }
 
 int id_resolve_address(handle id, const struct sockaddr *source, const struct sockaddr *target, int millis) {

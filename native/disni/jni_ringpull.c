@@ -1,6 +1,5 @@
 /* What DiSNI lacks: the native methods of ringpull.transport.rdma.Native, and those of com.ibm.disni.util.NativeAffinity. */
 #include <errno.h>
-#include <linux/mman.h>
 #include <sched.h>
 #include <string.h>
 #include <sys/mman.h>
@@ -11,7 +10,7 @@
 #define OURS(type, name, ...) \
   JNIEXPORT type JNICALL Java_ringpull_transport_rdma_Native_##name(JNIEnv *env, jclass self, ##__VA_ARGS__)
 
-enum { NATIVE_VERSION = 5, EVENT_HEAD = 36, PORT_FIELDS = 8 };
+enum { NATIVE_VERSION = 6, EVENT_HEAD = 36, PORT_FIELDS = 8 };
 
 _Static_assert(sizeof(struct port_state) == PORT_FIELDS * sizeof(int32_t), "port fields");
 _Static_assert(offsetof(struct cm_event, listener) == 0 && offsetof(struct cm_event, id) == 8, "event ids");
@@ -84,6 +83,13 @@ OURS(void, resolveAddress, jlong id, jbyteArray source, jbyteArray target, jint 
 OURS(void, setTrafficClass, jlong id, jint traffic_class) {
   (void)self;
   checked(env, "setting the traffic class", id_traffic_class(id, (uint8_t)traffic_class));
+}
+
+/* A kernel without this option keeps its default. */
+OURS(void, setAckTimeout, jlong id, jint exponent) {
+  (void)self;
+  int status = id_ack_timeout(id, (uint8_t)exponent);
+  checked(env, "setting the ACK timeout", status == -ENOSYS ? 0 : status);
 }
 
 OURS(jint, localPort, jlong id) {
@@ -181,22 +187,14 @@ OURS(jlong, register, jlong pd, jlong address, jlong length, jint access, jintAr
 OURS(void, deregister, jlong mr) { (void)self; checked(env, "deregistering memory", mr_deregister(mr)); }
 
 /*
- * Maps anonymous memory, with huge pages if available, and returns its address. Asks for 2 MiB pages explicitly: the default may
- * be 1 GiB, and a small mapping would take a whole page and never release it, as its length is not a multiple of that.
+ * Maps anonymous memory, in transparent huge pages if possible, and returns its address. Reserved huge pages belong to the jobs,
+ * and a cgroup's limit for them would make the registration fail.
  */
 OURS(jlong, map, jlong bytes) {
   (void)self;
-  const int flags = MAP_PRIVATE | MAP_ANONYMOUS;
-  const size_t huge = (size_t)2 << 20;
-  void *at = MAP_FAILED;
-  if (bytes > 0 && (size_t)bytes % huge == 0) {
-    at = mmap(NULL, (size_t)bytes, PROT_READ | PROT_WRITE, flags | MAP_HUGETLB | (int)MAP_HUGE_2MB, -1, 0);
-  }
-  if (at == MAP_FAILED) {
-    at = bytes <= 0 ? MAP_FAILED : mmap(NULL, (size_t)bytes, PROT_READ | PROT_WRITE, flags, -1, 0);
-    if (at != MAP_FAILED) {
-      madvise(at, (size_t)bytes, MADV_HUGEPAGE);
-    }
+  void *at = bytes <= 0 ? MAP_FAILED : mmap(NULL, (size_t)bytes, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
+  if (at != MAP_FAILED) {
+    madvise(at, (size_t)bytes, MADV_HUGEPAGE);
   }
   return checked(env, "mapping memory", at == MAP_FAILED ? (bytes <= 0 ? -EINVAL : failure()) : (int64_t)(intptr_t)at);
 }

@@ -34,15 +34,33 @@ static int lane_mbit(uint32_t speed) {
   }
 }
 
-static void gid_of(struct rdma_cm_id *id, struct port_state *out) {
-  enum { GIDS = 1024 };
-  static _Thread_local struct ibv_gid_entry gids[GIDS];
-  ssize_t count = ibv_query_gid_table(id->verbs, gids, GIDS, 0);
-  for (ssize_t i = 0; i < count; i++) {
-    if (gids[i].port_num == id->port_num && memcmp(&gids[i].gid, &id->route.addr.addr.ibaddr.sgid, sizeof gids[i].gid) == 0
-        && (out->gid_index < 0 || gids[i].gid_type == IBV_GID_TYPE_ROCE_V2)) {
-      out->gid_index = (int32_t)gids[i].gid_index;
-      out->gid_type = (int32_t)gids[i].gid_type;
+/* Reads the type from sysfs, because the call for it needs rdma-core 32. */
+static int gid_type(struct rdma_cm_id *id, int index, int link_layer) {
+  char path[IBV_SYSFS_PATH_MAX + 64];
+  char name[16] = "";
+  snprintf(path, sizeof path, "%s/ports/%d/gid_attrs/types/%d", id->verbs->device->ibdev_path, id->port_num, index);
+  FILE *file = fopen(path, "re");
+  if (file == NULL) {
+    return GID_UNKNOWN;
+  }
+  bool is_read = fgets(name, sizeof name, file) != NULL;
+  fclose(file);
+  if (!is_read) {
+    return GID_UNKNOWN;
+  }
+  return strcmp(name, "RoCE v2\n") == 0 ? GID_ROCE_V2 : link_layer == IBV_LINK_LAYER_ETHERNET ? GID_ROCE_V1 : GID_INFINIBAND;
+}
+
+/* An address may have an entry for each version of RoCE. The kernel prefers v2. */
+static void gid_of(struct rdma_cm_id *id, const struct ibv_port_attr *port, struct port_state *out) {
+  for (int index = 0; index < port->gid_tbl_len && out->gid_type != GID_ROCE_V2; index++) {
+    union ibv_gid gid;
+    if (ibv_query_gid(id->verbs, id->port_num, index, &gid) == 0 && memcmp(&gid, &id->route.addr.addr.ibaddr.sgid, sizeof gid) == 0) {
+      int type = gid_type(id, index, port->link_layer);
+      if (out->gid_index < 0 || type == GID_ROCE_V2) {
+        out->gid_index = index;
+        out->gid_type = type;
+      }
     }
   }
 }
@@ -70,10 +88,10 @@ int id_port(handle h, struct port_state *out) {
         .rate_mbit = lanes(port.active_width) * lane_mbit(port.active_speed),
         .reads_max = device.max_qp_rd_atom < device.max_qp_init_rd_atom ? device.max_qp_rd_atom : device.max_qp_init_rd_atom,
         .gid_index = -1,
-        .gid_type = -1,
+        .gid_type = GID_UNKNOWN,
         .iwarp = id->verbs->device->transport_type == IBV_TRANSPORT_IWARP,
     };
-    gid_of(id, out);
+    gid_of(id, &port, out);
   }
   handle_drop(entry);
   return status;

@@ -27,6 +27,8 @@ struct cm_event {
   uint8_t data[PRIVATE_DATA_MAX + 1];
 };
 
+enum { GID_UNKNOWN = -1, GID_INFINIBAND, GID_ROCE_V1, GID_ROCE_V2 };
+
 struct port_state {
   int32_t state;      /* enum ibv_port_state */
   int32_t active_mtu; /* bytes */
@@ -34,7 +36,7 @@ struct port_state {
   int32_t rate_mbit;
   int32_t reads_max;   /* RDMA READs in flight of one queue pair, either way */
   int32_t gid_index;   /* of the address that the id is bound to; -1: unknown */
-  int32_t gid_type;    /* 0 InfiniBand, 1 RoCE v1, 2 RoCE v2; -1: unknown */
+  int32_t gid_type;    /* GID_* */
   int32_t iwarp;       /* 1: RDMA over TCP */
 };
 
@@ -49,6 +51,11 @@ int id_destroy(handle id);
 int id_bind(handle id, const struct sockaddr *address);
 /* Sets the type of service, which RoCE sends as the traffic class. Must precede id_listen or id_resolve_route. */
 int id_traffic_class(handle id, uint8_t value);
+/*
+ * Sets the time before a retransmission to 4.096 microseconds times 2^exponent. Must precede id_resolve_route or id_accept.
+ * Returns -ENOSYS before Linux 5.1.
+ */
+int id_ack_timeout(handle id, uint8_t exponent);
 int id_listen(handle id, int backlog);
 int id_resolve_address(handle id, const struct sockaddr *source, const struct sockaddr *target, int millis);
 int id_resolve_route(handle id, int millis);

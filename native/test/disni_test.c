@@ -146,7 +146,7 @@ static void every_call_refuses(handle h) {
   uint32_t keys[3];
   const int status[] = {
       channel_destroy(h), channel_event(h, 0, &event), channel_wake(h), (int)id_create(h, RDMA_PS_TCP), id_destroy(h),
-      id_traffic_class(h, 32),
+      id_traffic_class(h, 32), id_ack_timeout(h, 14),
       id_bind(h, at), id_listen(h, 1), id_resolve_address(h, at, at, 1), id_resolve_route(h, 1), id_connect(h, 7, 7, NULL, 0),
       id_accept(h, 7, 7, NULL, 0), id_reject(h, NULL, 0), id_disconnect(h), id_adopt(h, h), id_address(h, 0, &address),
       id_port(h, &port), id_numa_node(h), (int)id_context(h), context_fd(h), context_vectors(h), (int)pd_allocate(h), pd_free(h), pd_number(h),
@@ -235,6 +235,15 @@ static struct ibv_wc read_all(struct end *client, const struct end *server, uint
   return completion;
 }
 
+static int ack_timeout_of(const struct end *end) {
+  struct ibv_qp_attr attributes;
+  struct ibv_qp_init_attr initial;
+  struct entry *entry = handle_hold(end->qp, QP);
+  CHECK(entry != NULL && ibv_query_qp(entry->object, &attributes, IBV_QP_TIMEOUT, &initial) == 0);
+  handle_drop(entry);
+  return attributes.timeout;
+}
+
 static void connection(handle listening, handle listener, struct sockaddr_in at, int with_read) {
   struct end client = {0}, server = {0};
   struct sockaddr_in source = at;
@@ -243,7 +252,7 @@ static void connection(handle listening, handle listener, struct sockaddr_in at,
   CHECK((client.id = id_create(client.channel, RDMA_PS_TCP)) > 0);
   CHECK(id_resolve_address(client.id, (struct sockaddr *)&source, (struct sockaddr *)&at, WAIT_MILLIS) == 0);
   CHECK(next(client.channel, RDMA_CM_EVENT_ADDR_RESOLVED).id == client.id);
-  CHECK(id_traffic_class(client.id, 32) == 0);
+  CHECK(id_traffic_class(client.id, 32) == 0 && id_ack_timeout(client.id, 17) == 0);
   CHECK(id_resolve_route(client.id, WAIT_MILLIS) == 0);
   next(client.channel, RDMA_CM_EVENT_ROUTE_RESOLVED);
   prepare(&client, IBV_ACCESS_LOCAL_WRITE);
@@ -263,10 +272,12 @@ static void connection(handle listening, handle listener, struct sockaddr_in at,
   CHECK(id_adopt(server.id, request.id) == 0 && id_adopt(server.id, request.id) == -EINVAL);
   every_call_refuses(request.id);
   prepare(&server, IBV_ACCESS_LOCAL_WRITE | IBV_ACCESS_REMOTE_READ);
+  CHECK(id_ack_timeout(server.id, 22) == 0);
   CHECK(id_accept(server.id, 7, 7, "come in", 7) == 0);
   struct cm_event accepted = next(client.channel, RDMA_CM_EVENT_ESTABLISHED);
   CHECK(accepted.length >= 7 && memcmp(accepted.data, "come in", 7) == 0);
   next(server.channel, RDMA_CM_EVENT_ESTABLISHED);
+  CHECK(ack_timeout_of(&client) == 17 && ack_timeout_of(&server) == 22);
 
   for (size_t i = 0; i < BYTES; i++) {
     server.memory[i] = (uint8_t)(i * 31 >> 3);
@@ -274,6 +285,7 @@ static void connection(handle listening, handle listener, struct sockaddr_in at,
   CHECK(read_all(&client, &server, server.rkey).status == IBV_WC_SUCCESS && memcmp(client.memory, server.memory, BYTES) == 0);
   struct port_state port;
   CHECK(id_port(client.id, &port) == 0 && port.state == IBV_PORT_ACTIVE && port.active_mtu > 0 && port.reads_max > 0);
+  CHECK(port.gid_index >= 0 && port.gid_type == GID_ROCE_V2);
   CHECK(read_all(&client, &server, server.rkey ^ 0x00ffff00).status != IBV_WC_SUCCESS); /* and the connection is over */
 
   CHECK(id_disconnect(client.id) == 0);

@@ -1,12 +1,15 @@
 package ringpull.transport.rdma;
 
+import com.google.common.math.LongMath;
 import com.ibm.disni.verbs.RdmaCm;
 import com.ibm.disni.verbs.RdmaCmId;
 import com.ibm.disni.verbs.RdmaEventChannel;
 import com.ibm.disni.verbs.impl.NatObject;
 import java.io.IOException;
+import java.math.RoundingMode;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.time.Duration;
 import java.util.Optional;
 
 /**
@@ -16,6 +19,9 @@ import java.util.Optional;
  */
 final class CmEndpoint implements AutoCloseable {
     private static final int RETRIES = 7;
+
+    /** An ACK timeout is this time, multiplied by a power of two. */
+    private static final long ACK_UNIT_NANOS = 4_096;
 
     private final Closing closing = new Closing();
     private final RdmaEventChannel channel;
@@ -78,6 +84,20 @@ final class CmEndpoint implements AutoCloseable {
         if (trafficClass != 0) {
             Native.setTrafficClass(number(), trafficClass);
         }
+    }
+
+    /**
+     * Lets the device finish its retransmissions within an operation's timeout. By default, it may wait for two seconds before the first
+     * one. Must precede {@link #resolve} or {@link #accept}.
+     */
+    void retransmitWithin(Duration operation) throws IOException {
+        Native.setAckTimeout(number(), ackExponent(operation));
+    }
+
+    /** Returns the exponent of the longest ACK timeout that fits. It is never 0, which would disable the timeout. */
+    static int ackExponent(Duration operation) {
+        long units = operation.toNanos() / (1 + RETRIES) / ACK_UNIT_NANOS;
+        return LongMath.log2(Math.max(2, units), RoundingMode.FLOOR);
     }
 
     void listen(int backlog) throws IOException {

@@ -103,6 +103,7 @@ final class HolderPair extends Pair implements ServedRange.Results {
         }
         try {
             endpoint.adopt(request);
+            endpoint.retransmitWithin(times().operation());
             reader = new InetSocketAddress(endpoint.remote(), 0);
             return endpoint;
         } catch (IOException e) {

@@ -15,7 +15,7 @@ final class Native {
     static final int COMPLETION = 2;
 
     /** {@code NATIVE_VERSION} in {@code native/disni/jni_ringpull.c}. */
-    static final int VERSION = 5;
+    static final int VERSION = 6;
 
     private static final Optional<String> PROBLEM = load();
 
@@ -64,6 +64,8 @@ final class Native {
 
     static native void setTrafficClass(long id, int trafficClass) throws IOException;
 
+    static native void setAckTimeout(long id, int exponent) throws IOException;
+
     static native int localPort(long id) throws IOException;
 
     static native byte[] remoteAddress(long id) throws IOException;
@@ -91,7 +93,7 @@ final class Native {
 
     static native void deregister(long registration) throws IOException;
 
-    /** Maps anonymous memory that does not count against the JVM's limits. Uses huge pages if any are available. */
+    /** Maps anonymous memory that does not count against the JVM's limits. Takes no reserved huge pages. */
     static native long map(long bytes) throws IOException;
 
     /**

@@ -176,6 +176,7 @@ final class ReaderPair extends Pair implements RdmaPath.Connection {
         CmEndpoint endpoint = new CmEndpoint();
         try {
             endpoint.setTrafficClass(rail.trafficClass());
+            endpoint.retransmitWithin(times().operation());
             endpoint.resolve(route.rail(), route.target(), deadline);
             return endpoint;
         } catch (IOException e) {
