@@ -116,10 +116,12 @@ public final class Doctor {
         }
         rails(supported, adapters);
         if (wanted) {
-            memory(peer.rdma().addresses().stream()
+            List<NetworkAdapter> rails = peer.rdma().addresses().stream()
                     .flatMap(text -> NetworkAdapter.select(text, adapters).stream())
                     .distinct()
-                    .count());
+                    .toList();
+            diagnoses.addAll(SharedSubnets.examine(sys.resolveSibling("proc"), rails));
+            memory(rails.size());
             if (isUploadLimited) {
                 diagnoses.add(Diagnosis.note(
                         "[limits] upload",

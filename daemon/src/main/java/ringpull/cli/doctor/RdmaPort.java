@@ -141,7 +141,8 @@ public record RdmaPort(
         }
     }
 
-    private static int number(String text) {
+    /** Returns 0 if the text is no number. */
+    static int number(String text) {
         try {
             return Integer.parseInt(text);
         } catch (NumberFormatException e) {
