@@ -10,7 +10,9 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
 import ringpull.core.blob.BlobFile;
 import ringpull.core.blob.ByteRange;
 import ringpull.core.blob.Digest;
@@ -40,6 +42,11 @@ final class RdmaReads {
     private final long bytes;
     private final Rounds rounds;
     private final List<Double> readerCpu = new ArrayList<>();
+
+    /** The CPU time of the transport's threads by their names, during the counted reads. */
+    private final Map<String, Long> threadNanos = new TreeMap<>();
+
+    private long countedBytes;
 
     private RdmaReads(String[] arguments) {
         directory = Path.of(arguments[0]);
@@ -90,13 +97,24 @@ final class RdmaReads {
             transport.addRail(new AddressRange(device, 0), 0, 0);
             for (int round = 1; round < WARM_UP_ROUNDS || rounds.next(); round++) {
                 boolean counts = round > WARM_UP_ROUNDS;
+                if (counts) {
+                    addThreadTimes(-1);
+                }
                 turns.round(
-                        sink -> transport.read(holder, digest, new ByteRange(0, bytes), sink),
+                        sink -> {
+                            transport.read(holder, digest, new ByteRange(0, bytes), sink);
+                            countedBytes += counts ? bytes : 0;
+                        },
                         mode -> readerSeconds(mode, counts),
                         RdmaReads::cpuSeconds,
                         counts);
+                if (counts) {
+                    addThreadTimes(1);
+                }
             }
         }
+        threadNanos.forEach(
+                (name, nanos) -> Bench.print("thread %-27s %.2f CPU s/GB", name, (double) nanos / countedBytes));
         double cpu = turns.cpuSecondsPerGb();
         double plainCpu = Measure.median(readerCpu);
         turns.report(
@@ -111,6 +129,16 @@ final class RdmaReads {
             readerCpu.add(Double.parseDouble(fields[1]) * 1e9 / bytes);
         }
         return Double.parseDouble(fields[0]);
+    }
+
+    /** The rest of the process's time is mostly that of the reading thread, which copies and hashes. */
+    private void addThreadTimes(int sign) {
+        for (Thread thread : Thread.getAllStackTraces().keySet()) {
+            if (thread.getName().contains("rdma")) {
+                long nanos = Math.max(0, ManagementFactory.getThreadMXBean().getThreadCpuTime(thread.threadId()));
+                threadNanos.merge(thread.getName().replaceFirst("-\\d+$", ""), sign * nanos, Long::sum);
+            }
+        }
     }
 
     /** Returns the CPU time of this process, which includes both ends. */
