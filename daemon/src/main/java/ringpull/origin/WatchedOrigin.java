@@ -61,19 +61,19 @@ public final class WatchedOrigin extends RateLimitedOrigin {
 
     @Override
     public TagAnswer resolve(Source source, String tag) throws OriginException, InterruptedException {
-        return watch(source, () -> super.resolve(source, tag));
+        return watch(source, false, () -> super.resolve(source, tag));
     }
 
     @Override
     public OriginStream open(Source source, ContentKind kind, Digest digest, long offsetBytes)
             throws OriginException, InterruptedException {
-        return watch(source, () -> super.open(source, kind, digest, offsetBytes));
+        return watch(source, true, () -> super.open(source, kind, digest, offsetBytes));
     }
 
     @Override
     public OriginStream openRun(Source source, Digest digest, ByteRange run)
             throws OriginException, InterruptedException {
-        return watch(source, () -> super.openRun(source, digest, run));
+        return watch(source, true, () -> super.openRun(source, digest, run));
     }
 
     @Override
@@ -81,7 +81,8 @@ public final class WatchedOrigin extends RateLimitedOrigin {
         return streams.share();
     }
 
-    private <T> T watch(Source source, Question<T> question) throws OriginException, InterruptedException {
+    private <T> T watch(Source source, boolean isDownload, Question<T> question)
+            throws OriginException, InterruptedException {
         try {
             T answer = question.ask();
             failures.remove(source.wireHost());
@@ -91,6 +92,9 @@ public final class WatchedOrigin extends RateLimitedOrigin {
             failures.remove(source.wireHost());
             throw e;
         } catch (OriginException e) {
+            if (isDownload && e.status() != 0) {
+                throw e; // its pause is the problem, which may concern a single blob
+            }
             if (source instanceof Source.Hub || (source instanceof Repository repository && isProblem(repository, e))) {
                 failures.put(source.wireHost(), e);
             }

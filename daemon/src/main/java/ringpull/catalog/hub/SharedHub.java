@@ -196,8 +196,7 @@ public final class SharedHub implements Hub {
     private Response answer(HubPath path, TagOutcome outcome) throws HubFailed, InterruptedException {
         return switch (outcome) {
             case TagOutcome.Unresolved(Reason reason, String why, Duration retryAfter) -> {
-                HubFailed failure =
-                        new HubFailed(reason, why, reason == Reason.BUSY ? origin.pause(path, retryAfter) : retryAfter);
+                HubFailed failure = new HubFailed(reason, why, retryAfter);
                 if (reason != Reason.UNREACHABLE && reason != Reason.BUSY) {
                     throw failure;
                 }
@@ -230,7 +229,7 @@ public final class SharedHub implements Hub {
 
     @Override
     public Duration pause(HubPath path) {
-        return origin.pause(path, Duration.ZERO);
+        return origin.pause(path);
     }
 
     @Override

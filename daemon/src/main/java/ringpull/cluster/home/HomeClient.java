@@ -79,7 +79,7 @@ public final class HomeClient implements HomeAnswers, AutoCloseable {
         this.firstReaders = new FirstReaders(ring.timeouts().nanos(Wait.FIRST_READER));
         this.members = swarm.members();
         this.cluster = cluster;
-        this.homeCalls = new HomeCalls(ring, nanoClock, pause -> pauses().adoptAnswer(pause));
+        this.homeCalls = new HomeCalls(ring, nanoClock, pause -> pauses().adopt(pause));
         this.pauses = new Pauses(
                 ring.timeouts(),
                 new PauseCalls(
@@ -154,10 +154,9 @@ public final class HomeClient implements HomeAnswers, AutoCloseable {
         return switch (answer.getState()) {
             case TOLD -> answer(answer);
             case ASKING -> NoDigest.ASKING;
-            case BUSY -> new Busy(Duration.ofMillis(Integer.toUnsignedLong(answer.getRetryAfterMillis())));
             case ABSENT -> NoDigest.ABSENT;
             case DENIED -> new Denied(VerdictCodec.credential(answer.getCredential()));
-            case PAUSED, UNRECOGNIZED -> NoDigest.UNKNOWN;
+            case BUSY, PAUSED, UNRECOGNIZED -> NoDigest.UNKNOWN;
         };
     }
 

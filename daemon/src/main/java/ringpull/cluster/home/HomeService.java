@@ -141,7 +141,7 @@ public final class HomeService extends SwarmGrpc.SwarmImplBase {
     }
 
     @Override
-    public void pause(SwarmPauseEvent question, StreamObserver<SwarmPauseDecision> responses) {
+    public void decidePause(SwarmPauseEvent question, StreamObserver<SwarmPauseDecision> responses) {
         answer(
                 question.getCluster(),
                 question.getSender(),
