@@ -194,7 +194,7 @@ public final class SharedHub implements Hub {
             case TagOutcome.Unresolved(Reason reason, String why, Duration retryAfter, Tags.Cause cause) -> {
                 boolean isOutage = cause == Tags.Cause.OUTAGE || cause == Tags.Cause.LIMIT;
                 HubFailed failure = new HubFailed(
-                        reason, why, reason == Reason.BUSY ? origin.pause(path, retryAfter) : retryAfter, isOutage);
+                        reason, why, retryAfter, isOutage);
                 // The answer for a commit cannot change, so any fault may use its record.
                 if (!isOutage && (!path.isFixed() || failure.isPermanent())) {
                     throw failure;
@@ -228,7 +228,7 @@ public final class SharedHub implements Hub {
 
     @Override
     public Duration pause(HubPath path) {
-        return origin.pause(path, Duration.ZERO);
+        return origin.pause(path);
     }
 
     @Override

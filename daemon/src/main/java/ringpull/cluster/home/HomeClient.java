@@ -84,7 +84,7 @@ public final class HomeClient implements HomeAnswers, AutoCloseable {
         this.firstReaders = new FirstReaders(ring.timeouts().nanos(Wait.FIRST_READER));
         this.members = swarm.members();
         this.cluster = cluster;
-        this.homeCalls = new HomeCalls(ring, nanoClock, pause -> pauses().adoptAnswer(pause));
+        this.homeCalls = new HomeCalls(ring, nanoClock, pause -> pauses().adopt(pause));
         this.pauses = new Pauses(
                 ring.timeouts(),
                 new PauseCalls(
@@ -184,10 +184,10 @@ public final class HomeClient implements HomeAnswers, AutoCloseable {
                 new Asking(
                         answer.getSince(),
                         Optional.of(VerdictCodec.age(answer.getAgeMillis())).filter(_ -> answer.getHasResponded()));
-            case BUSY -> new Busy(Duration.ofMillis(Integer.toUnsignedLong(answer.getRetryAfterMillis())));
+            
             case ABSENT -> NoDigest.ABSENT;
             case DENIED -> new Denied(VerdictCodec.credential(answer.getCredential()));
-            case PAUSED, UNRECOGNIZED -> NoDigest.UNKNOWN;
+            case BUSY, PAUSED, UNRECOGNIZED -> NoDigest.UNKNOWN;
         };
     }
 
