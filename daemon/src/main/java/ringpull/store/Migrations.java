@@ -22,7 +22,7 @@ final class Migrations {
             throws IOException {
         PrivateMigration privateBlobs = new PrivateMigration(layout, index, removals, names);
         // Each step may assume those before it. Add new ones at the end, and never remove one.
-        List<Step> steps = List.of(new LostWrites(layout, removals), privateBlobs);
+        List<Step> steps = List.of(new LostWrites(layout, removals), privateBlobs, new StoredManifests(index));
 
         privateBlobs.resume();
         Index.Contents contents = new Recovery(layout, index, removals).run();

@@ -8,7 +8,7 @@ import ringpull.core.blob.ImageName;
 import ringpull.core.blob.OriginVerdict;
 import ringpull.core.blob.Source;
 
-/** This node's record of what an origin last answered for a tag or a repository. */
+/** This node's record of what an origin last answered for a tag, a manifest's digest or a repository. */
 public interface TagRecords {
     /** The digest of a record that names no content. */
     Digest NO_DIGEST = Digest.ofBytes(new byte[Digest.SIZE_BYTES]);
@@ -48,6 +48,11 @@ public interface TagRecords {
     record TagRecord(Digest digest, String mediaType, long sizeBytes, Instant resolvedAt, OriginVerdict verdict) {
         public TagRecord(Digest digest, String mediaType, long sizeBytes, Instant resolvedAt) {
             this(digest, mediaType, sizeBytes, resolvedAt, OriginVerdict.FOUND);
+        }
+
+        /** The record of a manifest that a repository has served at an unknown time. Any other answer is later. */
+        public static TagRecord servedOnce(Digest manifest) {
+            return new TagRecord(manifest, "", -1, Instant.EPOCH.plusSeconds(1));
         }
 
         /** A refusal, or the record of a repository. */

@@ -134,7 +134,7 @@ public final class RecordedTags {
                 .filter(_ -> !Verdicts.isRepository(name) && isInServedIndex.test(name))
                 .map(digest -> new Recalled(
                         new HomeAnswers.Tag(digest, "", -1),
-                        Duration.between(ServedManifests.UNKNOWN_TIME, now()),
+                        Duration.between(TagRecord.servedOnce(digest).resolvedAt(), now()),
                         "",
                         OriginVerdict.FOUND));
     }

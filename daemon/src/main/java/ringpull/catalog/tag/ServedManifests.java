@@ -20,9 +20,6 @@ import ringpull.store.TagRecords.TagRecord;
  * blob under any name.
  */
 public final class ServedManifests {
-    /** The time of an answer that is known only to have been given. It loses against any other answer. */
-    static final Instant UNKNOWN_TIME = Instant.EPOCH.plusSeconds(1);
-
     private final BlobStore store;
     private final TagRecords records;
 
@@ -35,7 +32,7 @@ public final class ServedManifests {
     public static void record(TagRecords records, Source repository, Digest manifest) {
         ImageName name = new ImageName(repository, manifest.toString());
         if (repository instanceof Repository && records.find(name).isEmpty()) {
-            records.record(name, new TagRecord(manifest, "", -1, UNKNOWN_TIME));
+            records.record(name, TagRecord.servedOnce(manifest));
         }
     }
 

@@ -13,6 +13,7 @@ import ringpull.core.limits.ResponseWatch;
 import ringpull.core.limits.Retry;
 import ringpull.core.limits.Wait;
 import ringpull.origin.OriginException;
+import ringpull.origin.Pauses;
 import ringpull.origin.RequestKind;
 
 /**
@@ -53,7 +54,9 @@ public final class Failover<E extends HttpEndpoint> {
     public <T> T once(RequestKind kind, Predicate<E> isSuspect, EndpointCall<E, T> attempt)
             throws OriginException, InterruptedException {
         if (ResponseWatch.current().filter(ResponseWatch::claimUnpausedAttempt).isPresent()) {
-            return tryEach(isSuspect, attempt);
+            T answer = tryEach(isSuspect, attempt);
+            httpEnvironment.pauses().succeeded(new Pauses.Turn(kind, true));
+            return answer;
         }
         return httpEnvironment.pauses().attempt(kind, () -> tryEach(isSuspect, attempt));
     }
