@@ -10,6 +10,7 @@ import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -88,6 +89,22 @@ class FullDiskStartTest {
         MoreFiles.deleteRecursively(state.resolve("job"));
         try (NodeProcess _ = Cluster.launch(config)) {
             awaitReserve(StartReserve.MIB);
+        }
+    }
+
+    @Test
+    void aRestartCostsLessThanOneMibOfTheReserve() throws Exception {
+        int restarts = 3;
+        for (int start = 0; start < restarts; start++) {
+            fillDisk();
+            try (NodeProcess daemon = Cluster.launch(config)) {
+                daemon.stop();
+            }
+        }
+
+        try (Stream<Path> files = Files.list(state.resolve("reserve"))) {
+            assertThat(files.mapToLong(file -> file.toFile().length()).sum())
+                    .isGreaterThan((long) (StartReserve.MIB - restarts) * Cluster.MIB);
         }
     }
 

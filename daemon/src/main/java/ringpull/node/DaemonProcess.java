@@ -9,6 +9,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import org.slf4j.LoggerFactory;
 import ringpull.core.config.ConfigFile;
 import ringpull.core.config.Settings;
+import ringpull.host.os.NativeLibraries;
 import ringpull.host.setup.Registrations;
 import ringpull.origin.http.NameCache;
 
@@ -35,6 +36,7 @@ public final class DaemonProcess {
     /** Runs until SIGTERM or SIGINT. The shutdown hook then halts the JVM. */
     public static int run(Optional<Path> named, Registrations containerd) throws IOException, InterruptedException {
         NameCache.forgetFailuresSoon();
+        NativeLibraries.keepFiles();
         Path file = named.orElse(ConfigFile.STANDARD);
         Settings settings = ConfigFile.settings(file, named.isEmpty());
         DaemonLog.install(settings.config().log());

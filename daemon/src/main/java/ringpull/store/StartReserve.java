@@ -8,6 +8,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import ringpull.core.limits.Periodic;
 import ringpull.host.os.Disk;
+import ringpull.host.os.NativeLibraries;
 
 /**
  * Space that lets the daemon start on a full disk. A start unpacks native libraries, rewrites a part of the index, and stores its epoch.
@@ -19,6 +20,7 @@ public final class StartReserve implements AutoCloseable {
 
     private static final Logger log = LoggerFactory.getLogger(StartReserve.class);
     private static final long FILE_BYTES = 1 << 20;
+    private static final long LAST_FILE_BYTES = 16 << 10;
 
     /** The reserve takes at most one in this many bytes of a tiny disk. */
     private static final int DISK_DIVISOR = 16;
@@ -26,19 +28,22 @@ public final class StartReserve implements AutoCloseable {
     private static final Duration PERIOD = Duration.ofSeconds(30);
 
     private final Path folder;
+    private final StateDisk disk;
     private final Periodic timer = Periodic.platform("start-reserve");
 
-    private StartReserve(Path folder) {
+    private StartReserve(Path folder, StateDisk disk) {
+        this.disk = disk;
         this.folder = folder;
     }
 
     /** Frees the space. Every start does so before its first write, because a disk's figures do not show all of its limits. */
-    public static StartReserve release(Path state) {
-        StartReserve reserve = new StartReserve(state.resolve("reserve"));
+    public static StartReserve release(Path state) throws IOException {
+        StartReserve reserve = new StartReserve(state.resolve("reserve"), new StateDisk(state));
         try {
             for (int number = 0; number < MIB; number++) {
                 Files.deleteIfExists(reserve.file(number));
             }
+            NativeLibraries.deleteKept(state);
         } catch (IOException e) {
             log.warn("cannot release the space that is reserved for the start: {}", e.toString());
         }
@@ -57,21 +62,25 @@ public final class StartReserve implements AutoCloseable {
 
     private synchronized void restoreUnlessClosed() {
         if (!timer.isStopped()) {
-            restore();
+            restore(FILE_BYTES);
         }
     }
 
-    private void restore() {
+    /** @param fileBytesMin the smallest files with which the rest of a nearly full disk is taken */
+    private void restore(long fileBytesMin) {
         try {
+            disk.require();
             if (!Files.isDirectory(folder)) {
                 Files.createDirectory(folder);
             }
-            for (int number = 0; number < MIB; number++) {
-                if (Files.notExists(file(number))
-                        && ((number + 1) * FILE_BYTES * DISK_DIVISOR
-                                        > folder.toFile().getTotalSpace()
-                                || Disk.create(file(number), FILE_BYTES) == Disk.Allocation.FULL)) {
-                    return;
+            long files = Math.min(MIB, folder.toFile().getTotalSpace() / DISK_DIVISOR / FILE_BYTES);
+            long bytes = FILE_BYTES;
+            for (int number = 0; number < files; number++) {
+                while (Files.notExists(file(number)) && Disk.create(file(number), bytes) == Disk.Allocation.FULL) {
+                    bytes /= 2;
+                    if (bytes < fileBytesMin) {
+                        return;
+                    }
                 }
             }
         } catch (IOException | LinkageError e) { // a start may have failed because libc's binding cannot be unpacked
@@ -79,10 +88,10 @@ public final class StartReserve implements AutoCloseable {
         }
     }
 
-    /** Restores the reserve once more, so that a series of failing starts does not use it up. */
+    /** Restores the reserve once more, so that a series of starts does not use it up. Nothing else needs the last bytes now. */
     @Override
     public synchronized void close() {
         timer.stop();
-        restore();
+        restore(LAST_FILE_BYTES);
     }
 }
