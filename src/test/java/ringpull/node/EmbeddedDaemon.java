@@ -69,6 +69,12 @@ public final class EmbeddedDaemon {
         daemon.context().store().makeRoom();
     }
 
+    /** Runs the periodic sync and the periodic check of the disk now. */
+    public void checkStore() {
+        var _ = daemon.context().store().recordAll();
+        daemon.context().store().checkDisk();
+    }
+
     /** The addresses of the {@code ready:} line, by name. */
     public Map<String, String> addresses() {
         return NodeProcess.parseReady("ready: " + daemon.addresses() + "\n").orElseThrow();

@@ -12,7 +12,6 @@ import ringpull.core.blob.DigestMismatch;
 import ringpull.core.blob.OriginReason;
 import ringpull.core.blob.Reason;
 import ringpull.core.blob.VerifiedBlob;
-import ringpull.core.files.FileProblem;
 import ringpull.core.limits.FoldedLog;
 import ringpull.core.trace.BlobTrace;
 import ringpull.core.trace.OriginCause;
@@ -71,11 +70,11 @@ final class Download {
     /**
      * Downloads the blob, or marks the fetch as failed with a reason.
      *
-     * @param storeFull notified if the store is full, before clients see the failure
+     * @param bypass notified if the store is full, before clients see the failure
      * @param wrongBytes notified if a client has received bytes of a download that failed verification
      * @param mismatch called for each attempt that fails verification
      */
-    void run(StoreFullCache storeFull, WrongBytes wrongBytes, Runnable mismatch) {
+    void run(StoreBypass bypass, WrongBytes wrongBytes, Runnable mismatch) {
         try {
             Optional<StoredBlob> stored = blob.stored();
             if (stored.isPresent()) {
@@ -91,12 +90,14 @@ final class Download {
         } catch (FetchFailed e) {
             end(e);
         } catch (StoreFull e) {
-            log.warn("store is full; streaming {} without caching it. {}", digest, e.getMessage());
-            storeFull.add(digest);
-            end(new FetchFailed(Reason.STORE_FULL, String.valueOf(e.getMessage())));
+            endAsFull(bypass, e);
         } catch (IOException e) {
-            log.warn("store error while downloading {}: {}", digest, e.toString());
-            end(new FetchFailed(Reason.STORE_FAILED, FileProblem.describe(e)));
+            if (StoreFull.isCause(e)) {
+                endAsFull(bypass, e);
+            } else {
+                log.warn("store error while downloading {}: {}", digest, e.toString());
+                end(new FetchFailed(Reason.STORE_FAILED, blob.reportFault(e)));
+            }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             end(new FetchFailed(Reason.STOPPED, "the daemon is stopping, or rm has cancelled the download"));
@@ -104,6 +105,12 @@ final class Download {
             log.error("internal error while downloading {}", digest, e);
             end(new FetchFailed(Reason.DEFECT, e.toString()));
         }
+    }
+
+    private void endAsFull(StoreBypass bypass, Exception cause) {
+        log.warn("store is full; streaming {} without caching it. {}", digest, cause.getMessage());
+        bypass.noteFull(digest);
+        end(new FetchFailed(Reason.STORE_FULL, String.valueOf(cause.getMessage())));
     }
 
     private boolean isRebuilt() throws FetchFailed, IOException, InterruptedException {

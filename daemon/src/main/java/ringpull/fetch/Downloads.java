@@ -87,14 +87,14 @@ final class Downloads implements AutoCloseable {
     void begin(
             BlobRequest request,
             BlobFetch fetch,
-            StoreFullCache storeFull,
+            StoreBypass bypass,
             WrongBytes wrongBytes,
             Runnable mismatch,
             Runnable ended) {
         execute(() -> {
             try {
                 fetch.runsOn(Thread.currentThread());
-                download(request, fetch).run(storeFull, wrongBytes, mismatch);
+                download(request, fetch).run(bypass, wrongBytes, mismatch);
             } finally {
                 ended.run();
             }

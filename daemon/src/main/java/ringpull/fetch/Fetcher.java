@@ -32,6 +32,7 @@ import ringpull.core.manifest.ContentPart;
 import ringpull.core.metrics.Meters;
 import ringpull.core.trace.BlobTrace;
 import ringpull.core.trace.Journal;
+import ringpull.core.trace.OriginCause;
 import ringpull.fetch.range.BlobPart;
 import ringpull.fetch.range.PartStream;
 import ringpull.fetch.range.Parts;
@@ -45,7 +46,7 @@ import ringpull.store.StoredBlob;
 import ringpull.store.WholeBlobs;
 
 /**
- * Delivers blobs from the store, or through one download that all clients share. When the store is full, data from an
+ * Delivers blobs from the store, or through one download that all clients share. When the store is full or fails, data from an
  * authenticated origin is streamed without being stored.
  *
  * <p>Data received without TLS cannot be streamed that way, because it would not be verified in time. The client then gets 404
@@ -65,7 +66,7 @@ public final class Fetcher implements Blobs, AutoCloseable {
     private final boolean early;
     private final Journal journal;
     private final Meters meters;
-    private final StoreFullCache storeFull;
+    private final StoreBypass bypass;
     private final WrongBytes wrongBytes;
     private final RefutedFiles refuted;
     private final ManifestSizes manifestSizes;
@@ -100,7 +101,7 @@ public final class Fetcher implements Blobs, AutoCloseable {
         this.early = early;
         this.journal = journal;
         this.meters = meters;
-        this.storeFull = new StoreFullCache(store::isPinned, timeouts.clock());
+        this.bypass = new StoreBypass(store, timeouts.clock());
         this.refuted = new RefutedFiles(timeouts.clock());
         this.manifestSizes =
                 new ManifestSizes(sources.origin(), swarm.swarmClient().homes());
@@ -165,14 +166,16 @@ public final class Fetcher implements Blobs, AutoCloseable {
         } catch (IOException e) {
             Tasks.throwIfInterrupted(e);
             log.warn("{} is in the store and cannot be read: {}", digest, e.toString());
+            store.reportFault(e);
             return new Delivery.Nowhere(Reason.STORE_FAILED, FileProblem.describe(e));
         }
         Optional<PartStream> part = part(asked);
         if (part.isPresent()) {
             return new Delivery.PassThrough(part.get());
         }
-        if (request.source().isPresent() && storeFull.contains(digest)) {
-            return pastTheStore(request);
+        Optional<StoreBypass.Cause> cause = bypass.cause(digest);
+        if (request.source().isPresent() && cause.isPresent()) {
+            return pastTheStore(request, cause.get());
         }
         return download(request, true);
     }
@@ -182,7 +185,7 @@ public final class Fetcher implements Blobs, AutoCloseable {
         Digest digest = request.digest();
         if (isAllowed(digest, request.source())
                 && !isStored(digest)
-                && !storeFull.contains(digest)
+                && !bypass.applies(digest)
                 && download(request.whole(), false) instanceof Delivery.Arriving(Fetch fetch)) {
             fetch.willRead();
         }
@@ -331,7 +334,7 @@ public final class Fetcher implements Blobs, AutoCloseable {
                 request -> isAllowed(request.digest(), request.source())
                         && !isStored(request.digest())
                         && !running.containsKey(request.digest())
-                        && !storeFull.contains(request.digest()));
+                        && !bypass.applies(request.digest()));
     }
 
     /** Counts as a download while it writes, so that no other opens the file. A client that comes meanwhile waits for its end. */
@@ -377,7 +380,7 @@ public final class Fetcher implements Blobs, AutoCloseable {
     }
 
     private BlobFetch start(BlobRequest request, BlobFetch fetch, ClientShare.Slot slot) {
-        downloads.begin(request, fetch, storeFull, wrongBytes, () -> refuted.add(request), () -> {
+        downloads.begin(request, fetch, bypass, wrongBytes, () -> refuted.add(request), () -> {
             running.remove(request.digest(), fetch);
             slot.close();
         });
@@ -410,7 +413,7 @@ public final class Fetcher implements Blobs, AutoCloseable {
     public boolean streamVerified(BlobRequest request, long sizeBytes, ByteRange bytes, Sink sink)
             throws FetchFailed, IOException, InterruptedException {
         Digest digest = request.digest();
-        if (!storeFull.contains(digest) || isStored(digest) || !isAllowed(digest, request.source())) {
+        if (!bypass.applies(digest) || isStored(digest) || !isAllowed(digest, request.source())) {
             return false;
         }
         Optional<String> pause = pause(request);
@@ -438,14 +441,17 @@ public final class Fetcher implements Blobs, AutoCloseable {
                 && parts.relay(
                         new RangeRelay(sources.origin(), request.source().get(), sizeBytes, trace(digest)),
                         bytes,
-                        fits && !storeFull.contains(digest),
+                        fits && !bypass.didNotFit(digest),
                         (piece, endpoint) -> sink.accept(piece, endpoint, false));
     }
 
     private void readUnstored(BlobRequest request, long sizeBytes, ByteRange bytes, boolean usesHolders, Sink sink)
             throws FetchFailed, IOException, InterruptedException {
+        BlobTrace trace = trace(request.digest());
+        trace.originBecause(new OriginCause(
+                bypass.cause(request.digest()).orElse(StoreBypass.Cause.FULL).forOrigin()));
         UnstoredRead read =
-                new UnstoredRead(request, sizeBytes, bytes, sources, trace(request.digest()), sink, timeouts);
+                new UnstoredRead(request, sizeBytes, bytes, sources, trace, sink, timeouts);
         if (usesHolders) {
             HolderChoice choice = choice(request);
             choice.search();
@@ -508,18 +514,18 @@ public final class Fetcher implements Blobs, AutoCloseable {
         wrongBytes.left(digest, why);
     }
 
-    private Delivery pastTheStore(BlobRequest request) throws InterruptedException {
+    private Delivery pastTheStore(BlobRequest request, StoreBypass.Cause cause) throws InterruptedException {
         BlobTrace trace = trace(request.digest());
         try {
             OriginStream stream = request.open(sources.origin(), 0);
             if (stream.authentic()) {
-                trace.fallback(stream.endpoint(), "the store is full");
-                return new Delivery.PassThrough(stream);
+                trace.fallback(stream.endpoint(), cause.detail());
+                return new Delivery.PassThrough(new UnstoredStream(stream, cause));
             }
             stream.close();
             return new Delivery.Nowhere(
-                    Reason.STORE_FULL,
-                    "the store is full, and data received without TLS cannot be streamed before it is verified");
+                    cause.reason(),
+                    "data received without TLS cannot be streamed before it is verified, and " + cause.detail());
         } catch (OriginException e) {
             return new Delivery.Nowhere(e.reason(), String.valueOf(e.getMessage()));
         }

@@ -19,6 +19,7 @@ import ringpull.core.blob.PrivateTail;
 import ringpull.core.blob.Repository;
 import ringpull.core.blob.Source;
 import ringpull.core.blob.VerifiedBlob;
+import ringpull.core.files.FileProblem;
 import ringpull.core.limits.Timeouts;
 import ringpull.fetch.swarm.Arrival;
 import ringpull.fetch.verify.BlobVerifier;
@@ -100,13 +101,35 @@ final class PartialDownload implements Arrival, AutoCloseable {
             blob = null;
         }
         if (blob == null) {
-            blob = store.receive(digest(), sizeBytes);
+            blob = receive(sizeBytes);
             partial = blob;
             resumed = blob.presentBytes() > 0;
             fetch.opened(blob);
             verifier.begin(blob);
         }
         return blob;
+    }
+
+    /** A file without a digest has no second delivery, so its caller learns here that it must bypass a failing store. */
+    private PartialBlob receive(long sizeBytes) throws StoreFull, IOException {
+        if (!digest().isProvisional()) {
+            return store.receive(digest(), sizeBytes);
+        }
+        Optional<String> fault = store.fault(digest());
+        if (fault.isPresent()) {
+            throw new StoreFull(fault.get());
+        }
+        try {
+            return store.receive(digest(), sizeBytes);
+        } catch (IOException e) {
+            throw new StoreFull(reportFault(e));
+        }
+    }
+
+    /** Tells the store of a failed call to its disk. Returns the cause and the fix. */
+    String reportFault(IOException failure) {
+        store.reportFault(failure);
+        return store.fault(digest()).orElseGet(() -> FileProblem.describe(failure));
     }
 
     /**

@@ -15,7 +15,6 @@ import ringpull.cluster.ring.Holders.Holder;
 import ringpull.cluster.ring.Member;
 import ringpull.core.blob.ByteRange;
 import ringpull.core.blob.Chunk;
-import ringpull.core.blob.OriginReason;
 import ringpull.core.blob.Reason;
 import ringpull.core.limits.Hedge;
 import ringpull.core.limits.Retry;
@@ -24,7 +23,6 @@ import ringpull.core.limits.Wait;
 import ringpull.core.manifest.ContentPart;
 import ringpull.core.metrics.Meters;
 import ringpull.core.trace.BlobTrace;
-import ringpull.core.trace.OriginCause;
 import ringpull.origin.OriginException;
 import ringpull.origin.OriginStream;
 import ringpull.origin.StreamCopy;
@@ -82,7 +80,6 @@ final class UnstoredRead {
         this.sources = sources;
         this.trace = trace;
         this.sink = sink;
-        trace.originBecause(new OriginCause(OriginReason.STORE_FULL));
     }
 
     /** @param spared the holders that are read only if the origin fails too, or is silent */

@@ -112,6 +112,7 @@ final class JobSide implements AutoCloseable {
         }
         ProblemList problems = node.meters().problems();
         problems.watch(Kind.RING, pause::problems);
+        problems.watch(Kind.STORE, store::problems);
         problems.watch(Kind.SHARING, content::problems);
         problems.watch(Kind.SHARING, library::problems);
         problems.watch(Kind.PREFETCH, () -> prefetch.problems());

@@ -11,6 +11,7 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import ringpull.api.admin.StartCheck;
 import ringpull.core.config.Config;
 import ringpull.core.config.ConfigFile;
 import ringpull.core.config.HostAndPort;
@@ -58,7 +59,13 @@ final class RunningDaemon {
     }
 
     private synchronized void start() throws IOException {
-        Daemon started = Daemon.start(live, Timeouts.ofProcess(), held);
+        Daemon started;
+        try {
+            started = Daemon.start(live, Timeouts.ofProcess(), held);
+        } catch (IOException e) {
+            StartCheck.store(config); // its advice covers the whole store, and not only the file that has failed
+            throw e;
+        }
         daemon = started;
         started.problems().watch(Kind.CONFIG, live::problems);
         CpuStarvation starvation = new CpuStarvation(Path.of("/proc"), started::hasTransfers, System::nanoTime);

@@ -34,7 +34,11 @@ final class ArrivingBlob implements PartialBlob {
 
     @Override
     public void write(long offset, ByteBuffer bytes) throws IOException {
-        file.write(offset, bytes);
+        try {
+            file.write(offset, bytes);
+        } catch (IOException e) {
+            throw files.reported(e);
+        }
     }
 
     @Override

@@ -2,10 +2,12 @@ package ringpull.store;
 
 import java.io.IOException;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.Stream;
 import ringpull.core.blob.Digest;
 import ringpull.core.limits.Caches;
 import ringpull.core.limits.FoldedLog;
@@ -38,12 +40,20 @@ final class BlobDetails {
 
     /** Also empty if the record cannot be read, because the sources decide who may have the blob. */
     Optional<StoredBlob> find(Digest digest) {
-        return summaries
-                .find(digest)
-                .flatMap(row -> inMemory(digest)
-                        .or(() -> load(digest))
-                        .map(details -> new StoredBlob(
-                                row.digest(), row.sizeBytes(), details.mediaType, details.sources, row.lastUse())));
+        return summaries.find(digest).flatMap(this::of);
+    }
+
+    /** Empty if the record cannot be read. */
+    Optional<StoredBlob> of(BlobSummaries.Row row) {
+        return inMemory(row.digest())
+                .or(() -> load(row.digest()))
+                .map(details ->
+                        new StoredBlob(row.digest(), row.sizeBytes(), details.mediaType, details.sources, row.lastUse()));
+    }
+
+    /** The blobs whose records are known without the index. */
+    synchronized List<Digest> inMemory() {
+        return Stream.concat(cached.keySet().stream(), unsaved.keySet().stream()).toList();
     }
 
     private Optional<Details> inMemory(Digest digest) {
@@ -59,8 +69,7 @@ final class BlobDetails {
                 details.ifPresent(found -> cached.put(digest, found));
             }
         } catch (IOException e) {
-            log.warn(
-                    "cannot read the record of {}, so it is not served; a restart repairs the index: {}",
+            log.warn("cannot read the record of {}: {}",
                     digest,
                     e.toString());
         }

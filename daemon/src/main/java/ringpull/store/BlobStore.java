@@ -89,6 +89,15 @@ public interface BlobStore extends AutoCloseable {
     /** Turns a complete blob back into a partial one, without these damaged chunks. True if the blob was stored. */
     boolean demote(Digest digest, BitSet damaged) throws IOException;
 
+    /** Why the store cannot take or read this blob at present, with the fix. A lack of space is no fault. Does not block. */
+    Optional<String> fault(Digest digest);
+
+    /** Reports a failed call to the store's disk. The store has a {@link #fault} until it finds that the disk works. */
+    void reportFault(IOException failure);
+
+    /** Treats a complete blob as not stored until it can be read again. Its file stays. */
+    void setAside(Digest digest, BlobFile.Unreadable failure);
+
     /** Removes a complete blob; open readers finish. True if it was there. */
     boolean remove(Digest digest) throws IOException;
 

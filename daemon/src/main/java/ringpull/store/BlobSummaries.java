@@ -3,6 +3,7 @@ package ringpull.store;
 import com.google.common.math.LongMath;
 import java.time.Instant;
 import java.util.Arrays;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
@@ -59,11 +60,16 @@ public final class BlobSummaries {
 
     /** Adds or replaces a blob. Its pin stays. */
     synchronized void put(StoredBlob blob, int flags) {
-        int row = rows.put(blob.digest());
+        int all = STORED | flags | (BlobOrigins.hasOrigin(blob) ? HAS_ORIGIN : 0);
+        put(new Row(blob.digest(), blob.sizeBytes(), blob.lastUse(), all));
+    }
+
+    synchronized void put(Row blob) {
+        int row = rows.put(blob.digest);
         count(row, -1);
-        rows.set(row, SIZE, blob.sizeBytes());
-        rows.set(row, LAST_USE, nanos(blob.lastUse()));
-        rows.set(row, FLAGS, (flags(row) & PINNED) | STORED | flags | (BlobOrigins.hasOrigin(blob) ? HAS_ORIGIN : 0));
+        rows.set(row, SIZE, blob.sizeBytes);
+        rows.set(row, LAST_USE, nanos(blob.lastUse));
+        rows.set(row, FLAGS, (flags(row) & PINNED) | (blob.flags & ~PINNED));
         count(row, 1);
     }
 
@@ -157,6 +163,11 @@ public final class BlobSummaries {
                 .mapToObj(row -> read(row, selects))
                 .filter(Optional::isPresent)
                 .map(Optional::orElseThrow);
+    }
+
+    /** All stored blobs, for a slow pass. */
+    Iterator<Row> iterator() {
+        return stream(_ -> true).iterator();
     }
 
     /** Like {@link #stream}, the least recently used first. Skips blobs that are used meanwhile. Sorts numbers, to save memory. */

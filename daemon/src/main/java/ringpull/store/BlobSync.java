@@ -38,7 +38,12 @@ final class BlobSync implements AutoCloseable {
 
     /** See {@link FileBlobStore#sync}. Runs on a disk thread, because an interrupted sync would count as a disk failure. */
     void sync(Collection<Digest> digests) throws IOException {
-        disk.run(() -> record(digests, () -> true));
+        try {
+            disk.run(() -> record(digests, () -> true));
+        } catch (IOException e) {
+            layout.fault.report(e);
+            throw e;
+        }
         for (Digest digest : digests) {
             if (!complete.isRecorded(digest)) {
                 throw new IOException(
@@ -73,6 +78,7 @@ final class BlobSync implements AutoCloseable {
             try {
                 step.run();
             } catch (IOException e) {
+                layout.fault.report(e);
                 log.warn("cannot sync the store to disk: {}", e.toString());
             }
         }

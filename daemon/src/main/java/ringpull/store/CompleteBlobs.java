@@ -21,8 +21,10 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import ringpull.core.blob.BlobFile;
+import ringpull.core.blob.ByteRange;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.FileVersion;
 import ringpull.core.blob.Ladder;
@@ -38,7 +40,7 @@ import ringpull.store.BlobStore.Listener;
  *
  * <p>A <em>linked</em> blob's file is containerd's, or a reflink of a library file. It takes no space in the store and is
  * read-only. After a start, containerd's blobs are <em>away</em> until its folder is opened: lookups miss them, but their
- * records stay.
+ * records stay. Lookups also miss the blobs that are set aside as {@link UnreadableBlobs}.
  */
 final class CompleteBlobs {
     private static final FoldedLog log = FoldedLog.of(CompleteBlobs.class);
@@ -76,6 +78,11 @@ final class CompleteBlobs {
     /** The versions that new files had when they were verified. */
     private final Map<Digest, FileVersion> justVerified;
 
+    final UnreadableBlobs unreadable;
+
+    /** Set when a file is found missing or unreadable. {@link StoreWatch} then checks all the others. */
+    final AtomicBoolean isSuspect = new AtomicBoolean();
+
     /** See {@link FileBlobStore#onUse}. */
     volatile Consumer<Digest> onUse = _ -> {};
 
@@ -87,6 +94,7 @@ final class CompleteBlobs {
         this.removals = removals;
         this.clock = clock;
         blobs = known;
+        unreadable = new UnreadableBlobs(layout);
         justVerified = Caches.map(JUST_VERIFIED_MAX, FileVersion.JUST_VERIFIED, clock);
         details = new BlobDetails(index, known);
         known.stream(flags -> (flags & BlobSummaries.LINKED) != 0)
@@ -102,7 +110,17 @@ final class CompleteBlobs {
     }
 
     Optional<StoredBlob> find(Digest digest) {
-        return details.find(digest);
+        Optional<StoredBlob> blob = details.find(digest);
+        return blob.isPresent() || !has(digest) ? blob : findOrSetAside(digest);
+    }
+
+    /** The monitor tells a record that cannot be read from a blob that has just arrived. */
+    private synchronized Optional<StoredBlob> findOrSetAside(Digest digest) {
+        Optional<StoredBlob> blob = details.find(digest);
+        if (blob.isEmpty()) {
+            setAside(digest, new IOException("its record in the index cannot be read"));
+        }
+        return blob;
     }
 
     Optional<BlobSummary> summary(Digest digest) {
@@ -160,25 +178,113 @@ final class CompleteBlobs {
         }
     }
 
+    /** A blob whose file is lost is removed, and one whose file cannot be read is set aside. */
     Optional<BlobFile> inspect(Digest digest) throws IOException {
         StoredBlob blob = find(digest).orElse(null);
-        if (blob == null) {
-            return Optional.empty();
+        Optional<BlobFile> file = blob == null ? Optional.empty() : tryOpen(blob.digest(), blob.sizeBytes());
+        if (blob != null && file.isEmpty()) {
+            isSuspect.compareAndSet(false, !isLinked(digest));
+            notifyListeners();
         }
-        FileChannel channel;
+        return file;
+    }
+
+    /** Has the effects of {@link #inspect}, but reads no record. */
+    void check(BlobSummaries.Row blob) {
+        try (BlobFile _ = tryOpen(blob.digest(), blob.sizeBytes()).orElse(null)) {
+            // Opening it is the check.
+        } catch (IOException e) {
+            layout.fault.report(e);
+        }
+    }
+
+    private Optional<BlobFile> tryOpen(Digest digest, long sizeBytes) throws IOException {
         try {
-            channel = FileChannel.open(layout.blob(blob.digest()), StandardOpenOption.READ);
+            return openFile(digest, sizeBytes);
+        } catch (IOException e) {
+            if (StoreFault.isCancelled(e)) {
+                throw e;
+            }
+            setAside(digest, e);
+            return Optional.empty();
+        }
+    }
+
+    /** Removes the blob if its file is lost. Reads a byte, because a file on a broken disk may still open. */
+    private Optional<BlobFile> openFile(Digest digest, long sizeBytes) throws IOException {
+        BlobFile file;
+        try {
+            file = new BlobFile(digest, sizeBytes, FileChannel.open(layout.blob(digest), StandardOpenOption.READ));
         } catch (NoSuchFileException e) {
-            lose(blob, "its file is missing");
+            lose(digest, "its file is missing");
             return Optional.empty();
         }
-        long fileBytes = channel.size();
-        if (fileBytes != blob.sizeBytes()) {
-            channel.close();
-            lose(blob, "its file has " + fileBytes + " bytes instead of " + blob.sizeBytes());
-            return Optional.empty();
+        boolean isUsable = false;
+        try {
+            long fileBytes = file.channel().size();
+            if (fileBytes != sizeBytes) {
+                lose(digest, "its file has " + fileBytes + " bytes instead of " + sizeBytes);
+                return Optional.empty();
+            }
+            var _ = file.read(new ByteRange(0, Math.min(1, sizeBytes)));
+            isUsable = true;
+            return Optional.of(file);
+        } finally {
+            if (!isUsable) {
+                file.close();
+            }
         }
-        return Optional.of(new BlobFile(blob.digest(), blob.sizeBytes(), channel));
+    }
+
+    /** Stops serving a stored blob until {@link #takeBack}. */
+    synchronized void setAside(Digest digest, IOException cause) {
+        blobs.find(digest).ifPresent(blob -> {
+            unreadable.add(new UnreadableBlobs.Entry(blob, cause, clock.instant()));
+            blobs.remove(digest);
+            justVerified.remove(digest);
+            changes.removed(digest);
+        });
+    }
+
+    /** Repeats the read that has failed. Returns false if the blob stays set aside. Calls must not overlap. */
+    boolean takeBack(UnreadableBlobs.Entry entry) {
+        Digest digest = entry.blob().digest();
+        try (BlobFile file = openFile(digest, entry.blob().sizeBytes()).orElse(null)) {
+            if (file == null) {
+                return true;
+            }
+            if (entry.cause() instanceof BlobFile.Unreadable failed) {
+                var _ = file.hash(failed.bytes().upTo(file.sizeBytes()));
+            }
+            var _ = index.ladderPage(digest, 0);
+        } catch (IOException e) {
+            return false;
+        }
+        synchronized (this) {
+            if (unreadable.find(digest).equals(Optional.of(entry))) {
+                StoredBlob blob = details.of(entry.blob()).orElse(null);
+                if (blob == null) {
+                    return false;
+                }
+                blobs.put(entry.blob());
+                unreadable.remove(digest);
+                unsaved.add(digest);
+                changes.added(blob);
+            }
+        }
+        return true;
+    }
+
+    /** The disk is gone, and may return without the bytes that were not synced. */
+    void distrustUnsynced() {
+        unrecorded.failAll(new IOException("the disk was unmounted"));
+        justVerified.clear();
+    }
+
+    /** Writes the records that are in memory again, after the index was deleted. */
+    void rewrite() throws IOException {
+        unsaved.addAll(details.inMemory());
+        saveUses();
     }
 
     Optional<FileVersion> version(Digest digest) {
@@ -206,10 +312,9 @@ final class CompleteBlobs {
         return now.equals(justVerified.get(digest));
     }
 
-    private void lose(StoredBlob blob, String why) throws IOException {
-        if (drop(blob.digest())) {
-            log.warn("removed {} from the store: {}", blob.digest(), why);
-            notifyListeners();
+    private void lose(Digest digest, String why) throws IOException {
+        if (drop(digest)) {
+            log.warn("removed {} from the store: {}", digest, why);
         }
     }
 
@@ -312,9 +417,7 @@ final class CompleteBlobs {
     synchronized void link(StoredBlob blob, Ladder ladder, Path file) throws IOException {
         Digest digest = blob.digest();
         StoredBlob before = find(digest).orElse(null);
-        if (before == null && has(digest)) {
-            throw new IOException("the record of " + digest + " cannot be read");
-        }
+        unreadable.refuse(digest);
         removals.beforeReuse(digest);
         layout.publishLink(digest, file);
         away.remove(digest);
@@ -372,10 +475,16 @@ final class CompleteBlobs {
 
     /** True if the blob was stored. */
     synchronized boolean drop(Digest digest) throws IOException {
-        if (!has(digest) && !away.containsKey(digest)) {
+        if (!has(digest) && !away.containsKey(digest) && unreadable.find(digest).isEmpty()) {
             return false;
         }
-        Files.deleteIfExists(layout.blob(digest));
+        try {
+            layout.disk.require();
+            Files.deleteIfExists(layout.blob(digest));
+        } catch (IOException e) {
+            layout.fault.report(e);
+            throw e;
+        }
         removals.add(digest);
         forget(digest);
         return true;
@@ -384,6 +493,7 @@ final class CompleteBlobs {
     private void forget(Digest digest) {
         justVerified.remove(digest);
         away.remove(digest);
+        unreadable.remove(digest);
         unrecorded.remove(digest);
         linked.remove(digest);
         if (details.remove(digest)) {

@@ -54,6 +54,13 @@ final class ContainerdFiles implements AutoCloseable {
         }
     }
 
+    /** Creates the link to containerd's folder again, after the state directory was emptied. */
+    synchronized void relink() throws IOException {
+        if (folder != null) {
+            layout.openContainerdFolder(folder);
+        }
+    }
+
     boolean take(Digest digest, Set<String> sources, FileBlobStore.MediaTypes types)
             throws IOException, DigestMismatch {
         if (pins.needsOwnFile(digest)) {

@@ -29,6 +29,8 @@ import ringpull.core.blob.PrivateNames;
 import ringpull.core.blob.Rungs;
 import ringpull.core.blob.VerifiedBlob;
 import ringpull.core.config.Config;
+import ringpull.core.text.Problem;
+import ringpull.core.text.ProblemType;
 import ringpull.host.os.Descriptor;
 
 /**
@@ -69,6 +71,7 @@ public abstract class FileBlobStore implements BlobStore {
     private final Evictions evictions;
     private final Names namedContent;
     private final Pins lastingPins;
+    private final StoreWatch watch;
     private volatile @Nullable UnindexedBlobs found;
 
     /**
@@ -93,14 +96,23 @@ public abstract class FileBlobStore implements BlobStore {
         Quota quota = new Quota(directory, limits, evictions, pins);
         partials = new PartialFiles(layout, index, removals, quota, complete, pins, disk, clock, contents.partials());
         pins.limitBy(partials::blobLimit);
-        tags = new IndexedTags(contents.tags(), index, disk, complete::has);
+        tags = new IndexedTags(contents.tags(), index, disk, layout.fault, complete::has);
         ladders = new KeptLadders(complete, disk);
         containerdFiles = new ContainerdFiles(layout, complete, partials, pins);
         added = new AddedFiles(layout, partials, complete);
         library = new LibraryBlobs(layout, partials, complete, pins);
-        namedContent = new Names(directory.resolve("names"), names, complete, sync);
-        NameFolder pinRecords = new NameFolder(directory.resolve("pins"), names);
+        namedContent = new Names(new NameFolder(layout.names(), layout.disk, names), names, complete, sync);
+        NameFolder pinRecords = new NameFolder(layout.pins(), layout.disk, names);
         lastingPins = new Pins(pinRecords, namedContent, pins, sync, partials::capacity);
+        lastingPins.listen((_, _) -> tags.pinsChanged());
+        DiskThreads.Step restoreKey = NodeKey.restorer(directory);
+        watch = new StoreWatch(layout, index, complete, pins, evictions, clock, () -> {
+            restoreKey.run();
+            containerdFiles.relink();
+            lastingPins.rewrite();
+            tags.rewrite();
+            complete.rewrite();
+        });
         Usage usage = partials.usage();
         long totalBytes = usage.usedBytes() + usage.reservedBytes();
         if (totalBytes > partials.capacity().quotaBytes()) {
@@ -117,6 +129,7 @@ public abstract class FileBlobStore implements BlobStore {
         disk.repeat("store-sync", recordPeriod, this::recordDue);
         disk.repeat("eviction", EVICTION_PERIOD, this::makeRoom);
         disk.repeat("removed-blobs", REMOVED_PERIOD, complete::dropRemoved);
+        disk.repeat("store-watch", StoreWatch.PERIOD, this::checkDisk);
     }
 
     /** Detects a verified blob's media type from its content; empty if unknown. */
@@ -126,7 +139,7 @@ public abstract class FileBlobStore implements BlobStore {
 
     /** Starts to verify the files that are whole but not in the index. Called at most once. */
     public final void verifyUnindexed(MediaTypes types) {
-        UnindexedBlobs verification = new UnindexedBlobs(partials, disk, types);
+        UnindexedBlobs verification = new UnindexedBlobs(partials, disk, types, lastingPins::tellAll);
         verification.start();
         found = verification;
     }
@@ -235,6 +248,48 @@ public abstract class FileBlobStore implements BlobStore {
     private void recordDue() {
         added.resumable().forEach(PartialFile::tick);
         sync.syncDue();
+        saveTags();
+    }
+
+    private void saveTags() {
+        try {
+            tags.saveAll();
+        } catch (IOException e) {
+            layout.fault.report(e);
+            log.warn("cannot save the answers of origins yet: {}", e.toString());
+        }
+    }
+
+    /** Looks for faults of the disk, and recovers from those that have passed. Runs periodically. */
+    public final void checkDisk() {
+        synchronized (watch) {
+            watch.check();
+        }
+    }
+
+    /** The store's failure, and the blobs that cannot be read. */
+    public final List<Problem> problems() {
+        return Stream.concat(
+                        layout.fault.text().map(text -> new Problem(ProblemType.STORE_FAILED, text)).stream(),
+                        complete.unreadable.problems().stream())
+                .toList();
+    }
+
+    @Override
+    public final Optional<String> fault(Digest digest) {
+        return layout.fault.text().or(() -> complete.unreadable.text(digest));
+    }
+
+    @Override
+    public final void reportFault(IOException failure) {
+        layout.fault.report(failure);
+    }
+
+    @Override
+    public final void setAside(Digest digest, BlobFile.Unreadable failure) {
+        complete.setAside(digest, failure);
+        complete.isSuspect.set(true);
+        complete.notifyListeners();
     }
 
     /** Syncs and records all new blobs, so that they survive a power loss. Returns false if some are still not recorded. */
@@ -270,6 +325,7 @@ public abstract class FileBlobStore implements BlobStore {
     /** Evicts blobs to keep the minimum free space. Runs periodically, because other programs also fill the disk. */
     public final void makeRoom() {
         try {
+            layout.disk.require(); // another disk's figures must evict nothing
             partials.makeRoom();
         } catch (IOException e) {
             log.warn("cannot evict blobs to free disk space: {}", e.toString());
@@ -401,7 +457,7 @@ public abstract class FileBlobStore implements BlobStore {
 
     @Override
     public final boolean remove(Digest digest) throws IOException {
-        if (!complete.has(digest)) {
+        if (!complete.has(digest) && complete.unreadable.find(digest).isEmpty()) {
             return false;
         }
         boolean removed = disk.call(() -> complete.drop(digest));
@@ -512,6 +568,7 @@ public abstract class FileBlobStore implements BlobStore {
             closing(() -> partials.keep(file));
         }
         recordAll();
+        saveTags();
         sync.close();
         disk.close();
         closing(containerdFiles::close);

@@ -1,6 +1,7 @@
 package ringpull.store;
 
 import java.io.IOException;
+import java.nio.file.Path;
 import java.time.Instant;
 import java.util.BitSet;
 import java.util.Collection;
@@ -72,6 +73,15 @@ public interface Index extends AutoCloseable {
 
     /** Makes all earlier changes durable. */
     void sync() throws IOException;
+
+    /** Replaces the copies of tag records from which {@link #load} restores those that the index has lost. Durable. */
+    void backUp(Map<ImageName, TagRecords.TagRecord> tags) throws IOException;
+
+    /** A file of the index that has been deleted, if there is one. */
+    Optional<Path> missingFile();
+
+    /** Opens the files that the index's path leads to now. If they have been deleted, the index is empty afterwards. */
+    void reopen() throws IOException;
 
     /** Later calls fail with an {@link IOException}. */
     @Override

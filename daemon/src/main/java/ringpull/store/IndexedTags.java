@@ -10,6 +10,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import ringpull.core.blob.Digest;
@@ -17,7 +18,10 @@ import ringpull.core.blob.ImageName;
 import ringpull.core.blob.Source;
 import ringpull.core.limits.FoldedLog;
 
-/** Tag records in memory, and in the index for the next start. */
+/**
+ * Tag records in memory, and in the index for the next start. A record that cannot be written stays in force, and is written later. Those
+ * that pins need also have a copy outside the index, so that pinned names still resolve in an outage after the index is rebuilt.
+ */
 final class IndexedTags implements TagRecords {
     private static final FoldedLog log = FoldedLog.of(IndexedTags.class);
 
@@ -61,6 +65,7 @@ final class IndexedTags implements TagRecords {
 
     private final Index index;
     private final DiskThreads disk;
+    private final StoreFault fault;
     private final Predicate<Digest> isStored;
 
     private volatile Optional<TagRecords.OfPins> pins = Optional.empty();
@@ -68,7 +73,19 @@ final class IndexedTags implements TagRecords {
     /** The records that the index does not have yet. */
     private final Set<ImageName> unsaved = ConcurrentHashMap.newKeySet();
 
-    IndexedTags(Map<ImageName, TagRecord> known, Index index, DiskThreads disk, Predicate<Digest> isStored) {
+    /** Whether the records that pins need may differ from their copies. */
+    private final AtomicBoolean isBackupDue = new AtomicBoolean(true);
+
+    /** The copies, if this process has written them. Guarded by this object's monitor. */
+    private Optional<Map<ImageName, TagRecord>> backup = Optional.empty();
+
+    IndexedTags(
+            Map<ImageName, TagRecord> known,
+            Index index,
+            DiskThreads disk,
+            StoreFault fault,
+            Predicate<Digest> isStored) {
+        this.fault = fault;
         this.isStored = isStored;
         this.index = index;
         this.disk = disk;
@@ -80,6 +97,7 @@ final class IndexedTags implements TagRecords {
     public void record(ImageName tag, TagRecord answer) {
         put(tag, answer);
         unsaved.add(tag);
+        isBackupDue.set(true);
         disk.execute(() -> trySave(tag));
         pins.ifPresent(listener -> listener.recorded(tag));
     }
@@ -91,11 +109,57 @@ final class IndexedTags implements TagRecords {
     /** Returns when all records are on disk. */
     void sync() throws IOException {
         disk.run(() -> {
-            for (ImageName tag : List.copyOf(unsaved)) {
-                save(tag);
-            }
+            saveAll();
             index.sync();
         });
+    }
+
+    /** Writes the records whose first write has failed, and the copies for pins. */
+    void saveAll() throws IOException {
+        for (ImageName tag : List.copyOf(unsaved)) {
+            save(tag);
+        }
+        backUp();
+    }
+
+    /** Writes all records again, after the index was deleted. */
+    synchronized void rewrite() throws IOException {
+        unsaved.addAll(records.keySet());
+        backup = Optional.empty();
+        isBackupDue.set(true);
+        saveAll();
+    }
+
+    void pinsChanged() {
+        isBackupDue.set(true);
+    }
+
+    private synchronized void backUp() throws IOException {
+        TagRecords.OfPins listener = pins.orElse(null);
+        if (listener == null || !isBackupDue.getAndSet(false)) {
+            return;
+        }
+        Map<ImageName, TagRecord> needed = all();
+        needed.entrySet().removeIf(record -> !listener.needs(record.getKey(), record.getValue()));
+        try {
+            if (!backup.equals(Optional.of(needed))) {
+                index.backUp(needed);
+                backup = Optional.of(needed);
+            }
+        } catch (IOException e) {
+            isBackupDue.set(true);
+            throw e;
+        }
+    }
+
+    /** A copy must not bring back what the origin has withdrawn. */
+    private synchronized void backUpIfWithdrawn(ImageName tag) throws IOException {
+        TagRecord latest = records.get(tag);
+        if (latest != null
+                && latest.verdict().isWithdrawal()
+                && backup.map(copies -> copies.containsKey(tag)).orElse(true)) {
+            backUp();
+        }
     }
 
     private void put(ImageName tag, TagRecord answer) {
@@ -126,8 +190,10 @@ final class IndexedTags implements TagRecords {
     private void trySave(ImageName tag) {
         try {
             save(tag);
+            backUpIfWithdrawn(tag);
         } catch (IOException e) {
-            log.warn("cannot save the answer for {}; it is kept only until the next restart: {}", tag, e.toString());
+            fault.report(e);
+            log.warn("cannot save the answer for {} yet: {}", tag, e.toString());
         }
     }
 

@@ -33,15 +33,18 @@ final class NameFolder {
     private static final String NEXT = "next";
 
     private final Path folder;
+    private final StateDisk disk;
     private final PrivateNames names;
 
-    NameFolder(Path folder, PrivateNames names) throws IOException {
+    NameFolder(Path folder, StateDisk disk, PrivateNames names) throws IOException {
+        this.disk = disk;
         this.folder = folder;
         this.names = names;
         create();
     }
 
     private Path create() throws IOException {
+        disk.require();
         return WholeFile.createDirectories(
                 folder, PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------")));
     }
@@ -103,6 +106,9 @@ final class NameFolder {
         } catch (NoSuchFileException | IllegalArgumentException e) {
             return Optional.empty();
         } catch (InvalidProtocolBufferException e) {
+            if (e.getCause() instanceof IOException failedRead) {
+                throw failedRead; // the record may be intact
+            }
             log.warn("removed the damaged record {}: {}", file, e.getMessage());
             Files.deleteIfExists(file);
             return Optional.empty();

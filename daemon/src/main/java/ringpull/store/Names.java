@@ -1,7 +1,6 @@
 package ringpull.store;
 
 import java.io.IOException;
-import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicLong;
@@ -19,8 +18,8 @@ public final class Names {
     private final BlobSync sync;
     final AtomicLong changes = new AtomicLong();
 
-    Names(Path folder, PrivateNames privateNames, CompleteBlobs complete, BlobSync sync) throws IOException {
-        this.folder = new NameFolder(folder, privateNames);
+    Names(NameFolder folder, PrivateNames privateNames, CompleteBlobs complete, BlobSync sync) {
+        this.folder = folder;
         this.privateNames = privateNames;
         this.complete = complete;
         this.sync = sync;

@@ -5,8 +5,10 @@ import java.nio.ByteBuffer;
 import java.nio.channels.ClosedChannelException;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.nio.file.attribute.BasicFileAttributes;
 import java.util.BitSet;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
@@ -101,7 +103,12 @@ final class PartialFile {
 
     /** Whether another {@link PartialFile} can resume the file of this idle one. */
     synchronized boolean isIntact() throws IOException {
-        return failure == null && Files.isRegularFile(path) && Files.size(path) == sizeBytes;
+        try {
+            BasicFileAttributes now = Files.readAttributes(path, BasicFileAttributes.class);
+            return failure == null && now.isRegularFile() && now.size() == sizeBytes;
+        } catch (NoSuchFileException e) {
+            return false;
+        }
     }
 
     /** Bytes of the file system that are taken already. */
@@ -153,13 +160,20 @@ final class PartialFile {
         return Objects.requireNonNull(writes, "an open partial file has one");
     }
 
+    /** A late writer has found that the download has ended. */
+    static final class Closed extends IOException {
+        private Closed(Digest digest) {
+            super("the partial file of " + digest + " is closed");
+        }
+    }
+
     private void requireOpen() throws IOException {
         IOException cause = failure;
         if (cause != null) {
             throw new IOException("the partial file of " + digest + " failed: " + cause.getMessage(), cause);
         }
         if (state != State.OPEN) {
-            throw new IOException("the partial file of " + digest + " is closed");
+            throw new Closed(digest);
         }
     }
 

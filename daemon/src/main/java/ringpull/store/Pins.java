@@ -207,6 +207,19 @@ public final class Pins {
         all().forEach(pin -> listener.changed(pin, false));
     }
 
+    /** Tells the listeners of all pins again, after their blobs have returned. */
+    synchronized void tellAll() {
+        all().forEach(pin -> tell(pin, false));
+    }
+
+    /** Writes all pins and their names again, after their folders were deleted. */
+    synchronized void rewrite() throws IOException {
+        for (Pin pin : all()) {
+            save(pin);
+            names.record(pin.content);
+        }
+    }
+
     private void tell(Pin pin, boolean isReleased) {
         listeners.forEach(listener -> listener.changed(pin, isReleased));
     }

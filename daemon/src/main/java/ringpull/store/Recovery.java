@@ -2,6 +2,7 @@ package ringpull.store;
 
 import java.io.IOException;
 import java.nio.channels.FileChannel;
+import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.BasicFileAttributes;
@@ -138,6 +139,9 @@ final class Recovery {
                 // After a crash of the daemon the bytes may be only in memory, and hashes of them are about to be
                 // recorded.
                 WholeFile.sync(layout.blob(digest));
+            } catch (FileSystemException e) {
+                checks.warn("cannot open the file of {}; the next start tries again: {}", digest, e.toString());
+                continue;
             } catch (IOException e) {
                 log.warn("removed the file of {} because it cannot be written to disk: {}", digest, e.toString());
                 Files.deleteIfExists(layout.blob(digest));

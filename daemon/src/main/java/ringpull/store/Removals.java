@@ -32,6 +32,7 @@ final class Removals {
         try {
             index.remove(digest);
         } catch (IOException e) {
+            layout.fault.report(e);
             log.warn("cannot remove {} from the index yet: {}", digest, e.toString());
         }
         unsynced.put(digest, new Object());

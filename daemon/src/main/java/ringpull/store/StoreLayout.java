@@ -9,6 +9,7 @@ import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
+import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.BasicFileAttributes;
 import java.nio.file.attribute.FileAttribute;
 import java.nio.file.attribute.PosixFilePermissions;
@@ -35,6 +36,7 @@ import ringpull.core.blob.PrivateNames;
 import ringpull.core.files.WholeFile;
 import ringpull.core.limits.Tasks;
 import ringpull.host.os.Descriptor;
+import ringpull.host.os.Disk;
 
 /**
  * The paths of the store: {@code blobs/sha256/<hex>} for complete blobs, {@code partial/<hex>} during a download. Linked blobs
@@ -61,6 +63,14 @@ final class StoreLayout {
     /** After a reboot, these threads mostly wait for the disk. */
     private static final int READERS = 8;
 
+    private static final String PROBE = "probe";
+    private static final int PROBE_BYTES = 4096;
+
+    final StateDisk disk;
+    final StoreFault fault;
+
+    private final Path state;
+    private final List<Path> folders;
     private final Path blobs;
     private final Path partials;
     private final Path containerdFolder;
@@ -72,21 +82,65 @@ final class StoreLayout {
 
     /** Creates the directories where they are missing. */
     StoreLayout(Path state, PrivateNames names) throws IOException {
+        this.state = state;
         this.names = names;
         blobs = state.resolve("blobs").resolve("sha256");
         partials = state.resolve("partial");
-        Files.createDirectories(blobs, OWNER_ONLY);
         containerdFolder = state.resolve(CONTAINERD_LINK);
         library = state.resolve("library");
-        Files.createDirectories(partials, OWNER_ONLY);
-        Files.createDirectories(library, OWNER_ONLY);
-        privateBlobs = Files.createDirectories(state.resolve("private/blobs"), OWNER_ONLY);
-        privatePartials = Files.createDirectories(state.resolve("private/partial"), OWNER_ONLY);
-        staging = Files.createDirectories(state.resolve("private/staging"), OWNER_ONLY);
+        privateBlobs = state.resolve("private/blobs");
+        privatePartials = state.resolve("private/partial");
+        staging = state.resolve("private/staging");
+        folders = List.of(blobs, partials, library, privateBlobs, privatePartials, staging, names(), pins());
         closeContainerdFolder(); // an earlier process that crashed had that folder open
+        createFolders();
+        disk = new StateDisk(state);
+        fault = new StoreFault(state);
+    }
+
+    void createFolders() throws IOException {
+        for (Path folder : folders) {
+            Files.createDirectories(folder, OWNER_ONLY);
+        }
         WholeFile.sync(blobs.resolveSibling("."));
         WholeFile.sync(privateBlobs.resolveSibling("."));
         WholeFile.sync(state);
+    }
+
+    Optional<Path> missingFolder() {
+        return folders.stream().filter(Files::notExists).findFirst();
+    }
+
+    /** Takes a small file through every step of a blob's life. A start removes what a crash leaves of it. */
+    void probe() throws IOException {
+        Path partial = partials.resolve(PROBE);
+        Path blob = blobs.resolve(PROBE);
+        var _ = Disk.inodes(state);
+        try {
+            if (Disk.create(partial, PROBE_BYTES) != Disk.Allocation.FULL) {
+                WholeFile.sync(Files.write(partial, new byte[PROBE_BYTES], StandardOpenOption.WRITE));
+                Files.move(partial, blob, StandardCopyOption.ATOMIC_MOVE);
+                syncBlobFolders();
+                var _ = Files.readAllBytes(blob);
+            }
+        } finally {
+            Files.deleteIfExists(partial);
+            Files.deleteIfExists(blob);
+        }
+    }
+
+    Path state() {
+        return state;
+    }
+
+    /** The folder of {@link Names}. */
+    Path names() {
+        return state.resolve("names");
+    }
+
+    /** The folder of {@link Pins}. */
+    Path pins() {
+        return state.resolve("pins");
     }
 
     /** The folder of complete public blobs. */

@@ -22,10 +22,13 @@ final class UnindexedBlobs implements AutoCloseable {
     private final PartialFiles partials;
     private final DiskThreads disk;
     private final FileBlobStore.MediaTypes types;
+    private final Runnable whenKept;
     private final Thread thread =
             Thread.ofPlatform().daemon().name("found-blobs").unstarted(this::run);
 
-    UnindexedBlobs(PartialFiles partials, DiskThreads disk, FileBlobStore.MediaTypes types) {
+    /** @param whenKept runs at the end, if there were any such files */
+    UnindexedBlobs(PartialFiles partials, DiskThreads disk, FileBlobStore.MediaTypes types, Runnable whenKept) {
+        this.whenKept = whenKept;
         this.partials = partials;
         this.disk = disk;
         this.types = types;
@@ -63,6 +66,7 @@ final class UnindexedBlobs implements AutoCloseable {
             }
         }
         log.info("verified and kept {} blobs that were not in the index; {} were damaged", verified, wrong);
+        whenKept.run();
     }
 
     /** False if another thread has opened the file in the meantime. */

@@ -24,7 +24,7 @@ final class UnrecordedBlobs {
     /** One file of a blob: another one may follow under the same digest. */
     static final class Arrived {
         private final Ladder ladder;
-        private @Nullable IOException failure;
+        private volatile @Nullable IOException failure;
 
         private Arrived(Ladder ladder) {
             this.ladder = ladder;
@@ -46,8 +46,9 @@ final class UnrecordedBlobs {
             } catch (IOException e) {
                 failure = e;
             }
-            if (failure != null) {
-                throw failure;
+            IOException cause = failure;
+            if (cause != null) {
+                throw cause;
             }
         }
     }
@@ -67,6 +68,11 @@ final class UnrecordedBlobs {
 
     void remove(Digest digest) {
         blobs.remove(digest);
+    }
+
+    /** Makes the sync of each of these files fail. */
+    void failAll(IOException cause) {
+        blobs.values().forEach(file -> file.failure = cause);
     }
 
     List<Digest> list() {

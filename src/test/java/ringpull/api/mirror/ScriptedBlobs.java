@@ -78,6 +78,11 @@ public final class ScriptedBlobs extends PlainBlobs implements ExchangeContext.D
             }
 
             @Override
+            public void setAside(BlobFile.Unreadable failure) {
+                throw new AssertionError(failure);
+            }
+
+            @Override
             public void repair() {
                 // The test scripts the next delivery.
             }

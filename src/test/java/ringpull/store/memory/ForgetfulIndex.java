@@ -1,6 +1,7 @@
 package ringpull.store.memory;
 
 import java.io.IOException;
+import java.nio.file.Path;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
@@ -11,6 +12,7 @@ import ringpull.core.blob.ImageName;
 import ringpull.store.BlobSummaries;
 import ringpull.store.Index;
 import ringpull.store.StoredBlob;
+import ringpull.store.TagRecords;
 import ringpull.store.TagRecords.TagRecord;
 
 /** An index that keeps only complete blobs and ladders, in memory. The store itself remembers the rest until it closes. */
@@ -133,4 +135,15 @@ final class ForgetfulIndex implements Index {
     public void close() {
         closed = true;
     }
+
+    @Override
+    public void backUp(Map<ImageName, TagRecords.TagRecord> tags) {}
+
+    @Override
+    public Optional<Path> missingFile() {
+        return Optional.empty();
+    }
+
+    @Override
+    public void reopen() {}
 }

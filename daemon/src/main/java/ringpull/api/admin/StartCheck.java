@@ -26,6 +26,7 @@ import ringpull.host.os.HostAddress;
 import ringpull.host.os.Ports;
 import ringpull.host.os.PrivilegedPorts;
 import ringpull.origin.oci.OciOrigin;
+import ringpull.store.StoreCheck;
 
 /**
  * Checks whether a daemon could start with a configuration, for {@code daemon --check} and {@code reload}. It has the rights of this
@@ -65,6 +66,15 @@ public final class StartCheck {
             throw new ConfigException(check.problems);
         }
         return check.warnings;
+    }
+
+    /** Checks the files of the store. {@link #run} leaves that out, because a reload must also work while the store fails. */
+    public static void store(Config config) throws IOException {
+        try {
+            StoreCheck.all(config.node().state());
+        } catch (IOException e) {
+            throw new IOException("[node] state: " + FileProblem.describe(e), e);
+        }
     }
 
     private void attempt(String prefix, Step step) {

@@ -83,7 +83,7 @@ public final class ManifestReader {
         try {
             return attempt(digest, kind, source);
         } catch (PullFailed e) {
-            if (e.reason() != Reason.STORE_FULL) {
+            if (!e.reason().isOfStore()) {
                 throw e;
             }
             return attempt(digest, kind, source); // the fetcher now bypasses the store

@@ -59,9 +59,9 @@ public record PartProgress(
         return new PartProgress(part, 0, State.FAILED, "", 0, 0, 0, why, reason);
     }
 
-    /** Whether it failed because the store had no space. */
+    /** Whether it failed because the store had no space, or has failed. */
     public boolean isStoreFull() {
-        return reason == Reason.STORE_FULL;
+        return reason.isOfStore();
     }
 
     /** A blob that was read from an origin outside a download, so that the journal does not have it. */

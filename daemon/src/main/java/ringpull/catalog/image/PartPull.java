@@ -16,7 +16,6 @@ import ringpull.fetch.BlobRequest;
 import ringpull.fetch.Blobs;
 import ringpull.fetch.Delivery;
 import ringpull.fetch.Fetch;
-import ringpull.origin.OriginStream;
 
 /** Downloads one config or layer into the store and reports its progress. Used by one thread. */
 final class PartPull {
@@ -92,10 +91,10 @@ final class PartPull {
                 wait.await(fetch, this::report);
                 yield PartProgress.done(part, before, journal.of(part.digest().content()), "");
             }
-            case Delivery.PassThrough(OriginStream stream) -> {
-                stream.close();
-                throw PullFailed.of(
-                        what, Reason.STORE_FULL, "the store has no space for its " + part.sizeBytes() + " bytes");
+            case Delivery.PassThrough pass -> {
+                pass.stream().close();
+                String noSpace = "the store has no space for its " + part.sizeBytes() + " bytes";
+                throw PullFailed.of(what, pass.reason(), pass.reason() == Reason.STORE_FULL ? noSpace : pass.detail());
             }
             case Delivery.Nowhere(Reason reason, String detail) -> throw PullFailed.of(what, reason, detail);
         };

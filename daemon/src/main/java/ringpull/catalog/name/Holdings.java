@@ -260,6 +260,9 @@ public final class Holdings {
     }
 
     void forgetObsolete(Instant now, int namesMax) throws IOException {
+        if (!store.problems().isEmpty()) {
+            return; // the blobs of a name may be unreadable for a while
+        }
         record Aged(NamedContent header, Instant lastUse, boolean isObsolete) {}
         List<Aged> newestFirst = records(_ -> true)
                 .map(entry -> new Aged(entry.content.header(), lastUse(entry), isObsolete(entry)))

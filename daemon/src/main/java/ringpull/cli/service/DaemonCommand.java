@@ -143,6 +143,7 @@ public final class DaemonCommand implements Callable<Integer> {
         Config settings = MirrorOption.configuration(config);
         List<String> warnings = new ArrayList<>(ConfigFile.warnings(file, settings));
         warnings.addAll(StartCheck.run(settings, portsOfDaemon(settings.node().controlSocket())));
+        StartCheck.store(settings);
         if (Files.exists(settings.node().state())) {
             String owner = Files.getOwner(settings.node().state()).getName();
             if (!owner.equals("root") && "root".equals(System.getProperty("user.name"))) {

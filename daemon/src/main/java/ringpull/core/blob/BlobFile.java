@@ -3,6 +3,7 @@ package ringpull.core.blob;
 import java.io.EOFException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.nio.channels.ClosedChannelException;
 import java.nio.channels.FileChannel;
 import java.security.MessageDigest;
 
@@ -41,11 +42,36 @@ public record BlobFile(Digest digest, long sizeBytes, FileChannel channel) imple
      */
     public ByteBuffer fill(ByteBuffer bytes, long offset) throws IOException {
         while (bytes.hasRemaining()) {
-            if (channel.read(bytes, offset + bytes.position()) < 0) {
+            if (readAt(bytes, offset + bytes.position()) < 0) {
                 throw new EOFException("the file of " + digest + " ends at byte " + (offset + bytes.position()));
             }
         }
         return bytes.flip();
+    }
+
+    private int readAt(ByteBuffer bytes, long offset) throws IOException {
+        try {
+            return channel.read(bytes, offset);
+        } catch (ClosedChannelException e) {
+            throw e;
+        } catch (IOException e) {
+            throw new Unreadable(new ByteRange(offset, bytes.remaining()), e);
+        }
+    }
+
+    /** The disk has failed a read, which says nothing about the stored bytes. */
+    public static final class Unreadable extends IOException {
+        private final transient ByteRange bytes;
+
+        public Unreadable(ByteRange bytes, IOException cause) {
+            super(cause.getMessage(), cause);
+            this.bytes = bytes;
+        }
+
+        /** The range that was to be read. */
+        public ByteRange bytes() {
+            return bytes;
+        }
     }
 
     /** The SHA-256 of a range. */

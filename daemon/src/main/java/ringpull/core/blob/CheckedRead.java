@@ -13,6 +13,9 @@ public interface CheckedRead {
     /** Takes a damaged blob out of the store. The next request for it joins the download that repairs it. */
     void repair() throws IOException, InterruptedException;
 
+    /** Reports a failed read of the file. The blob is not served from the store until it can be read again. */
+    void setAside(BlobFile.Unreadable failure);
+
     default boolean isIntact(ByteRange bytes) throws IOException, InterruptedException {
         long offset = bytes.offset();
         while (offset < bytes.end()) {

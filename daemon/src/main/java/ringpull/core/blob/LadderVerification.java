@@ -1,5 +1,6 @@
 package ringpull.core.blob;
 
+import java.io.EOFException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
@@ -215,7 +216,7 @@ public final class LadderVerification {
         while (into.hasRemaining()) {
             int read = file.channel().read(into, at);
             if (read < 0) {
-                throw new IOException("the file of " + file.digest() + " ends at byte " + at);
+                throw new EOFException("the file of " + file.digest() + " ends at byte " + at);
             }
             at += read;
         }

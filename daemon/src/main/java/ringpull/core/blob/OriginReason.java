@@ -15,6 +15,7 @@ public enum OriginReason {
     AVOIDED_HOLDER("avoided_holder", "the holders had sent wrong or unverifiable data, or had been very slow"),
     NO_SWARM("no_swarm", "the node could not share the download with other nodes"),
     STORE_FULL("store_full", "the blob did not fit into the store"),
+    STORE_FAILED("store_failed", "the store could not be read or written"),
     RANGE("range", "a client requested only a part of the blob"),
     KEEP_ALIVE("keep_alive", "a client needed data during verification"),
     PROBE("probe", "the node measured the origin's speed");

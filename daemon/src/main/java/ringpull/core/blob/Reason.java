@@ -75,6 +75,11 @@ public enum Reason {
         return this == DENIED || this == NOT_FOUND || this == BUSY;
     }
 
+    /** Whether the store is full or failing, so that a second request bypasses it. */
+    public boolean isOfStore() {
+        return this == STORE_FULL || this == STORE_FAILED;
+    }
+
     /** The label, such as {@code not_found}. */
     @Override
     public String toString() {

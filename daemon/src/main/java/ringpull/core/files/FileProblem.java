@@ -110,7 +110,8 @@ public final class FileProblem extends IOException {
                 + file + " && chmod u+r " + file;
     }
 
-    static String user() {
+    /** The name or number of this process's user. */
+    public static String user() {
         String name = System.getProperty("user.name", "?");
         try {
             // Java has no name for a user without an entry in passwd.

@@ -699,6 +699,23 @@ public enum ProblemType {
     // Section: The store
 
     /**
+     * The store cannot be written, for example because its disk is read-only, broken or unmounted. New content is passed on
+     * without being stored, as with a full store. Commands that store content fail.
+     *
+     * <p>Fix: Correct the cause that the message names. The daemon tests the disk every few seconds, and needs no restart.
+     */
+    STORE_FAILED(Text.PUBLIC, "the store has failed"),
+
+    /**
+     * The files of stored blobs cannot be read. The node neither serves nor announces them, and passes those blobs on from
+     * other nodes or their origins. It keeps the files of pinned and added content.
+     *
+     * <p>Fix: Correct the cause that the message names, such as files that belong to root. The daemon uses the files again as soon as
+     * it can read them. To give up a file, delete it.
+     */
+    BLOBS_UNREADABLE(Text.PRIVATE, "stored blobs cannot be read"),
+
+    /**
      * The disk of the state directory is small or nearly full. The store may hold less than 1 GiB, so few layers are
      * cached.
      *

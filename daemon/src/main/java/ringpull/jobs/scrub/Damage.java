@@ -67,9 +67,9 @@ public final class Damage {
                 yield "it has been restored";
             }
             case Delivery.Arriving _ -> "it is being downloaded again";
-            case Delivery.PassThrough(var stream) -> {
-                stream.close();
-                yield "there is not enough space to download it again";
+            case Delivery.PassThrough pass -> {
+                pass.stream().close();
+                yield "it cannot be downloaded again, because " + pass.detail();
             }
             case Delivery.Nowhere(Reason reason, String detail) ->
                 "it will be downloaded again on the next request: " + detail;

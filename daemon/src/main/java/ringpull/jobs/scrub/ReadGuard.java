@@ -1,5 +1,6 @@
 package ringpull.jobs.scrub;
 
+import java.io.EOFException;
 import java.io.IOException;
 import java.lang.ref.SoftReference;
 import java.nio.channels.ClosedChannelException;
@@ -115,9 +116,14 @@ public final class ReadGuard implements AutoCloseable {
      * @param downloaded the verified version, if the read began during the download. Changes are reported relative to it
      */
     public CheckedRead open(BlobFile file, Optional<FileVersion> downloaded) throws IOException {
-        FileVersion now = FileVersion.of(file);
+        FileVersion now = version(file);
         Seen seen = seen(file.digest(), now);
-        Optional<LadderVerification> verification = verification(file.digest(), seen);
+        Optional<LadderVerification> verification;
+        try {
+            verification = verification(file.digest(), seen);
+        } catch (IOException e) {
+            throw setAside(file, e);
+        }
         Optional<FileVersion> whole = downloaded.filter(version -> version.key().equals(now.key()));
         if (whole.isPresent() || store.isJustVerified(file.digest(), now)) {
             seen = new Seen(whole.orElse(now));
@@ -140,13 +146,23 @@ public final class ReadGuard implements AutoCloseable {
 
         @Override
         public long verifiedEnd(ByteRange wanted) throws IOException, InterruptedException {
-            return verification.isPresent() ? intactEnd(file, verification.get(), seen, wanted) : wanted.end();
+            try {
+                return verification.isPresent() ? intactEnd(file, verification.get(), seen, wanted) : wanted.end();
+            } catch (BlobFile.Unreadable e) {
+                setAside(e);
+                throw e;
+            }
+        }
+
+        @Override
+        public void setAside(BlobFile.Unreadable failure) {
+            store.setAside(file.digest(), failure);
         }
 
         @Override
         public Change refresh() throws IOException {
             FileVersion before = seen.version;
-            FileVersion now = FileVersion.of(file);
+            FileVersion now = version(file);
             if (now.equals(before)) {
                 return Change.NONE;
             }
@@ -162,7 +178,11 @@ public final class ReadGuard implements AutoCloseable {
 
         @Override
         public void repair() throws IOException, InterruptedException {
-            ReadGuard.this.repair(file.digest(), verification.orElseThrow());
+            try {
+                ReadGuard.this.repair(file.digest(), verification.orElseThrow());
+            } catch (IOException e) {
+                throw ReadGuard.this.setAside(file, e); // a failing disk keeps the damaged file
+            }
         }
     }
 
@@ -265,15 +285,17 @@ public final class ReadGuard implements AutoCloseable {
         return verification;
     }
 
-    /** Returns the chunks that do not match the ladder or cannot be read. */
+    /**
+     * Returns the chunks that do not match the ladder, or lie beyond the end of the file.
+     *
+     * @throws BlobFile.Unreadable if the disk fails, which may pass and must cost no chunk
+     */
     static BitSet failing(LadderVerification verification, BlobFile file, int first, int end) throws IOException {
         BitSet wanted = new BitSet();
         wanted.set(first, end);
         try {
             return verification.check(file, wanted);
-        } catch (ClosedChannelException e) {
-            throw e;
-        } catch (IOException e) {
+        } catch (EOFException e) {
             if (end - first == 1) {
                 return wanted;
             }
@@ -282,6 +304,32 @@ public final class ReadGuard implements AutoCloseable {
                 failed.or(failing(verification, file, chunk, chunk + 1));
             }
             return failed;
+        } catch (IOException e) {
+            throw unreadable(new ByteRange((long) first * Chunk.SIZE_BYTES, (long) (end - first) * Chunk.SIZE_BYTES), e);
+        }
+    }
+
+    /** Marks a failed call as the disk's fault, unless it was cancelled. */
+    static IOException unreadable(ByteRange bytes, IOException failure) {
+        return failure instanceof ClosedChannelException || failure instanceof BlobFile.Unreadable
+                ? failure
+                : new BlobFile.Unreadable(bytes, failure);
+    }
+
+    /** Sets the blob aside unless the call was cancelled, and returns what to throw. */
+    private IOException setAside(BlobFile file, IOException failure) {
+        IOException thrown = unreadable(new ByteRange(0, 0), failure);
+        if (thrown instanceof BlobFile.Unreadable unreadable) {
+            store.setAside(file.digest(), unreadable);
+        }
+        return thrown;
+    }
+
+    private FileVersion version(BlobFile file) throws IOException {
+        try {
+            return FileVersion.of(file);
+        } catch (IOException e) {
+            throw setAside(file, e);
         }
     }
 

@@ -2,7 +2,6 @@ package ringpull.jobs.scrub;
 
 import java.io.IOException;
 import java.nio.ByteBuffer;
-import java.nio.channels.ClosedChannelException;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.List;
@@ -10,6 +9,7 @@ import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.concurrent.atomic.AtomicInteger;
 import ringpull.core.blob.BlobFile;
+import ringpull.core.blob.ByteRange;
 import ringpull.core.blob.Chunk;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.DigestMismatch;
@@ -90,7 +90,9 @@ public final class Verifier implements AutoCloseable {
         Optional<StoredBlob> blob = store.find(digest);
         try (BlobFile file = store.inspect(digest).orElse(null)) {
             if (blob.isEmpty() || file == null) {
-                return new Verified(digest, 0, Verified.Outcome.GONE, 0, "it is not in the store");
+                return store.fault(digest).isPresent()
+                        ? new Verified(digest, 0, Verified.Outcome.FAILED, 0, "it cannot be read: see ringpull status")
+                        : new Verified(digest, 0, Verified.Outcome.GONE, 0, "it is not in the store");
             }
             Optional<Ladder> ladder = store.ladder(digest);
             BitSet damaged = ladder.isPresent()
@@ -107,6 +109,9 @@ public final class Verifier implements AutoCloseable {
             return new Verified(digest, file.sizeBytes(), Verified.Outcome.DAMAGED, damaged.cardinality(), note);
         } catch (IOException e) {
             log.warn("{} cannot be verified: {}", digest, e.toString());
+            if (e instanceof BlobFile.Unreadable unreadable) {
+                store.setAside(digest, unreadable);
+            }
             return new Verified(digest, 0, Verified.Outcome.FAILED, 0, FileProblem.describe(e));
         }
     }
@@ -164,11 +169,8 @@ public final class Verifier implements AutoCloseable {
         Verification verification;
         try {
             verification = hash.run(file);
-        } catch (ClosedChannelException e) {
-            throw e;
         } catch (IOException e) {
-            log.warn("{} cannot be read: {}", file.digest(), e.toString());
-            return all;
+            throw ReadGuard.unreadable(new ByteRange(0, file.sizeBytes()), e);
         }
         try {
             store.keepLadder(verification.finish());

@@ -1,6 +1,9 @@
 package ringpull.store.rocksdb;
 
 import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Optional;
 import java.util.concurrent.locks.ReadWriteLock;
 import java.util.concurrent.locks.ReentrantReadWriteLock;
 import org.jspecify.annotations.Nullable;
@@ -10,6 +13,7 @@ import org.rocksdb.WriteBatch;
 import org.rocksdb.WriteOptions;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import ringpull.store.StateDisk;
 
 /**
  * An open {@link Database}, which is reopened when RocksDB refuses a write. A non-durable write has reached the kernel when it
@@ -17,6 +21,8 @@ import org.slf4j.LoggerFactory;
  */
 final class OpenDatabase implements AutoCloseable {
     private static final Logger log = LoggerFactory.getLogger(OpenDatabase.class);
+
+    final StateDisk disk;
 
     private final Database database;
 
@@ -27,8 +33,9 @@ final class OpenDatabase implements AutoCloseable {
     private boolean closed;
 
     /** @param db the database as it was opened; is closed with this */
-    OpenDatabase(Database database, RocksDB db) {
+    OpenDatabase(Database database, RocksDB db) throws IOException {
         this.database = database;
+        this.disk = new StateDisk(database.directory().resolveSibling(""));
         this.db = db;
     }
 
@@ -37,7 +44,7 @@ final class OpenDatabase implements AutoCloseable {
         void fill(WriteBatch batch) throws RocksDBException;
     }
 
-    /** The value of a key; null if there is none, or if reopening the database has failed. */
+    /** The value of a key; null if there is none. */
     byte @Nullable [] get(byte[] key) throws IOException, Database.Damaged {
         inUse.readLock().lock();
         try {
@@ -45,7 +52,10 @@ final class OpenDatabase implements AutoCloseable {
                 throw new IOException("the store is closed");
             }
             RocksDB open = db;
-            return open == null ? null : open.get(key);
+            if (open == null) {
+                throw new IOException("the index in " + database.directory() + " is not open");
+            }
+            return open.get(key);
         } catch (RocksDBException e) {
             throw database.failure("read", e);
         } finally {
@@ -110,6 +120,7 @@ final class OpenDatabase implements AutoCloseable {
         try {
             boolean reopenedByAnother = db != null && (refusing == null || !refusing.isOwningHandle());
             if (!closed && !reopenedByAnother) {
+                disk.require();
                 closeDb();
                 try {
                     db = damaged ? database.openWithoutLadders() : database.open();
@@ -118,6 +129,32 @@ final class OpenDatabase implements AutoCloseable {
                     throw e;
                 }
             }
+        } finally {
+            inUse.writeLock().unlock();
+        }
+    }
+
+    Optional<Path> missingFile() {
+        inUse.readLock().lock(); // a repair moves the folder
+        try {
+            return Optional.of(database.directory().resolve("CURRENT")).filter(Files::notExists);
+        } finally {
+            inUse.readLock().unlock();
+        }
+    }
+
+    /** See {@link ringpull.store.Index#reopen}. */
+    void reopen() throws IOException {
+        inUse.writeLock().lock();
+        try {
+            try {
+                reopen(db, false);
+            } catch (Database.Damaged e) {
+                log.error("{}; it was moved to {}", e.getMessage(), database.setAside());
+                reopen(db, false);
+            }
+        } catch (Database.Damaged e) {
+            throw new IOException(e.getMessage(), e);
         } finally {
             inUse.writeLock().unlock();
         }

@@ -85,8 +85,8 @@ public final class RocksBlobStore extends FileBlobStore {
         } catch (Database.Damaged e) {
             log.error("{}", e.getMessage());
             log.error(
-                    "the index was moved to {}; stored blobs are verified against their digests and kept; tags and"
-                            + " partial downloads are lost",
+                    "the index was moved to {}; stored blobs are verified against their digests and kept; partial"
+                            + " downloads, and tags that no pin needs, are lost",
                     database.setAside());
         }
         try {

@@ -1,6 +1,7 @@
 package ringpull.store.rocksdb;
 
 import java.io.IOException;
+import java.nio.file.Path;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
@@ -24,9 +25,11 @@ final class RocksIndex implements Index {
     private static final int BATCH_PAGES_MAX = 32;
 
     private final OpenDatabase database;
+    private final TagBackup backup;
     private @Nullable Contents contents;
 
-    private RocksIndex(OpenDatabase database, Contents contents) {
+    private RocksIndex(OpenDatabase database, TagBackup backup, Contents contents) {
+        this.backup = backup;
         this.database = database;
         this.contents = contents;
     }
@@ -37,8 +40,15 @@ final class RocksIndex implements Index {
         boolean opened = false;
         try {
             Contents contents = new IndexLoader().load(db);
+            TagBackup backup = new TagBackup(database.directory().resolveSibling("pin-records"));
+            for (Map.Entry<ImageName, TagRecord> copy : backup.read().entrySet()) {
+                if (contents.tags().putIfAbsent(copy.getKey(), copy.getValue()) == null) {
+                    db.put(Records.key(copy.getKey()), Records.tag(copy.getKey(), copy.getValue()));
+                }
+            }
+            RocksIndex index = new RocksIndex(new OpenDatabase(database, db), backup, contents);
             opened = true;
-            return new RocksIndex(new OpenDatabase(database, db), contents);
+            return index;
         } catch (RocksDBException e) {
             throw database.failure("read", e);
         } finally {
@@ -210,6 +220,22 @@ final class RocksIndex implements Index {
     @Override
     public void removeTag(ImageName tag) throws IOException {
         database.write(false, batch -> batch.delete(Records.key(tag)));
+    }
+
+    @Override
+    public void backUp(Map<ImageName, TagRecord> tags) throws IOException {
+        database.disk.require();
+        backup.write(tags);
+    }
+
+    @Override
+    public Optional<Path> missingFile() {
+        return database.missingFile();
+    }
+
+    @Override
+    public void reopen() throws IOException {
+        database.reopen();
     }
 
     @Override

@@ -35,11 +35,14 @@ public record BlobAnswer(ExchangeContext context) {
         Delivery delivery = deliver(wanted);
         try {
             sendFrom(delivery, wanted, reply);
-        } catch (Refusal e) {
-            if (e.reason() != Reason.STORE_FULL || !(delivery instanceof Delivery.Arriving)) {
+        } catch (Refusal | BlobFile.Unreadable e) {
+            boolean mayBypass = e instanceof Refusal refusal
+                    ? refusal.reason().isOfStore() && delivery instanceof Delivery.Arriving
+                    : !reply.started();
+            if (!mayBypass) {
                 throw e;
             }
-            // This download found the store full. On a second call the fetcher may stream the blob without storing it.
+            // The store is full or fails. On a second call the fetcher may stream the blob without storing it.
             Delivery again = deliver(wanted);
             if (again instanceof Delivery.Arriving) {
                 throw e;
@@ -107,7 +110,7 @@ public record BlobAnswer(ExchangeContext context) {
             case Delivery.PassThrough pass -> {
                 try (var stream = pass.stream()) {
                     log.debug("streaming {} from {} without caching it", wanted.digest(), stream.endpoint());
-                    new PassThroughAnswer(wanted, stream, reply, context).send();
+                    new PassThroughAnswer(wanted, pass, reply, context).send();
                 }
             }
             case Delivery.Nowhere(Reason reason, String detail) -> throw wanted.refusal(reason, detail);

@@ -10,7 +10,6 @@ import ringpull.core.blob.ByteRange;
 import ringpull.core.blob.Chunk;
 import ringpull.core.blob.ContentKind;
 import ringpull.core.blob.DigestMismatch;
-import ringpull.core.blob.OriginReason;
 import ringpull.core.blob.Reason;
 import ringpull.core.blob.Verification;
 import ringpull.core.limits.MemoryBudget;
@@ -20,6 +19,7 @@ import ringpull.core.manifest.ManifestType;
 import ringpull.core.metrics.Meters;
 import ringpull.core.trace.BlobTrace;
 import ringpull.core.trace.OriginCause;
+import ringpull.fetch.Delivery;
 import ringpull.fetch.range.PartStream;
 import ringpull.origin.OriginStream;
 import ringpull.origin.StreamThreads;
@@ -33,6 +33,7 @@ final class PassThroughAnswer {
 
     private final WantedBlob wanted;
     private final OriginStream stream;
+    private final OriginCause cause;
     private final ResponseSink reply;
     private final ExchangeContext context;
     private final BlobTrace trace;
@@ -43,10 +44,11 @@ final class PassThroughAnswer {
     private final long withheldFrom;
     private long lastByteAt;
 
-    PassThroughAnswer(WantedBlob wanted, OriginStream stream, ResponseSink reply, ExchangeContext context)
+    PassThroughAnswer(WantedBlob wanted, Delivery.PassThrough pass, ResponseSink reply, ExchangeContext context)
             throws Refusal {
         this.wanted = wanted;
-        this.stream = stream;
+        this.stream = pass.stream();
+        this.cause = new OriginCause(pass.originReason());
         this.reply = reply;
         this.context = context;
         trace = new BlobTrace(wanted.digest(), context.journal(), context.meters());
@@ -149,7 +151,7 @@ final class PassThroughAnswer {
             if (length.get() <= 0) {
                 throw wanted.failure(reply, Reason.UNREACHABLE, stream.endpoint() + " ended the blob early");
             }
-            trace.fromOrigin(stream.endpoint(), length.get(), new OriginCause(OriginReason.STORE_FULL));
+            trace.fromOrigin(stream.endpoint(), length.get(), cause);
         } catch (ExecutionException e) {
             throw wanted.failure(
                     reply, Reason.UNREACHABLE, stream.endpoint() + " interrupted the transfer: " + e.getCause());

@@ -90,6 +90,9 @@ public final class StoredBody {
                 int changesBefore = changes;
                 offset = transfer.send(run);
                 verified = changes == changesBefore ? Tasks.result(next, Tasks::asIOException) : verifiedEnd(offset);
+            } catch (BlobFile.Unreadable e) {
+                read.setAside(e);
+                throw e;
             } finally {
                 next.cancel(true);
             }

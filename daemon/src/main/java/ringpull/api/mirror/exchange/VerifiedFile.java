@@ -23,7 +23,7 @@ import ringpull.fetch.FetchFailed;
  * take bytes back reads along. This waits for as long as the download advances.
  */
 public final class VerifiedFile {
-    /** A blob is requested again if it is wrong, damaged, was evicted, or does not fit into the store. */
+    /** A blob is requested again if it is wrong, damaged, was evicted, or cannot be stored or read. */
     private static final int DELIVERIES_MAX = 4;
 
     private static final Duration PROGRESS_INTERVAL = Duration.ofSeconds(1);
@@ -156,9 +156,9 @@ public final class VerifiedFile {
                 }
                 yield sendAndClose(file, fetch.mediaType(), sender);
             }
-            case Delivery.PassThrough(var stream) -> {
-                stream.close();
-                yield retryOrFail(Reason.STORE_FULL, "the store is full");
+            case Delivery.PassThrough pass -> {
+                pass.stream().close();
+                yield retryOrFail(pass.reason(), pass.detail());
             }
             case Delivery.Nowhere(Reason reason, String detail) -> retryOrFail(reason, detail);
         };
@@ -168,7 +168,7 @@ public final class VerifiedFile {
         boolean isWrong = reason == Reason.ORIGIN_INCONSISTENT || reason == Reason.UNPROVEN;
         if (isWrong && !wasWrong) {
             wasWrong = true;
-        } else if (reason != Reason.STORE_FULL) {
+        } else if (!reason.isOfStore()) {
             throw failed(reason, detail);
         }
         return Optional.of(failed(reason, detail));
@@ -221,10 +221,12 @@ public final class VerifiedFile {
             return sender.sendStored(file, mediaType)
                     ? Optional.empty()
                     : Optional.of(failed(Reason.DAMAGED, "a chunk on disk is damaged, and could not be repaired"));
+        } catch (BlobFile.Unreadable e) {
+            return Optional.of(failed(Reason.STORE_FAILED, FileProblem.describe(e)));
         }
     }
 
-    /** Reads verified bytes past a full store. Returns false, and reads nothing, if the file may fit into the store. */
+    /** Reads verified bytes past a full or failing store. Returns false, and reads nothing, if the store may take the file. */
     public boolean readUnstored(ByteRange bytes, Blobs.Sink sink)
             throws FetchFailed, IOException, InterruptedException {
         return context.blobs().streamVerified(blob.whole(), sizeBytes, bytes, sink);
