@@ -47,7 +47,11 @@ class FailingStoreTest extends MountFixture {
     static Path programs;
 
     private @Nullable Process server;
+
+    @SuppressWarnings("NullAway.Init") // each test starts it on its own disk
     private LocalNode peer;
+
+    @SuppressWarnings("NullAway.Init") // each test starts it on its own disk
     private LocalNode node;
 
     /** @param spared the number of such calls that still succeed */
@@ -89,7 +93,10 @@ class FailingStoreTest extends MountFixture {
     private void start() throws Exception {
         peer = grow(1).getFirst();
         node = ring.join(withHub(ring.config("node"), ""));
-        node.ringpull("add", "--pin", Files.write(temp.resolve("added"), ADDED.bytes()).toString());
+        node.ringpull(
+                "add",
+                "--pin",
+                Files.write(temp.resolve("added"), ADDED.bytes()).toString());
         peer.awaitHolder(node.name(), ADDED.digest());
     }
 
@@ -262,7 +269,9 @@ class FailingStoreTest extends MountFixture {
         assertThat(node.run("pin", NAME).exitCode()).isNotZero();
 
         awaitProblem("no longer mounted");
-        Await.until("the blob is withdrawn", () -> peer.view().holders(ADDED.digest()).isEmpty());
+        Await.until(
+                "the blob is withdrawn",
+                () -> peer.view().holders(ADDED.digest()).isEmpty());
         try (Stream<Path> all = Files.list(state())) {
             assertThat(all.filter(Files::isDirectory)).isEmpty();
         }
@@ -280,7 +289,8 @@ class FailingStoreTest extends MountFixture {
         MoreFiles.deleteDirectoryContents(state(), RecursiveDeleteOption.ALLOW_INSECURE);
         snapshot(node);
 
-        Await.until("the store is back", () -> !node.view().problems().toString().contains("has failed"));
+        Await.until(
+                "the store is back", () -> !node.view().problems().toString().contains("has failed"));
         awaitProblem("incomplete");
         KnownBlob fresh = node.pull(ring.blob(100_000));
         node.stop();

@@ -450,8 +450,7 @@ public final class Fetcher implements Blobs, AutoCloseable {
         BlobTrace trace = trace(request.digest());
         trace.originBecause(new OriginCause(
                 bypass.cause(request.digest()).orElse(StoreBypass.Cause.FULL).forOrigin()));
-        UnstoredRead read =
-                new UnstoredRead(request, sizeBytes, bytes, sources, trace, sink, timeouts);
+        UnstoredRead read = new UnstoredRead(request, sizeBytes, bytes, sources, trace, sink, timeouts);
         if (usesHolders) {
             HolderChoice choice = choice(request);
             choice.search();

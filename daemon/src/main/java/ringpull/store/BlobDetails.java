@@ -47,13 +47,14 @@ final class BlobDetails {
     Optional<StoredBlob> of(BlobSummaries.Row row) {
         return inMemory(row.digest())
                 .or(() -> load(row.digest()))
-                .map(details ->
-                        new StoredBlob(row.digest(), row.sizeBytes(), details.mediaType, details.sources, row.lastUse()));
+                .map(details -> new StoredBlob(
+                        row.digest(), row.sizeBytes(), details.mediaType, details.sources, row.lastUse()));
     }
 
     /** The blobs whose records are known without the index. */
     synchronized List<Digest> inMemory() {
-        return Stream.concat(cached.keySet().stream(), unsaved.keySet().stream()).toList();
+        return Stream.concat(cached.keySet().stream(), unsaved.keySet().stream())
+                .toList();
     }
 
     private Optional<Details> inMemory(Digest digest) {
@@ -69,9 +70,7 @@ final class BlobDetails {
                 details.ifPresent(found -> cached.put(digest, found));
             }
         } catch (IOException e) {
-            log.warn("cannot read the record of {}: {}",
-                    digest,
-                    e.toString());
+            log.warn("cannot read the record of {}: {}", digest, e.toString());
         }
         return details;
     }

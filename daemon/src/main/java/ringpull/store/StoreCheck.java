@@ -13,8 +13,8 @@ import ringpull.core.files.FileProblem;
 /** Finds what keeps this process from using a store. It changes nothing, and does not open the index. */
 public final class StoreCheck {
     /** The folders in which an open store writes. */
-    static final List<String> FOLDERS = List.of(
-            "blobs/sha256", "partial", "private/blobs", "private/partial", "library", "index", "names", "pins");
+    static final List<String> FOLDERS =
+            List.of("blobs/sha256", "partial", "private/blobs", "private/partial", "library", "index", "names", "pins");
 
     /** Files are renamed from each key to its value. */
     private static final Map<String, String> MOVES =

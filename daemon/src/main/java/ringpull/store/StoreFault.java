@@ -26,7 +26,9 @@ final class StoreFault {
     }
 
     static boolean isCancelled(IOException failure) {
-        return failure instanceof ClosedChannelException || failure instanceof PartialFile.Closed || failure instanceof InterruptedIOException;
+        return failure instanceof ClosedChannelException
+                || failure instanceof PartialFile.Closed
+                || failure instanceof InterruptedIOException;
     }
 
     Optional<IOException> last() {

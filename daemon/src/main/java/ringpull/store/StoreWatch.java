@@ -150,7 +150,10 @@ final class StoreWatch {
             if (!complete.takeBack(entry) && layout.fault.last().isEmpty() && isExpendable(entry)) {
                 probe();
                 if (!complete.takeBack(entry) && complete.drop(digest)) {
-                    log.warn("removed {} from the store because it cannot be read: {}", digest, entry.cause().toString());
+                    log.warn(
+                            "removed {} from the store because it cannot be read: {}",
+                            digest,
+                            entry.cause().toString());
                 }
             }
         } catch (IOException e) {

@@ -57,7 +57,9 @@ final class FileInParts implements UrlFiles.Progress {
     }
 
     boolean isPossible() {
-        return whole.digest().equals(ContentPart.UNKNOWN_DIGEST) && sources.store().fault(whole.digest()).isEmpty() && nextPart().isPresent();
+        return whole.digest().equals(ContentPart.UNKNOWN_DIGEST)
+                && sources.store().fault(whole.digest()).isEmpty()
+                && nextPart().isPresent();
     }
 
     private Optional<RemoteFile> nextPart() {

@@ -305,7 +305,8 @@ public final class ReadGuard implements AutoCloseable {
             }
             return failed;
         } catch (IOException e) {
-            throw unreadable(new ByteRange((long) first * Chunk.SIZE_BYTES, (long) (end - first) * Chunk.SIZE_BYTES), e);
+            throw unreadable(
+                    new ByteRange((long) first * Chunk.SIZE_BYTES, (long) (end - first) * Chunk.SIZE_BYTES), e);
         }
     }
 

@@ -32,7 +32,8 @@ record TagBackup(Path file) {
         ByteArrayOutputStream bytes = new ByteArrayOutputStream();
         DataOutputStream out = new DataOutputStream(bytes);
         for (Map.Entry<ImageName, TagRecord> record : records.entrySet()) {
-            for (byte[] field : List.of(Records.key(record.getKey()), Records.tag(record.getKey(), record.getValue()))) {
+            for (byte[] field :
+                    List.of(Records.key(record.getKey()), Records.tag(record.getKey(), record.getValue()))) {
                 out.writeInt(field.length);
                 out.write(field);
             }
