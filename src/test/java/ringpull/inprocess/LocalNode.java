@@ -112,6 +112,10 @@ public final class LocalNode {
         daemon.evict();
     }
 
+    void checkStore() {
+        daemon.checkStore();
+    }
+
     public RingView view() {
         return view;
     }

@@ -100,6 +100,21 @@ final class PartialFiles {
 
     /** Resumes the file of an earlier attempt, or reserves space and creates one. */
     PartialFile open(Digest digest, long sizeBytes) throws StoreFull, IOException {
+        try {
+            layout.disk.require();
+            return admit(digest, sizeBytes);
+        } catch (IOException e) {
+            throw reported(e);
+        }
+    }
+
+    /** Reports a failed call to the disk, and returns it. */
+    IOException reported(IOException failure) {
+        layout.fault.report(failure);
+        return failure;
+    }
+
+    private PartialFile admit(Digest digest, long sizeBytes) throws StoreFull, IOException {
         if (removals.isPending(digest)) {
             disk.run(removals::sync); // before the lock, which all new downloads need
         }
@@ -176,6 +191,7 @@ final class PartialFiles {
             if (complete.has(digest)) {
                 throw new AlreadyComplete(digest);
             }
+            complete.unreadable.refuse(digest);
             PartialFile file = files.get(digest);
             if (file != null && !file.isIdle()) {
                 throw new IllegalStateException(digest + " is being received already");
@@ -397,6 +413,8 @@ final class PartialFiles {
             complete.forgetAway(digest);
             file.publish(layout);
             published = true;
+        } catch (IOException e) {
+            throw reported(e);
         } finally {
             if (!published) {
                 drop(file);
