@@ -23,6 +23,7 @@ import ringpull.transport.Await;
 class StatusPageInBrowserTest extends HubRingFixture {
     private static final int MIB = LocalRing.MIB;
     private static final String MARKUP = "\"><img src=x onerror=alert(1)><b>&amp;";
+    private static final String MARKUP_FILE = MARKUP + "x".repeat(150);
     private static final String SCREENSHOTS = System.getProperty("ringpull.screenshots", "");
 
     /** The words and sizes in tables that are drawn on more than one line, unless they are too long for any column. */
@@ -60,6 +61,7 @@ class StatusPageInBrowserTest extends HubRingFixture {
 
     @Test
     void thePageIsLiveSearchableAndFitsAPhone() throws Exception {
+        hub.with(MARKUP_FILE, new byte[1]);
         int count = SCREENSHOTS.isEmpty() ? 3 : 8;
         for (int i = 0; i < count; i++) {
             String name = "node-" + (i + 1);
@@ -130,14 +132,11 @@ class StatusPageInBrowserTest extends HubRingFixture {
     }
 
     private void namesStayText(LocalNode node, Browser browser) throws Exception {
-        node.ringpull(
-                "add",
-                Files.writeString(temp.resolve(MARKUP + "x".repeat(150)), "content")
-                        .toString());
+        node.ringpull("pull", NAME + "/" + MARKUP_FILE);
         browser.resize(360, 740, true);
         browser.evaluate("document.querySelector('input').value = ''");
         browser.type("input", MARKUP + ENTER);
-        Await.until("the added file", () -> browser.text().contains("/" + MARKUP));
+        Await.until("the file", () -> browser.text().contains("/" + MARKUP));
         assertThat(browser.evaluate("document.querySelector('input').value").asText())
                 .isEqualTo(MARKUP);
         assertThat(browser.evaluate("document.querySelectorAll('img, b').length")

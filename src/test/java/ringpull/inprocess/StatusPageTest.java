@@ -20,6 +20,7 @@ import ringpull.api.client.ControlClient;
 import ringpull.core.blob.Digest;
 import ringpull.core.config.Config;
 import ringpull.core.config.TestConfig;
+import ringpull.core.tar.TestTar;
 import ringpull.node.EmbeddedDaemon;
 import ringpull.origin.hub.ModelHub;
 import ringpull.transport.Await;
@@ -78,8 +79,11 @@ class StatusPageTest extends HubRingFixture {
         assertThat(page(node, layer.digest().brief(), LOCAL))
                 .contains("app:one")
                 .doesNotContain("app:two");
+        assertThat(page(node, layer.digest().toString(), LOCAL))
+                .contains(layer.digest().brief() + " : n1, n2");
         assertThat(page(node, elsewhere.digest().toString(), LOCAL))
-                .contains(elsewhere.digest().brief() + " : n2", "No name on this node matches");
+                .contains("No public name on this node matches")
+                .doesNotContain("Nodes that hold");
 
         assertThat(ask(node.address("metrics"), "POST / HTTP/1.1")).startsWith("HTTP/1.1 405 ");
         assertThat(ask(node.address("metrics"), "GET /?q=%zz HTTP/1.1")).startsWith("HTTP/1.1 400 ");
@@ -149,7 +153,7 @@ class StatusPageTest extends HubRingFixture {
         EmbeddedDaemon daemon = new EmbeddedDaemon(config);
         try {
             String page = ask(Objects.requireNonNull(daemon.addresses().get("metrics")), "GET / HTTP/1.1\r\n" + host);
-            assertThat(page.contains("no named content")).as(page).isEqualTo(isVisible);
+            assertThat(page.contains("no public content")).as(page).isEqualTo(isVisible);
         } finally {
             daemon.kill();
         }
@@ -165,14 +169,58 @@ class StatusPageTest extends HubRingFixture {
         hub.gate();
         node.send("GET", API + "/revision/other");
         assertThat(awaitText(node, "only ringpull ls shows: 1")).doesNotContain(ModelHub.MODEL);
-        assertThat(page(node, "Model-7B", LOCAL)).contains("No name on this node matches");
+        assertThat(page(node, "Model-7B", LOCAL)).contains("No public name on this node matches");
         node.ringpull("rm", NAME);
         snapshot(node, TOKEN);
         assertThat(node.ringpull("ls").out()).contains(NAME, "private");
         assertThat(awaitText(node, "only ringpull ls shows: 1")).doesNotContain(ModelHub.MODEL);
-        assertThat(page(node, Digest.of(WEIGHTS).toString(), LOCAL))
-                .doesNotContain(ModelHub.MODEL)
-                .contains(Digest.of(WEIGHTS).brief() + " : none");
+        assertThat(page(node, Digest.of(WEIGHTS).toString(), LOCAL)).doesNotContain(ModelHub.MODEL, "Nodes that hold");
+    }
+
+    @Test
+    void noPartOfTheDigestOfAnAddedFileIsShownOrConfirmed(@TempDir Path folder) throws Exception {
+        List<LocalNode> nodes = grow(2);
+        LocalNode trainer = nodes.getFirst();
+        Path file = Files.write(folder.resolve("checkpoint"), WEIGHTS);
+        trainer.ringpull("add", file.toString());
+        Digest root = Digest.parse(trainer.ringpull("add", file.toString(), "--name", "policy", "--json")
+                .json()
+                .path("root")
+                .asText());
+        nodes.getLast().ringpull("pull", "ring://policy");
+        nodes.getLast().ringpull("pull", root.toString());
+
+        for (LocalNode node : nodes) {
+            assertThat(awaitText(node, "only ringpull ls shows"))
+                    .doesNotContain("checkpoint", "policy", root.hex().substring(0, 8));
+            for (String hex : List.of(root.hex(), Digest.of(WEIGHTS).hex())) {
+                for (String search : List.of(hex.substring(0, 6), hex.substring(0, 63), hex, "checkpoint", "policy")) {
+                    assertThat(page(node, search, LOCAL))
+                            .contains("No public name on this node matches")
+                            .doesNotContain("Nodes that hold");
+                }
+            }
+        }
+    }
+
+    @Test
+    void anImageThatTheNodePullsWithItsOwnLoginIsNotShown() throws Exception {
+        try (BlobRegistry own = new BlobRegistry()) {
+            TestImage.push(own, "v1", new TestTar().file("file", "content"));
+            String table = "[[registry]]\nname = '%s'\nendpoints = ['" + own.url() + "']\n";
+            String login = "username = 'node'\npassword = 'secret'";
+            LocalNode node = ring.grow(
+                            1,
+                            config -> config.more(table.formatted("open.test") + table.formatted("own.test") + login))
+                    .getFirst();
+
+            node.ringpull("pull", "open.test/" + LocalRing.REPOSITORY + ":v1");
+            node.ringpull("pull", "own.test/" + LocalRing.REPOSITORY + ":v1");
+
+            assertThat(awaitText(node, "only ringpull ls shows: 1"))
+                    .contains("open.test")
+                    .doesNotContain("own.test");
+        }
     }
 
     @Test
@@ -215,7 +263,7 @@ class StatusPageTest extends HubRingFixture {
     }
 
     @Test
-    void theQueryOfAUrlIsNeverShown() throws Exception {
+    void aUrlIsNeverShown() throws Exception {
         try (BlobRegistry web = new BlobRegistry()) {
             LocalNode node = ring.grow(
                             1,
@@ -225,7 +273,9 @@ class StatusPageTest extends HubRingFixture {
             KnownBlob file = web.add(ring.blob(MIB));
             node.ringpull(
                     "pull", "--sha256", file.digest().hex(), web.url() + "/files/" + file.digest() + "?signature=hush");
-            assertThat(awaitText(node, "/files/")).doesNotContain("signature", "hush");
+            assertThat(awaitText(node, "only ringpull ls shows: 1"))
+                    .doesNotContain(
+                            "/files/", "signature", "hush", file.digest().hex().substring(0, 8));
         }
     }
 

@@ -321,6 +321,7 @@ final class Daemon implements AutoCloseable {
                         admin.node,
                         admin.savings,
                         fetching.access,
+                        fetching.registries::hasCredentials,
                         fetching.fetcher::downloads,
                         admin.mounts.volumes()::current,
                         metrics.meters(),

@@ -64,7 +64,10 @@ final class ContentSection {
                 .map(download -> download.fetch().digest())
                 .collect(Collectors.toSet());
         Html rows = found.isEmpty()
-                ? Html.note(text.isEmpty() ? "This node has no named content yet." : "No name on this node matches.")
+                ? Html.note(
+                        text.isEmpty()
+                                ? "This node has no public content yet."
+                                : "No public name on this node matches.")
                 : Html.table(
                         List.of("Name", "Kind", "Version", "Size", "Last used", "Holders", "On this node"),
                         found.stream()
@@ -72,7 +75,10 @@ final class ContentSection {
                                 .map(name -> row(name, members, running))
                                 .toList());
         return Html.join(Stream.of(
-                Digest.tryParse("sha256:" + digits).map(this::blob).orElse(Html.NONE),
+                Digest.tryParse("sha256:" + digits)
+                        .filter(digest -> found.stream().anyMatch(name -> has(name.sample(), digest.hex())))
+                        .map(this::blob)
+                        .orElse(Html.NONE),
                 rows,
                 Html.more(found.size() - ROWS_MAX, "Search, or run ringpull ls."),
                 found.stream()
@@ -82,7 +88,8 @@ final class ContentSection {
                         : Html.note("ringpull ls --everywhere counts the pins on other nodes."),
                 all.privateNames == 0
                         ? Html.NONE
-                        : Html.note("Private names, which only ringpull ls shows: " + all.privateNames)));
+                        : Html.note("Added files, URLs and private names, which only ringpull ls shows: "
+                                + all.privateNames)));
     }
 
     /** Empty unless the key selects a public name of this node. */
@@ -111,7 +118,6 @@ final class ContentSection {
         return Html.of("<code>%s</code>", version.substring(0, Math.min(12, version.length())));
     }
 
-    /** A whole digest is looked up in the ring, so it is found even if this node does not have it. */
     private Html blob(Digest digest) {
         Stream<String> own = sources.store().find(digest).stream()
                 .map(_ -> sources.membership().self().name());

@@ -9,6 +9,7 @@ import java.util.Base64;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import ringpull.api.admin.NodeAdmin;
 import ringpull.api.admin.Savings;
@@ -18,6 +19,7 @@ import ringpull.cluster.blame.Reputation;
 import ringpull.cluster.ring.Holders;
 import ringpull.cluster.ring.Membership;
 import ringpull.core.blob.Digest;
+import ringpull.core.blob.Repository;
 import ringpull.core.config.PageNames;
 import ringpull.core.metrics.Meters;
 import ringpull.core.metrics.MetricsPage;
@@ -39,7 +41,11 @@ public final class StatusPage implements MetricsPage.StatusView {
     private final ContentSection content;
     private final MountsSection mounts;
 
-    /** The components that the page reads. */
+    /**
+     * The components that the page reads.
+     *
+     * @param hasCredentials whether this node logs in to a repository with credentials of its own
+     */
     public record Sources(
             Membership membership,
             Holders holders,
@@ -49,6 +55,7 @@ public final class StatusPage implements MetricsPage.StatusView {
             NodeAdmin node,
             Savings savings,
             RepositoryAccess access,
+            Predicate<Repository> hasCredentials,
             Supplier<List<RunningDownload>> downloads,
             Supplier<VolumeReport> volumes,
             Meters meters,
@@ -57,7 +64,7 @@ public final class StatusPage implements MetricsPage.StatusView {
     public StatusPage(Sources sources, PageNames names) {
         this.sources = sources;
         this.names = names;
-        Privacy privacy = new Privacy(sources.access);
+        Privacy privacy = new Privacy(sources);
         saved = new SavedSection(sources.meters.traffic(), sources.savings);
         nodes = new NodesSection(
                 sources.membership,

@@ -25,8 +25,9 @@ final class TransfersSection {
     }
 
     Html render(boolean showsNames) {
+        // An order by digest would let a visitor compare a hidden digest with those of the visitor's own downloads.
         List<RunningDownload> all = downloads.get().stream()
-                .sorted(Comparator.comparing(download -> download.fetch().digest()))
+                .sorted(Comparator.comparingInt(download -> System.identityHashCode(download.fetch())))
                 .toList();
         if (all.isEmpty()) {
             return Html.note("No download is running.");
@@ -73,9 +74,7 @@ final class TransfersSection {
     }
 
     private static String name(Source source) {
-        return source instanceof Source.Url || source instanceof Source.RingOnly
-                ? "blob"
-                : Html.withShortHashes(SafeText.withoutQuery(source.toString()));
+        return Html.withShortHashes(SafeText.withoutQuery(source.toString()));
     }
 
     private static Html source(SourceCounts.Count source, boolean isNamed) {

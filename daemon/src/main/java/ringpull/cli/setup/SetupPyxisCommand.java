@@ -126,12 +126,10 @@ public final class SetupPyxisCommand implements Callable<Integer> {
         if (!admitsUsers) {
             findings.add(new SetupFinding(
                     "the daemon admits no ordinary users, so their jobs cannot import through it", """
-                        set these keys in ringpull.toml, then run: systemctl restart ringpull
+                        set this key in ringpull.toml, then run: systemctl restart ringpull
 
                         [users]
-                        groups = ["*"]
-                        [metrics]
-                        page_names = "none"\
+                        groups = ["*"]\
                         """));
         }
         return new ClientOutcome(outcome.written(), outcome.changed(), outcome.removed(), findings);

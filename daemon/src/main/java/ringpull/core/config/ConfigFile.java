@@ -64,12 +64,6 @@ public final class ConfigFile {
                     + " is not loopback: any client that can reach it can read every image that this node may"
                     + " download, without credentials; use \"127.0.0.1\" unless the network is closed");
         }
-        if (!config.users().groups().isEmpty() && config.metrics().pageNames() != PageNames.NONE) {
-            warnings.add(file
-                    + ": [users] groups admits ordinary users, and the status page shows them the names and"
-                    + " digests of added files and of downloads from URLs, with which they can read those"
-                    + " files: set [metrics] page_names = \"none\"");
-        }
         if (config.peer().insecure()) {
             warnings.add(file + ": [peer] insecure: every host that reaches the peer ports can read this node's blobs;"
                     + " set [peer] secret_file instead");
