@@ -236,6 +236,44 @@ class MountTest extends MountFixture {
     }
 
     @Test
+    void aContainerCannotMakeItsCopyWritable() throws Exception {
+        LocalNode node = grow(1).getFirst();
+        Path volume = Files.createDirectory(temp.resolve("volume"));
+        assertThat(mount(node, 0, NAME, "m").err()).doesNotContain("warning");
+
+        // runc clears the flag like this if the container has no :ro.
+        Process docker = container(
+                "private",
+                "mount --rbind %s %s; { mount -o remount,bind,rw %2$s; echo mine > %2$s/config.json; } 2> /dev/null || true"
+                        .formatted(temp.resolve("m"), volume));
+        docker.getOutputStream().close();
+        docker.waitFor();
+
+        assertThat(temp.resolve("m/config.json")).hasBinaryContent(CONFIG);
+    }
+
+    /** The kernel stacks at most two overlays. */
+    @Test
+    void aStoreThatCannotBeBelowAnOverlayIsMountedWithAWarning() throws Exception {
+        Path home = Files.createDirectories(ring.config("n1").directory());
+        String script = """
+            mkdir "$0" && mount -t tmpfs none "$0" && cd "$0" && mkdir a b first upper work
+            mount -t overlay -o lowerdir=a:b none first
+            mount -t overlay -o lowerdir=first,upperdir=upper,workdir=work none "$1"
+            """;
+        assertThat(succeeds("sh", "-ec", script, temp.resolve("layers").toString(), home.toString()))
+                .isTrue();
+        LocalNode node = grow(1).getFirst();
+
+        assertThat(mount(node, 0, NAME, "m").err()).contains("only with :ro");
+
+        assertThat(temp.resolve("m/config.json")).hasBinaryContent(CONFIG);
+        assertThat(options("self", temp.resolve("m"))).startsWith("ro,nosuid,nodev");
+        unmount(node, 0, "m");
+        node.stop();
+    }
+
+    @Test
     void rootLinksOnlyWhatBelongsToTheDaemon() throws Exception {
         LocalNode node = grow(1).getFirst();
         node.ringpull("pull", NAME);

@@ -28,6 +28,7 @@ import ringpull.v1.ImagePullEvent;
 import ringpull.volume.mount.MountLayout;
 import ringpull.volume.mount.MountSource;
 import ringpull.volume.mount.MountTable;
+import ringpull.volume.mount.MountType;
 import ringpull.volume.mount.Mounter;
 import ringpull.volume.pull.BucketLister;
 import ringpull.volume.pull.PullRequests;
@@ -161,7 +162,8 @@ public final class MountCommand extends ControlCommand {
 
     private Mounter.Mounted mount(ControlClient daemon, Mounter mounter, BucketLister lister, Path point)
             throws IOException, InterruptedException {
-        Mounter.Readers readers = new Mounter.Readers(Optional.of(reader()), user.isEmpty(), false);
+        Mounter.Readers readers =
+                new Mounter.Readers(Optional.of(reader()), user.isEmpty(), MountType.OVERLAY_IF_POSSIBLE);
         MountSource source = MountSource.of(name, sha256, requests(), lister, shares(Optional.empty()))
                 .withPath(files.path());
         PullView view = new PullView(out(), terminal, System::nanoTime);
@@ -247,6 +249,9 @@ public final class MountCommand extends ControlCommand {
                 out().println("load it with HF_HUB_CACHE=" + point + " HF_HUB_OFFLINE=1");
             }
         }
+        mounted.whyNoOverlay()
+                .ifPresent(why -> err().println("ringpull: warning: give this folder to containers only with :ro, or"
+                        + " they can change the store's files. It is a bind mount: " + why));
         if (!mounted.note().isEmpty()) {
             err().println("ringpull: " + mounted.note());
         }

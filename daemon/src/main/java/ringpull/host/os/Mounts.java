@@ -64,10 +64,7 @@ public final class Mounts {
     private static void mount(Path source, Descriptor target, String type, long flags, String options)
             throws IOException {
         if (LIBC.mount(Descriptor.encoded(source), Descriptor.encoded(target.path()), type, flags, options) != 0) {
-            throw Errno.failure(
-                    type.equals("none")
-                            ? "cannot mount"
-                            : "cannot mount an " + type + ", which a volume without readOnly needs");
+            throw Errno.failure(type.equals("none") ? "cannot mount" : "cannot mount an " + type);
         }
     }
 

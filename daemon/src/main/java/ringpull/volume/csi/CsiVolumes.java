@@ -30,6 +30,7 @@ import ringpull.v1.VolumeReport;
 import ringpull.volume.folder.ArtifactLinks;
 import ringpull.volume.mount.MountSource;
 import ringpull.volume.mount.MountTable;
+import ringpull.volume.mount.MountType;
 import ringpull.volume.mount.Mounter;
 import ringpull.volume.pull.BucketLister;
 import ringpull.volume.pull.ExactName;
@@ -177,7 +178,8 @@ public final class CsiVolumes {
      */
     String mount(Volume volume, boolean isOnRecord, Steps steps) throws StatusException, InterruptedException {
         // runc clears the read-only flag of a bind mount if the Pod does not ask for it.
-        Mounter.Readers readers = new Mounter.Readers(Optional.empty(), false, !volume.readOnly());
+        Mounter.Readers readers =
+                new Mounter.Readers(Optional.empty(), false, volume.readOnly() ? MountType.BIND : MountType.OVERLAY);
         try {
             Optional<String> earlier = VolumeRecord.read(volume.recordFile()).map(VolumeRecord::version);
             if (isOnRecord) {

@@ -21,6 +21,8 @@ public final class MountFolder implements AutoCloseable {
 
     private static final String UNFINISHED = "new";
 
+    private static final Path SELINUX_MODE = Path.of("/sys/fs/selinux/enforce");
+
     private final Descriptor root;
     private final Descriptor folder;
     private final String name;
@@ -85,9 +87,9 @@ public final class MountFolder implements AutoCloseable {
      * Mounts the files at an empty folder.
      *
      * @param reader the only user who may enter it; empty: all who can reach the mount point
-     * @param asOverlay see {@link Mounts#overlay}
+     * @return why {@link MountType#OVERLAY_IF_POSSIBLE} has become a bind mount
      */
-    public void mount(Path point, Optional<UserPrincipal> reader, boolean asOverlay) throws IOException {
+    public Optional<String> mount(Path point, Optional<UserPrincipal> reader, MountType type) throws IOException {
         Mounts.lock(root); // of two mounts at one point, the second must see the first
         try (Descriptor files = files();
                 Descriptor target = Descriptor.openFolderItself(point)) {
@@ -100,16 +102,34 @@ public final class MountFolder implements AutoCloseable {
             if (reader.isPresent()) {
                 Files.setOwner(files.path(), reader.get());
             }
-            if (asOverlay) {
-                try (Descriptor empty = Folders.make(folder, "empty")) {
-                    Mounts.overlay(files, empty, name, target);
-                }
-            } else {
+            Optional<String> obstacle = type == MountType.BIND ? Optional.empty() : overlay(files, target, type);
+            if (type == MountType.BIND || obstacle.isPresent()) {
                 Mounts.bind(folder, FILES, target);
             }
+            return obstacle;
         } finally {
             Mounts.unlock(root);
         }
+    }
+
+    /** Returns why an optional overlay was not mounted. */
+    private Optional<String> overlay(Descriptor files, Descriptor target, MountType type) throws IOException {
+        if (type == MountType.OVERLAY_IF_POSSIBLE && isSelinuxEnforcing()) {
+            return Optional.of("SELinux may keep containers from reading an overlay");
+        }
+        try (Descriptor empty = Folders.make(folder, "empty")) {
+            Mounts.overlay(files, empty, name, target);
+            return Optional.empty();
+        } catch (IOException e) {
+            if (type == MountType.OVERLAY) {
+                throw new IOException(e.getMessage() + ": a volume needs overlayfs, unless it has readOnly", e);
+            }
+            return Optional.of(String.valueOf(e.getMessage()));
+        }
+    }
+
+    private static boolean isSelinuxEnforcing() throws IOException {
+        return Files.isReadable(SELINUX_MODE) && Files.readString(SELINUX_MODE).startsWith("1");
     }
 
     @Override

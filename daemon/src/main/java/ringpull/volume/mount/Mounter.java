@@ -41,12 +41,20 @@ public final class Mounter implements AutoCloseable {
      *
      * @param user empty: all who can reach the mount point
      * @param ifPrivate whether that user's limit applies only to content that needed credentials
-     * @param asOverlay whether the mount must stay read-only even if a container runtime asks for a writable copy
      */
-    public record Readers(Optional<UserPrincipal> user, boolean ifPrivate, boolean asOverlay) {}
+    public record Readers(Optional<UserPrincipal> user, boolean ifPrivate, MountType type) {}
 
-    /** @param version empty for a shared folder */
-    public record Mounted(String version, long files, long sizeBytes, Optional<UserPrincipal> reader, String note) {}
+    /**
+     * @param version empty for a shared folder
+     * @param whyNoOverlay see {@link MountFolder#mount}
+     */
+    public record Mounted(
+            String version,
+            long files,
+            long sizeBytes,
+            Optional<UserPrincipal> reader,
+            String note,
+            Optional<String> whyNoOverlay) {}
 
     /** Runs when a folder is complete, and may delay or prevent its mount. */
     public interface Ready {
@@ -141,8 +149,14 @@ public final class Mounter implements AutoCloseable {
                 if (createsPoint) {
                     Folders.createOpen(point);
                 }
-                folder.mount(point, reader, readers.asOverlay);
-                return new Mounted(downloaded.version(), links.files(), links.sizeBytes(), reader, downloaded.note());
+                Optional<String> whyNoOverlay = folder.mount(point, reader, readers.type);
+                return new Mounted(
+                        downloaded.version(),
+                        links.files(),
+                        links.sizeBytes(),
+                        reader,
+                        downloaded.note(),
+                        whyNoOverlay);
             }
         } catch (IOException e) {
             throw withDiskAdvice(e);
@@ -154,7 +168,7 @@ public final class Mounter implements AutoCloseable {
         try (MountFolder folder = folders.reopen(point).orElse(null)) {
             if (folder != null) {
                 ready.run();
-                folder.mount(point, readers.user, readers.asOverlay);
+                var _ = folder.mount(point, readers.user, readers.type);
             }
             return folder != null;
         }
