@@ -8,6 +8,7 @@ import static ringpull.inprocess.LocalRing.MIB;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
@@ -68,6 +69,36 @@ class SquashfsTest extends SquashfsFixture {
         Ran withLogin = pull(node, "docker://ada:secret@" + name);
         assertThat(withLogin.exitCode()).isEqualTo(2);
         assertThat(withLogin.err()).doesNotContain("secret");
+    }
+
+    @Test
+    void theFileHasNoDataThatALaterEntryHasDeletedOrReplaced() throws Exception {
+        TestImage.push(
+                ring.registry(),
+                "v1",
+                new TestTar()
+                        .file("deleted", "secret".repeat(50_000))
+                        .file("kept", "first")
+                        .file("replaced", "secret")
+                        .file("twice", "secret")
+                        .file("twice", "second")
+                        .file("opaque/file", "secret")
+                        .file("linked", "third")
+                        .hardLink("link", "linked")
+                        .file("folder/file", "secret"),
+                new TestTar()
+                        .file(".wh.deleted", "")
+                        .file("replaced", "fourth")
+                        .file("opaque/.wh..wh..opq", "")
+                        .file(".wh.linked", "")
+                        .file(".wh.folder", ""));
+
+        build(node("n1"), NAME);
+
+        assertThat(Files.readString(file(), StandardCharsets.ISO_8859_1)).doesNotContain("secret");
+        Path tree = extract(file());
+        Map.of("kept", "first", "twice", "second", "link", "third", "replaced", "fourth")
+                .forEach((name, content) -> assertThat(tree.resolve(name)).hasContent(content));
     }
 
     private static TestTar large() {

@@ -5,6 +5,7 @@ import static ringpull.core.squashfs.MetadataTable.buffer;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 
@@ -47,6 +48,7 @@ public final class Tables {
     private final MetadataTable inodes;
     private final List<ByteBuffer> directoryBlocks = new ArrayList<>();
     private final MetadataTable directories = new MetadataTable(directoryBlocks::add);
+    private final List<Node.File> files = new ArrayList<>();
     private int numbered;
 
     /** The file, which already has all data. */
@@ -76,6 +78,7 @@ public final class Tables {
         int count = 1 + countLinks(root);
         long inodeStart = out.sizeBytes();
         addFolder(root, count + 1);
+        eraseUnusedData(inodeStart);
         inodes.finish();
         directories.finish();
         long directoryStart = out.sizeBytes();
@@ -103,6 +106,24 @@ public final class Tables {
         superblock.putLong(idStart).putLong(NONE); // an empty fragment table, and no export table
         out.write(superblock.flip(), 0);
         return count;
+    }
+
+    /** Overwrites the data of files that were deleted or replaced, which may be a build's secrets. Not every file system has holes. */
+    private void eraseUnusedData(long dataEnd) throws IOException {
+        ByteBuffer zeros = ByteBuffer.allocateDirect(BLOCK_BYTES);
+        files.sort(Comparator.comparingLong(file -> file.start));
+        long usedEnd = SUPERBLOCK_BYTES;
+        for (Node.File file : files) {
+            erase(usedEnd, file.start, zeros);
+            usedEnd = Math.max(usedEnd, file.start + file.sizeBytes);
+        }
+        erase(usedEnd, dataEnd, zeros);
+    }
+
+    private void erase(long from, long to, ByteBuffer zeros) throws IOException {
+        for (long offset = from; offset < to; offset += BLOCK_BYTES) {
+            out.write(zeros.clear().limit((int) Math.min(BLOCK_BYTES, to - offset)), offset);
+        }
     }
 
     /** Returns the number of inodes below the folder that had no name before. */
@@ -146,6 +167,7 @@ public final class Tables {
     private void addLeaf(Node node) throws IOException {
         node.number = ++numbered;
         if (node instanceof Node.File file) {
+            files.add(file);
             ByteBuffer inode =
                     begin(file, EXTENDED_FILE, 40).putLong(file.start).putLong(file.sizeBytes);
             inode.putLong(0).putInt(file.links); // no holes

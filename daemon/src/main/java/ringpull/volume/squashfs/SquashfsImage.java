@@ -29,8 +29,8 @@ import ringpull.v1.ResolveRequest;
 
 /** An image that the daemon has granted to a connection, and that can be written as a squashfs file. Closing the client aborts that. */
 public final class SquashfsImage {
-    /** Changes when the same image would give another tree. */
-    public static final int FORMAT = 1;
+    /** Changes when the same image would give a file with other content, so that no cached file is reused. */
+    public static final int FORMAT = 2;
 
     private static final Pattern CONFIG =
             Pattern.compile("application/vnd\\.(oci\\.image\\.config|docker\\.container\\.image)\\.v1\\+json");
