@@ -38,7 +38,7 @@ public final class CertsDirectories {
         this.detected = Caches.map(1, DETECTION_LASTS, clock);
     }
 
-    private List<Path> roots() {
+    List<Path> roots() {
         return mirror.certsDirectories().isEmpty()
                 ? detected.computeIfAbsent(true, _ -> detect())
                 : mirror.certsDirectories();
@@ -77,7 +77,7 @@ public final class CertsDirectories {
     /** @param registry in canonical form */
     public RegistryHosts hosts(String registry) {
         List<Path> roots = roots();
-        Optional<Path> own = first(roots.subList(0, untilDefaultCache(roots)), registry);
+        Optional<Path> own = own(roots, registry);
         Optional<Path> directory = own.or(() -> first(roots, HostsDirectory.DEFAULT));
         if (directory.isEmpty()) {
             return RegistryHosts.NONE;
@@ -100,12 +100,28 @@ public final class CertsDirectories {
         return new RegistryHosts(hosts, server, problems);
     }
 
-    /** Returns how many directories count. Docker's CA for a registry must not hide the cache that containerd uses for all registries. */
+    /** Returns the subdirectory whose settings apply to a registry. */
+    Optional<Path> directory(String registry) {
+        List<Path> roots = roots();
+        return own(roots, registry).or(() -> first(roots, HostsDirectory.DEFAULT));
+    }
+
+    private Optional<Path> own(List<Path> roots, String registry) {
+        return first(roots.subList(0, untilDefaultCache(roots)), registry);
+    }
+
+    /**
+     * Returns how many directories count. Docker's CA for a registry must not hide the cache that containerd uses for all registries,
+     * and an unreadable {@code _default} may name one.
+     */
     private int untilDefaultCache(List<Path> roots) {
         for (int i = 0; i < roots.size() - 1; i++) {
-            if (read(roots.get(i).resolve(HostsDirectory.DEFAULT), new ArrayList<>()).stream()
-                    .flatMap(host -> host.api().stream())
-                    .anyMatch(api -> !isThisDaemon(api))) {
+            Optional<Path> directory = HostsDirectory.directoryOf(roots.get(i), HostsDirectory.DEFAULT);
+            if (directory.filter(ClosedDirectories::isClosed).isPresent()
+                    || directory.stream()
+                            .flatMap(found -> read(found, new ArrayList<>()).stream())
+                            .flatMap(host -> host.api().stream())
+                            .anyMatch(api -> !isThisDaemon(api))) {
                 return i + 1;
             }
         }

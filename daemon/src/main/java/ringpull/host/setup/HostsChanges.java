@@ -80,7 +80,7 @@ final class HostsChanges {
         if (dryRun) {
             return;
         }
-        WholeFile.createDirectories(file.resolveSibling(""));
+        createForAll(file.resolveSibling(""));
         Set<PosixFilePermission> permissions = Files.exists(like) ? Files.getPosixFilePermissions(like) : FOR_ALL;
         WholeFile.write(file, text, next -> {
             copyGroup(like, next);
@@ -146,7 +146,7 @@ final class HostsChanges {
         if (dryRun) {
             return;
         }
-        WholeFile.createDirectories(directory);
+        createForAll(directory);
         for (Path file : files) {
             Path link = directory.resolve(file.getFileName());
             if (!Files.exists(link)) {
@@ -182,5 +182,17 @@ final class HostsChanges {
 
     List<Path> removed() {
         return removed;
+    }
+
+    /** The daemon declines the registries whose directories it cannot read, so root's umask must not apply. */
+    private static void createForAll(Path directory) throws IOException {
+        List<Path> missing = new ArrayList<>();
+        for (Path path = directory.toAbsolutePath(); path != null && Files.notExists(path); path = path.getParent()) {
+            missing.add(path);
+        }
+        WholeFile.createDirectories(directory);
+        for (Path created : missing) {
+            Files.setPosixFilePermissions(created, PosixFilePermissions.fromString("rwxr-xr-x"));
+        }
     }
 }

@@ -439,11 +439,16 @@ final class HostsDirectory {
         int colon = registry.endsWith("]") ? -1 : registry.lastIndexOf(':');
         if (colon > 0) {
             Path first = root.resolve(registry.substring(0, colon) + "_" + registry.substring(colon + 1) + "_");
-            if (Files.isDirectory(first)) {
+            if (mayBeDirectory(first)) {
                 return Optional.of(first);
             }
         }
-        return Optional.of(root.resolve(registry)).filter(Files::isDirectory);
+        return Optional.of(root.resolve(registry)).filter(HostsDirectory::mayBeDirectory);
+    }
+
+    /** containerd runs as root, and can follow a link that the daemon cannot. */
+    private static boolean mayBeDirectory(Path path) {
+        return Files.isDirectory(path) || (Files.isSymbolicLink(path) && ClosedDirectories.isClosed(path));
     }
 
     static boolean isRegistry(Path root, String name) {

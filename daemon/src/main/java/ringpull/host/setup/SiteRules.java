@@ -1,5 +1,10 @@
 package ringpull.host.setup;
 
+import static java.nio.file.attribute.PosixFilePermission.GROUP_EXECUTE;
+import static java.nio.file.attribute.PosixFilePermission.GROUP_READ;
+import static java.nio.file.attribute.PosixFilePermission.OTHERS_EXECUTE;
+import static java.nio.file.attribute.PosixFilePermission.OTHERS_READ;
+
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Files;
@@ -44,8 +49,11 @@ record SiteRules(Precedence precedence, Set<String> logins, boolean isDaemon) {
         if (precedence.hasEndpoints().test(registry)) {
             return Optional.empty();
         }
-        if (!isDaemon && Files.exists(file) && !isReadableByDaemon(file)) {
+        if (!isDaemon && Files.exists(file) && !mayDaemon(file, OTHERS_READ, GROUP_READ)) {
             return Optional.of("the daemon cannot read its hosts.toml; let the group " + DAEMON_GROUP + " read that");
+        }
+        if (!isDaemon && Files.exists(file) && !mayDaemon(directory, OTHERS_EXECUTE, GROUP_EXECUTE)) {
+            return Optional.of("the daemon cannot enter it; let the group " + DAEMON_GROUP + " read that directory");
         }
         if (HostsFile.rewritesNames(HostsDirectory.read(file).orElse(""))) {
             return Optional.of("it has rewrite rules, which the daemon does not apply; " + OWN_TABLE
@@ -74,10 +82,11 @@ record SiteRules(Precedence precedence, Set<String> logins, boolean isDaemon) {
                 .findFirst();
     }
 
-    private static boolean isReadableByDaemon(Path file) throws IOException {
+    private static boolean mayDaemon(Path file, PosixFilePermission asOther, PosixFilePermission inGroup)
+            throws IOException {
         PosixFileAttributes attributes = Files.readAttributes(file, PosixFileAttributes.class);
-        return attributes.permissions().contains(PosixFilePermission.OTHERS_READ)
-                || (attributes.permissions().contains(PosixFilePermission.GROUP_READ)
+        return attributes.permissions().contains(asOther)
+                || (attributes.permissions().contains(inGroup)
                         && attributes.group().getName().equals(DAEMON_GROUP));
     }
 }
