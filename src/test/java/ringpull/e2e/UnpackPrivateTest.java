@@ -20,6 +20,7 @@ import org.junit.jupiter.api.Test;
 import ringpull.BesideOthers;
 import ringpull.LongRun;
 import ringpull.cli.Ran;
+import ringpull.core.blob.Digest;
 import ringpull.core.blob.ImageName;
 import ringpull.core.pki.RingSecret;
 import ringpull.demo.NodeConfig;
@@ -28,6 +29,8 @@ import ringpull.demo.Programs;
 import ringpull.demo.SampleImage;
 import ringpull.demo.SampleImage.Compression;
 import ringpull.demo.SampleImage.Layer;
+import ringpull.host.unpack.MissingLayer;
+import ringpull.host.unpack.UnpackerClient;
 import ringpull.transport.Await;
 
 /** Private images are unpacked with the rights of the Pod that pulls them. */
@@ -136,6 +139,52 @@ class UnpackPrivateTest extends ClusterFixture {
         keeping.collectGarbage();
         keeping.ctr("images", "export", temp.resolve("image.tar").toString(), IMAGE.toString());
         assertThat(discarding.downloaded(image)).containsOnly(false);
+    }
+
+    @Test
+    @LongRun
+    void theLayersOfAPullReachTheContentStoreAfterARestartOfTheDaemon() throws Exception {
+        tokens.allow("team", "team-password", IMAGE.repository().path());
+        SampleImage image = cluster.push(List.of(new Layer(MIB, Compression.GZIP), new Layer(MIB, Compression.ZSTD)));
+        cluster.withStandardTimeouts();
+        NodeConfig config = cluster.config("n1");
+        UnpackingNode node = new UnpackingNode(cluster, temp.resolve("u"), config);
+        try (CriClient kubelet = new CriClient(node.containerd.socket())) {
+            var _ = kubelet.pull(IMAGE, "team", "team-password", CEILING);
+        }
+        node.daemon.kill();
+        assertThat(node.downloaded(image)).containsOnly(false);
+
+        node.startDaemon(config);
+
+        Await.until(
+                "the layers",
+                Duration.ofMinutes(3),
+                () -> !node.downloaded(image).contains(false));
+        node.awaitClean();
+        node.collectGarbage();
+        node.ctr("images", "export", temp.resolve("image.tar").toString(), IMAGE.toString());
+    }
+
+    @Test
+    void onlyALayerThatAPullWasGrantedCountsAsMissing() throws Exception {
+        tokens.allow("team", "team-password", IMAGE.repository().path());
+        SampleImage image = cluster.push(List.of(new Layer(MIB, Compression.GZIP), new Layer(MIB, Compression.ZSTD)));
+        UnpackingNode node = new UnpackingNode(cluster, temp.resolve("u"), cluster.config("n1"));
+        try (CriClient kubelet = new CriClient(node.containerd.socket())) {
+            var _ = kubelet.pull(IMAGE, "team", "team-password", CEILING);
+        }
+        node.daemon.kill();
+        Digest manifest = image.platforms().getFirst().manifest().digest();
+        Digest onlyNamed = Digest.of(new byte[1]);
+        node.ctr("content", "label", manifest.toString(), "containerd.io/gc.ref.content.l.9=" + onlyNamed);
+
+        try (UnpackerClient unpacker = UnpackerClient.connect(node.socket())) {
+            assertThat(unpacker.missingLayers(10))
+                    .containsExactlyInAnyOrderElementsOf(UnpackingNode.layersOf(image).stream()
+                            .map(layer -> new MissingLayer("k8s.io", manifest, layer.digest()))
+                            .toList());
+        }
     }
 
     @Test

@@ -37,7 +37,7 @@ final class UnpackSide {
                 node.timeouts());
         unpacking = new Unpacking(services, node.journal(), node.meters());
         MissingContent missing =
-                node.parts().add("containerd's missing layers", new MissingContent(unpacking, background));
+                node.parts().add("containerd's missing layers", new MissingContent(unpacking, background).start());
         pulls = config.unpack().pulls() ? Optional.of(unpacking.pulls(missing)) : Optional.empty();
         String namespace = config.containerd().namespaces().stream().findFirst().orElse(ImageImport.KUBELET);
         Supplier<PrefetchConfig> prefetch =

@@ -26,7 +26,7 @@ class UnpackerRequestTest {
 
     @Test
     void readsTheReleasedRequests() throws IOException {
-        String words = "probe ample claim start state sync device reserved namespace written unused free";
+        String words = "probe ample claim start state sync device reserved namespace written missing unused free";
         assertThat(Stream.of(words.split(" ", -1)).map(word -> parse(word)))
                 .containsExactly(UnpackerRequest.Word.values());
         assertThat(parse("diff @a")).isEqualTo(new UnpackerRequest.Diff(A));
@@ -39,6 +39,8 @@ class UnpackerRequestTest {
         assertThat(parse("reserve 5000000000")).isEqualTo(new UnpackerRequest.Reserve(5_000_000_000L));
         assertThat(parse("evict 5000000000")).isEqualTo(new UnpackerRequest.Evict(5_000_000_000L));
         assertThat(parse("extraction 2")).isEqualTo(new UnpackerRequest.Extraction(2));
+        assertThat(parse("skipped 2 @a")).isEqualTo(new UnpackerRequest.Skipped(2, A));
+        assertThat(parse("missing 2")).isEqualTo(new UnpackerRequest.ListedMissing(2));
         assertThat(parse("exists n @a")).isEqualTo(new UnpackerRequest.Exists("n", A));
         assertThat(parse("leases n")).isEqualTo(new UnpackerRequest.ListLeases("n"));
         assertThat(parse("lease 2")).isEqualTo(new UnpackerRequest.ListedLease(2));

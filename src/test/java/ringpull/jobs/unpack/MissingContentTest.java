@@ -48,7 +48,6 @@ class MissingContentTest {
     void start() throws IOException {
         unpacker = new ScriptedUnpacker(directory, TestClock.showing(nanos), line -> Optional.of(answer(line)));
         missing = new MissingContent(unpacker.unpacking, waited -> background.obstacle(waited));
-        missing.close(); // the tests take the timer's place
     }
 
     @AfterEach

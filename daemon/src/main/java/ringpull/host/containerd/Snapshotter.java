@@ -7,6 +7,7 @@ import containerd.runtime.v1.ImageServiceGrpc;
 import containerd.runtime.v1.RuntimeServiceGrpc;
 import containerd.runtime.v1.StatusRequest;
 import containerd.services.content.v1.ContentGrpc;
+import containerd.services.content.v1.Info;
 import containerd.services.content.v1.InfoRequest;
 import containerd.services.content.v1.ListContentRequest;
 import containerd.services.content.v1.ListStatusesRequest;
@@ -42,13 +43,17 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.format.DateTimeParseException;
 import java.time.temporal.ChronoUnit;
+import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import ringpull.core.blob.Digest;
 import ringpull.core.text.Mapper;
@@ -63,6 +68,9 @@ public final class Snapshotter implements AutoCloseable {
 
     /** With this label, Prepare fails if the named snapshot exists, and adds that one to the lease. */
     private static final String TARGET = "containerd.io/snapshot.ref";
+
+    /** The compressed layer that a pull was granted, and did not download because of this snapshot. An image cannot set this label. */
+    private static final String SKIPPED = "ringpull/skipped-layer";
 
     private static final String EXPIRY = "containerd.io/gc.expire";
     private static final int COMMITTED = 3;
@@ -305,10 +313,47 @@ public final class Snapshotter implements AutoCloseable {
 
     /** The topmost snapshot of each image that containerd has. */
     public List<String> snapshotsOfImages(String namespace) throws IOException {
+        return content(namespace).stream()
+                .flatMap(info -> Stream.ofNullable(info.getLabelsMap().get(REFERENCE)))
+                .toList();
+    }
+
+    /**
+     * Finds the layers that pulls have skipped for a snapshot of {@link #create}, that a manifest refers to, and that the content store
+     * lacks. A manifest alone proves no right to a layer, because it can name any blob.
+     *
+     * @return a manifest for each layer
+     */
+    public Map<Digest, Digest> missingLayers(String namespace) throws IOException {
+        ListSnapshotsRequest request = ListSnapshotsRequest.newBuilder()
+                .setSnapshotter(OVERLAY)
+                .addFilters("labels.\"" + SKIPPED + "\"")
+                .build();
+        Set<String> skipped = call(() -> Streams.stream(
+                        timed(SnapshotsGrpc.newBlockingStub(in(namespace))).list(request))
+                .flatMap(page -> page.getInfoList().stream())
+                .flatMap(info -> Stream.ofNullable(info.getLabelsMap().get(SKIPPED)))
+                .collect(Collectors.toCollection(HashSet::new)));
+        if (skipped.isEmpty()) {
+            return Map.of();
+        }
+        List<Info> content = content(namespace);
+        content.forEach(blob -> skipped.remove(blob.getDigest()));
+        Map<Digest, Digest> missing = new HashMap<>();
+        for (Info blob : content) {
+            Digest.tryParse(blob.getDigest())
+                    .ifPresent(manifest -> ContentLabels.children(blob.getLabelsMap()).stream()
+                            .filter(skipped::contains)
+                            .flatMap(layer -> Digest.tryParse(layer).stream())
+                            .forEach(layer -> missing.put(layer, manifest)));
+        }
+        return missing;
+    }
+
+    private List<Info> content(String namespace) throws IOException {
         return call(() -> Streams.stream(
                         timed(ContentGrpc.newBlockingStub(in(namespace))).list(ListContentRequest.getDefaultInstance()))
                 .flatMap(page -> page.getInfoList().stream())
-                .flatMap(info -> Stream.ofNullable(info.getLabelsMap().get(REFERENCE)))
                 .toList());
     }
 
@@ -374,8 +419,13 @@ public final class Snapshotter implements AutoCloseable {
                 .isPresent();
     }
 
-    /** Creates a committed snapshot under a lease, unless it exists. After a failure nothing of it remains. */
-    public void create(Lease lease, Digest chainId, Optional<Digest> parent, Filler filler) throws IOException {
+    /**
+     * Creates a committed snapshot under a lease, unless it exists. After a failure nothing of it remains.
+     *
+     * @param skipped see {@link #missingLayers}
+     */
+    public void create(Lease lease, Digest chainId, Optional<Digest> parent, Optional<Digest> skipped, Filler filler)
+            throws IOException {
         Metadata headers = headers(lease.namespace);
         headers.put(LeasedContent.LEASE, lease.id);
         var snapshots = SnapshotsGrpc.newBlockingStub(connection.with(headers));
@@ -403,6 +453,8 @@ public final class Snapshotter implements AutoCloseable {
                                             .setName(chainId.toString())
                                             .setKey(key)
                                             .putLabels(TARGET, chainId.toString())
+                                            .putAllLabels(skipped.map(layer -> Map.of(SKIPPED, layer.toString()))
+                                                    .orElse(Map.of()))
                                             .build()))
                     .isPresent();
         } finally {

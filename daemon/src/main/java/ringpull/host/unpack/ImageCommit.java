@@ -53,6 +53,7 @@ final class ImageCommit implements AutoCloseable {
     private final List<CompletableFuture<ExtractedLayer>> extracted = new ArrayList<>();
 
     private final Map<Integer, Thread> extracting = new ConcurrentHashMap<>();
+    private final Map<Integer, Digest> skipped = new ConcurrentHashMap<>();
     private final CompletableFuture<Extractor> extractor = new CompletableFuture<>();
     private final Semaphore changes = new Semaphore(0);
     private final Claims.Claim claim;
@@ -206,6 +207,12 @@ final class ImageCommit implements AutoCloseable {
         return state();
     }
 
+    /** See {@link UnpackerClient#skipped}. */
+    void skipped(int layer, Digest blob) {
+        require(layer >= 0 && layer < chain.size(), "this layer is not expected");
+        skipped.put(layer, blob);
+    }
+
     /** Takes ownership of the descriptor, unless it throws. */
     void layer(int layer, Descriptor blob) {
         check(layer, blob);
@@ -257,13 +264,14 @@ final class ImageCommit implements AutoCloseable {
                 ExtractedLayer files = extracted.get(layer).get();
 
                 Optional<Digest> parent = layer == 0 ? Optional.empty() : Optional.of(chain.get(layer - 1));
-                containerd.create(lease, chain.get(layer), parent, (folder, lower) -> {
-                    files.complete(lower);
-                    Files.move(files.folder(), folder, StandardCopyOption.ATOMIC_MOVE);
-                    if (syncs) {
-                        syncFileSystem(folder);
-                    }
-                });
+                containerd.create(
+                        lease, chain.get(layer), parent, Optional.ofNullable(skipped.get(layer)), (folder, lower) -> {
+                            files.complete(lower);
+                            Files.move(files.folder(), folder, StandardCopyOption.ATOMIC_MOVE);
+                            if (syncs) {
+                                syncFileSystem(folder);
+                            }
+                        });
                 snapshots = layer + 1;
                 changes.release();
             }

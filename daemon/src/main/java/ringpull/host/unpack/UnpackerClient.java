@@ -192,6 +192,27 @@ public final class UnpackerClient implements AutoCloseable {
         }
     }
 
+    /** Records in a layer's snapshot that the content store is to get this blob. Call it before {@link #layer}. */
+    public void skipped(int layer, Digest blob) throws IOException {
+        var _ = ask("skipped " + layer + " " + blob.hex(), Optional.empty());
+    }
+
+    /** Lists the {@linkplain #skipped skipped} layers that containerd's images still lack. */
+    public List<MissingLayer> missingLayers(int max) throws IOException {
+        long count = Math.min(max, parseCount(exchange("missing", Optional.empty())));
+        List<MissingLayer> layers = new ArrayList<>();
+        for (long i = 0; i < count; i++) {
+            layers.add(MissingLayer.parse(
+                    exchange("missing " + i, Optional.empty()).replaceFirst("^ok ", "")));
+        }
+        return layers;
+    }
+
+    private static long parseCount(String answer) throws IOException {
+        return Optional.ofNullable(Longs.tryParse(answer.replaceFirst("^ok ", "")))
+                .orElseThrow(() -> new IOException("the unpacker cannot list containerd's content: " + answer));
+    }
+
     /** Starts the extraction of a layer. The caller keeps ownership of the descriptor. */
     public void layer(int layer, Descriptor blob) throws IOException {
         var _ = ask("layer " + layer, Optional.of(blob));

@@ -51,6 +51,7 @@ final class UnpackerConnection implements AutoCloseable {
     private Optional<Digest> renewer = Optional.empty();
     private Instant since = Instant.now();
     private List<KeptLease> listed = List.of();
+    private List<MissingLayer> missing = List.of();
 
     UnpackerConnection(
             UnpackerServer.Settings settings, Staging staging, Leases leases, Claims claims, LeaseEviction eviction) {
@@ -119,6 +120,15 @@ final class UnpackerConnection implements AutoCloseable {
             case UnpackerRequest.Evict r -> eviction.makeSpace(containerd(), image(), r.bytes(), since, kept != null);
             case UnpackerRequest.Layer(int index, Descriptor blob) -> accept(() -> image().layer(index, blob));
             case UnpackerRequest.Points(Descriptor file) -> accept(file::close);
+            case UnpackerRequest.Skipped(int index, Digest layer) -> accept(() -> image().skipped(index, layer));
+            case Word.MISSING -> {
+                missing = MissingLayer.findAll(containerd());
+                yield missing.size();
+            }
+            case UnpackerRequest.ListedMissing(int index) -> {
+                require(index >= 0 && index < missing.size(), "no such layer was listed");
+                yield missing.get(index).line();
+            }
             case UnpackerRequest.Extraction(int layer) -> image().extraction(layer);
             case UnpackerRequest.Content r -> content(r.namespace(), r.manifest(), r.layer(), r.blob());
             case UnpackerRequest.Exists r -> containerd().exists(r.namespace(), r.snapshot());

@@ -26,6 +26,7 @@ sealed interface UnpackerRequest {
         RESERVED,
         NAMESPACE,
         WRITTEN,
+        MISSING,
         UNUSED,
         FREE
     }
@@ -53,6 +54,10 @@ sealed interface UnpackerRequest {
     /** A daemon of 0.5.0 passes restart points, which are ignored. */
     record Points(Descriptor file) implements UnpackerRequest {}
 
+    record Skipped(int index, Digest layer) implements UnpackerRequest {}
+
+    record ListedMissing(int index) implements UnpackerRequest {}
+
     record Extraction(int layer) implements UnpackerRequest {}
 
     record Content(String namespace, Digest manifest, Digest layer, Descriptor blob) implements UnpackerRequest {}
@@ -79,6 +84,8 @@ sealed interface UnpackerRequest {
             case "evict 1" -> new Evict(Long.parseLong(words[1]));
             case "layer 1 file" -> new Layer(Integer.parseInt(words[1]), file.orElseThrow());
             case "points 1 file" -> new Points(file.orElseThrow());
+            case "skipped 2" -> new Skipped(Integer.parseInt(words[1]), digest(words[2]));
+            case "missing 1" -> new ListedMissing(Integer.parseInt(words[1]));
             case "extraction 1" -> new Extraction(Integer.parseInt(words[1]));
             case "content 3 file" ->
                 new Content(namespace(words[1]), digest(words[2]), digest(words[3]), file.orElseThrow());

@@ -204,7 +204,7 @@ final class ImageRun implements AutoCloseable {
             downloads.start(present, end);
             while (snapshots < diffIds.size() && state.declined().isEmpty() && !notPassed.containsKey(snapshots)) {
                 collect(downloads, disk);
-                passWaiting(unpacker, disk);
+                passWaiting(unpacker, disk, purpose);
                 long before = state.progress();
                 state = unpacker.state();
                 if (state.progress() != before) {
@@ -297,13 +297,17 @@ final class ImageRun implements AutoCloseable {
     }
 
     /** If the layers turn out too large together, they are passed one by one, so that each that is written is also committed. */
-    private void passWaiting(UnpackerClient unpacker, DiskBudget disk) throws IOException, InterruptedException {
+    private void passWaiting(UnpackerClient unpacker, DiskBudget disk, UnpackerClient.Purpose purpose)
+            throws IOException, InterruptedException {
         while (!waiting.isEmpty() && notPassed.floorKey(waiting.firstKey()) == null) {
             int layer = waiting.firstKey();
             if (layer == snapshots && !disk.reserveAll()) {
                 evictOlderPulls(unpacker, disk);
             }
             if (disk.reserveAll() || !disk.isBinding() || (layer == snapshots && disk.reserveOnly(layer))) {
+                if (purpose instanceof UnpackerClient.Purpose.Pull) {
+                    unpacker.skipped(layer, image.layers().get(layer).digest());
+                }
                 pass(unpacker, layer, waiting.pollFirstEntry().getValue());
             } else if (layer == snapshots) {
                 notPassed.put(layer, disk.refusal());

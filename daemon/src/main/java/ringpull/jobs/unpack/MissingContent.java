@@ -5,12 +5,14 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.LinkedBlockingQueue;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Collectors;
 import ringpull.core.blob.Digest;
 import ringpull.core.limits.Background;
@@ -18,34 +20,45 @@ import ringpull.core.limits.Periodic;
 import ringpull.core.limits.Wait;
 import ringpull.core.manifest.ContentPart;
 import ringpull.host.os.Descriptor;
+import ringpull.host.unpack.MissingLayer;
 import ringpull.host.unpack.Outcome;
 import ringpull.host.unpack.UnpackState.Decline;
+import ringpull.store.FileBlobStore;
 
 /**
  * Writes the layers of held pulls into containerd's content store afterwards, because exports, pushes and scanners read them there. A
- * layer is not pinned meanwhile, and is skipped if the store has evicted it. Thread-safe.
+ * layer is not pinned meanwhile, and is skipped if the store has evicted it. The queue is only in memory, so containerd is also asked what it
+ * lacks: after a start, and then now and again. Thread-safe.
  */
 public final class MissingContent implements AutoCloseable {
     private static final int LAYERS_MAX = 1_024;
     private static final int FAILURES_MAX = 3;
     private static final Duration WAIT_MAX = Duration.ofDays(1);
+    private static final Duration SEARCH_PERIOD = Duration.ofHours(1);
+    private static final int FOUND_MAX = 16 * LAYERS_MAX;
     private static final Set<Outcome> TEMPORARY = Set.of(Outcome.NO_SPACE, Outcome.UNAVAILABLE, Outcome.FAILED);
 
     private final Unpacking unpacking;
     private final Background background;
     private final Queue<Waiting> queue = new LinkedBlockingQueue<>(LAYERS_MAX);
     private final Periodic timer = Periodic.virtual("missing-content");
-    private final AtomicBoolean isStarted = new AtomicBoolean();
 
     /** The end of the last write of a large layer. Belongs to the timer's thread. */
     private long writeNanos;
+
+    /** Belongs to the timer's thread. */
+    private long nextSearchNanos;
 
     /**
      * A layer that the registry has granted to a pull in this namespace.
      *
      * @param file the copy in the store that this pull has read
      */
-    record Layer(String namespace, Digest manifest, ContentPart part, Path file) {}
+    record Layer(String namespace, Digest manifest, ContentPart part, Path file) {
+        boolean is(MissingLayer missing) {
+            return namespace.equals(missing.namespace()) && part.digest().equals(missing.layer());
+        }
+    }
 
     /** @param failures the writes that began and broke off, for example because containerd was restarted */
     private record Waiting(Layer layer, long sinceNanos, int failures) {}
@@ -54,6 +67,15 @@ public final class MissingContent implements AutoCloseable {
         this.unpacking = unpacking;
         this.background = background;
         this.writeNanos = now();
+        this.nextSearchNanos = now();
+    }
+
+    public MissingContent start() {
+        timer.start(delay(), () -> {
+            searchIfDue();
+            writeDue();
+        });
+        return this;
     }
 
     private long now() {
@@ -68,9 +90,38 @@ public final class MissingContent implements AutoCloseable {
         if (!queue.offer(new Waiting(layer, now(), 0))) {
             note(layer, "was not written into containerd's content store: too many layers are waiting");
         }
-        if (!isStarted.getAndSet(true)) {
-            timer.start(delay(), this::writeDue);
+    }
+
+    private void searchIfDue() throws InterruptedException {
+        if (now() - nextSearchNanos < 0 || !unpacking.isOn()) {
+            return;
         }
+        try {
+            enqueue(unpacking.ask(unpacker -> unpacker.missingLayers(FOUND_MAX)));
+            nextSearchNanos = now() + SEARCH_PERIOD.toNanos();
+        } catch (IOException e) {
+            // The unpacker or containerd is down, and the next turn asks again.
+        }
+    }
+
+    /** The registry has granted these layers to their pulls, so a private copy may be read too. */
+    private void enqueue(List<MissingLayer> found) {
+        Map<Digest, List<MissingLayer>> wanted = found.stream()
+                .filter(missing -> queue.stream().noneMatch(waiting -> waiting.layer.is(missing)))
+                .collect(Collectors.groupingBy(MissingLayer::layer, HashMap::new, Collectors.toList()));
+        if (wanted.isEmpty()) {
+            return;
+        }
+        FileBlobStore store = unpacking.services.store();
+        long dueSinceNanos = now() - delay().toNanos();
+        store.blobs().filter(blob -> blob.digest().hasContent()).forEach(blob -> {
+            for (MissingLayer missing :
+                    Objects.requireNonNullElse(wanted.remove(blob.digest().content()), List.<MissingLayer>of())) {
+                ContentPart part = ContentPart.file(missing.layer(), blob.sizeBytes());
+                Layer layer = new Layer(missing.namespace(), missing.manifest(), part, store.fileOf(blob.digest()));
+                var _ = queue.offer(new Waiting(layer, dueSinceNanos, 0)); // or else the next search finds it
+            }
+        });
     }
 
     private Duration delay() {
