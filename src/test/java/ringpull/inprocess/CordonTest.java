@@ -165,7 +165,7 @@ class CordonTest extends LocalRingFixture {
         again.ringpull("drain", "--wait", "--if-cordoned");
 
         assertThat(pinned(staying)).containsExactly(first, second);
-        add(staying, "third");
+        add(staying, "third", "--no-pin");
         assertEnds(staying.run("drain"), 1, "not saved");
         again.awaitEligible(1);
         staying.ringpull("resume");

@@ -241,7 +241,7 @@ class DrainTest extends LocalRingFixture {
         ring.awaitHolder(first, first.pull(large));
         ring.awaitHolder(first, first.pull(small));
         ring.awaitHolder(second, second.pull(large));
-        String root = leaving.ringpull("add", "--json", folder.toString())
+        String root = leaving.ringpull("add", "--no-pin", "--json", folder.toString())
                 .json()
                 .path("root")
                 .asText();
@@ -327,14 +327,14 @@ class DrainTest extends LocalRingFixture {
     void whatIsPublishedAddedOrPinnedDuringADrainIsHandedOverToo() throws Exception {
         LocalNode leaving = ring.grow(1).getFirst();
         Path early = Files.writeString(temp.resolve("early"), "early");
-        leaving.ringpull("add", early.toString());
+        leaving.ringpull("add", "--no-pin", early.toString());
         KnownBlob cached = leaving.pull(ring.blob(SlowNode.BLOB_BYTES));
         SlowNode staying = SlowNode.join(ring);
         Future<Ran> drain = ring.inBackground(() -> leaving.run("drain"));
         staying.awaitDownload();
 
         Path late = Files.writeString(temp.resolve("late"), "late");
-        leaving.ringpull("add", late.toString());
+        leaving.ringpull("add", "--no-pin", late.toString());
         leaving.ringpull(
                 "add",
                 "--name",
@@ -382,7 +382,7 @@ class DrainTest extends LocalRingFixture {
         SlowNode staying = SlowNode.join(ring);
         // The slow node already has the bytes, which would otherwise queue at its rate limit.
         String step = Files.writeString(temp.resolve("step"), "step").toString();
-        staying.node().ringpull("add", step);
+        staying.node().ringpull("add", "--no-pin", step);
         Future<Ran> drain = ring.inBackground(() -> leaving.run("drain"));
         staying.awaitDownload();
 
@@ -419,7 +419,10 @@ class DrainTest extends LocalRingFixture {
     @Test
     void anAddedBlobThatHasLostItsNameIsNotListedAsHavingAnOrigin() throws Exception {
         LocalNode node = ring.grow(1).getFirst();
-        node.ringpull("add", Files.writeString(temp.resolve("only"), "only").toString());
+        node.ringpull(
+                "add",
+                "--no-pin",
+                Files.writeString(temp.resolve("only"), "only").toString());
         assertThat(ls(node)).hasSize(1);
         forgetNames(node);
         KnownBlob cached = node.pull(ring.blob(LocalRing.MIB));

@@ -127,6 +127,8 @@ final class DurabilityCommands {
             argv.add("--copies=2");
         } else if (reason == Reason.OPERATOR) {
             argv.add("--pin");
+        } else if (reason == Reason.STORED) {
+            argv.add("--no-pin");
         }
         if (publishes) {
             argv.add("--name=" + DurabilityContent.PUBLISHED_NAME);

@@ -199,10 +199,10 @@ public final class LocalNode {
         return ran;
     }
 
-    /** Runs {@code ringpull add} on a file with the blob's bytes. */
+    /** Runs {@code ringpull add --no-pin} on a file with the blob's bytes. */
     public void add(KnownBlob blob) throws IOException {
         Path file = Files.write(config.directory().resolve(blob.digest().hex()), blob.bytes());
-        ringpull("add", file.toString());
+        ringpull("add", "--no-pin", file.toString());
     }
 
     /** The entries of {@code ringpull trace --json}. */

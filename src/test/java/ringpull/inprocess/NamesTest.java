@@ -151,7 +151,7 @@ class NamesTest extends LocalRingFixture {
             node.awaitIdle();
             node.ringpull(
                     "pull", url + "?token=secret", "--to", temp.resolve("to").toString());
-            String root = node.ringpull("add", "--json", folder.toString())
+            String root = node.ringpull("add", "--no-pin", "--json", folder.toString())
                     .json()
                     .path("root")
                     .asText();

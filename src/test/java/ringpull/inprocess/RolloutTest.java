@@ -282,7 +282,7 @@ class RolloutTest extends HubRingFixture {
                     "policy",
                     Files.write(temp.resolve("step"), WEIGHTS).toString());
             Path added = Files.write(temp.resolve("added"), new byte[] {1, 2, 3});
-            first.ringpull("add", added.toString());
+            first.ringpull("add", "--no-pin", added.toString());
 
             first.ringpull("pull", "--everywhere", "ring://policy");
             first.ringpull("pin", "--on", "other", added.toString());

@@ -138,6 +138,7 @@ final class AdminSide {
                 content -> fetching.signatures
                         .map(policies -> policies.label(content))
                         .orElse(""),
+                published,
                 removal);
         service = new AdminService(node, savings, drain, cordon, jobs.pause, context.live()::reload, others, roster);
         members.serve(new MemberAdminService(node, savings, intake, cordon, others, remote, roster));

@@ -177,7 +177,10 @@ public final class PinOwner implements AutoCloseable {
                     + (pinned == ownBytes + lasting
                             ? ""
                             : "; other running commands use " + size(pinned - lasting - ownBytes))
-                    + (lasting == 0 ? "" : "; pinned content uses " + size(lasting) + " (see ringpull ls)")
+                    + (lasting == 0
+                            ? ""
+                            : "; pinned content uses " + size(lasting)
+                                    + " (see ringpull ls, and release some with ringpull rm or unpin)")
                     + ". To make space, " + limit.advice(LongMath.saturatedAdd(pinned, neededBytes)));
         }
     }

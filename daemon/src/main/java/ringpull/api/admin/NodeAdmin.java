@@ -25,10 +25,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import ringpull.catalog.hub.WholeModels;
 import ringpull.catalog.name.CommandPins;
+import ringpull.catalog.name.DefaultPins;
 import ringpull.catalog.name.Holdings;
 import ringpull.catalog.name.NamePattern;
 import ringpull.catalog.name.NameRecorder;
 import ringpull.catalog.name.Removal;
+import ringpull.catalog.publish.PublishedNames;
 import ringpull.cluster.ring.Holders;
 import ringpull.cluster.ring.MemberId;
 import ringpull.cluster.ring.Membership;
@@ -75,6 +77,7 @@ public final class NodeAdmin {
     private final Holders ring;
     private final Supplier<Map<Digest, Long>> arriving;
     private final Function<NamedContent, String> signature;
+    private final Supplier<PublishedNames> published;
     private final Listener listener;
 
     /** Ends what depends on a name outside the store. It must not call the {@link NodeAdmin}. */
@@ -103,7 +106,9 @@ public final class NodeAdmin {
             Holders ring,
             Supplier<Map<Digest, Long>> arriving,
             Function<NamedContent, String> signature,
+            Supplier<PublishedNames> published,
             Listener listener) {
+        this.published = published;
         this.listener = listener;
         this.arriving = arriving;
         this.signature = signature;
@@ -278,20 +283,55 @@ public final class NodeAdmin {
     }
 
     /** @param caller who asked for it, for the log */
-    synchronized NodeRemoval remove(RemoveRequest request, String caller) throws IOException {
+    NodeRemoval remove(RemoveRequest request, String caller) throws IOException, InterruptedException {
         if (request.getNamesCount() > NAMES_MAX) {
             throw new IllegalArgumentException("one command removes at most " + NAMES_MAX + " names");
         }
         List<NamePattern> patterns =
                 request.getNamesList().stream().map(NamePattern::parse).toList();
-        if (request.getUnnamedCopiesCount() > 0) {
-            return removeCopies(request, patterns, caller);
-        }
+        return request.getUnnamedCopiesCount() > 0
+                ? removeCopies(request, patterns, caller)
+                : remove(request, patterns, request.getForce() ? Set.of() : currentVersions(patterns), caller);
+    }
 
+    /**
+     * The ids of the current versions that these patterns select apart from their whole published names. This asks other members, because
+     * a node's own record of a name may be outdated.
+     */
+    private Set<String> currentVersions(List<NamePattern> patterns) throws IOException, InterruptedException {
+        List<NamePattern> ofVersions = new ArrayList<>();
+        List<NamePattern> ofNames = new ArrayList<>();
+        for (NamePattern pattern : patterns) {
+            boolean isVersion = pattern.isDigest()
+                    || Reference.parse(pattern.toString()).versioned().isPresent();
+            (isVersion ? ofVersions : ofNames).add(pattern);
+        }
+        if (ofVersions.isEmpty()) {
+            return Set.of();
+        }
+        Map<String, List<NamedContent>> byName = names.holdings()
+                .entries(header -> Reference.parse(header.name()) instanceof Reference.Published
+                        && ofVersions.stream().anyMatch(pattern -> pattern.selects(header))
+                        && ofNames.stream().noneMatch(pattern -> pattern.selects(header)))
+                .map(entry -> entry.content().header())
+                .collect(Collectors.groupingBy(NamedContent::name));
+        Set<String> ids = new HashSet<>();
+        for (Map.Entry<String, List<NamedContent>> name : byName.entrySet()) {
+            String current = published.get().versions(name.getKey()).getFirst();
+            name.getValue().stream()
+                    .filter(header -> header.version().equals(current))
+                    .forEach(header -> ids.add(header.id()));
+        }
+        return ids;
+    }
+
+    private synchronized NodeRemoval remove(
+            RemoveRequest request, List<NamePattern> patterns, Set<String> current, String caller) throws IOException {
         for (NamePattern pattern : patterns) {
             refuseIfAmbiguous(pattern);
         }
         NodeRemoval removal = new Removal(store, names.holdings(), request.getDryRun(), request.getForce())
+                .keeping(current)
                 .run(patterns, listener::removing)
                 .setNode(name())
                 .build();
@@ -308,7 +348,7 @@ public final class NodeAdmin {
         return removal;
     }
 
-    private NodeRemoval removeCopies(RemoveRequest request, List<NamePattern> patterns, String caller)
+    private synchronized NodeRemoval removeCopies(RemoveRequest request, List<NamePattern> patterns, String caller)
             throws IOException {
         NodeRemoval removal = new Removal(store, names.holdings(), request.getDryRun(), false)
                 .ofUnnamed(
@@ -473,10 +513,18 @@ public final class NodeAdmin {
                 .setSizeBytes(sizes.values().stream().mapToLong(Long::longValue).sum());
     }
 
-    void nameAdded(NameAddedRequest request) throws IOException {
+    void nameAdded(NameAddedRequest request) throws IOException, StoreFull, InterruptedException {
         if (!request.getPath().startsWith("/")) {
             throw new IllegalArgumentException("the path of added files must be absolute");
         }
-        names.added(request.getPath(), Digest.parse(request.getRoot()));
+        Digest root = Digest.parse(request.getRoot());
+        names.added(request.getPath(), root);
+        if (request.getDefaultPin()) {
+            NamedContent content = store.names()
+                    .find(root.toString())
+                    .orElseThrow(() -> new IOException("the files were removed before they could be pinned"));
+            var _ = ImportedBlobs.copy(store, content);
+            store.pins().pin(PinOwner.Kind.OPERATOR, DefaultPins.key(content), content);
+        }
     }
 }

@@ -30,6 +30,7 @@ import org.slf4j.LoggerFactory;
 import ringpull.api.members.MissReason;
 import ringpull.api.members.OtherMembers;
 import ringpull.api.members.TakePieces;
+import ringpull.catalog.name.DefaultPins;
 import ringpull.catalog.name.Holdings;
 import ringpull.catalog.name.NameRecorder;
 import ringpull.catalog.publish.PublishedNames;
@@ -374,6 +375,13 @@ final class Handover {
                                 && otherCordon.startsWith(state.member().id().hex()));
     }
 
+    private boolean hasOnlyDefaultPins(NamedContent content) {
+        return content.isAdded()
+                && store.pins().of(PinOwner.Kind.OPERATOR).stream()
+                        .filter(pin -> pin.content().id().equals(content.id()))
+                        .allMatch(DefaultPins::isOne);
+    }
+
     private int keptVersions(List<Pins.Pin> pins) throws IOException {
         int keep = 0;
         for (Pins.Pin pin : pins) {
@@ -385,7 +393,8 @@ final class Handover {
     }
 
     private TakeRequest request(HandoverBatch batch) {
-        TakeRequest.Builder request = batch.request(store);
+        TakeRequest.Builder request =
+                batch.request(store).setIsDefaultPin(batch.isPinned() && hasOnlyDefaultPins(batch.content()));
         if (Reference.parse(batch.content().name()) instanceof Reference.Published) {
             published.record(batch.content().name()).ifPresent(request::setPublished);
         }

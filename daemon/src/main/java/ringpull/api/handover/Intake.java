@@ -17,6 +17,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import ringpull.catalog.image.ContentPulls;
 import ringpull.catalog.image.PartProgress;
+import ringpull.catalog.name.DefaultPins;
 import ringpull.catalog.publish.PublishedNames;
 import ringpull.cluster.ring.Restriction;
 import ringpull.cluster.ring.wire.RingNode;
@@ -176,7 +177,7 @@ public final class Intake {
                 .toList());
         store.names().record(content);
         String suffix = CordonPins.keySuffix(request.getCordon());
-        keep(present, request.getPin(), suffix);
+        keep(present, request.getPin(), (request.getIsDefaultPin() ? DefaultPins.key(content) : content.id()) + suffix);
         if (request.getKeep() > 0) {
             published.get().copies().pin(content, request.getKeep(), suffix);
         }
@@ -184,15 +185,15 @@ public final class Intake {
 
     /** Returns when the blobs, their name and the operator's pin are on disk. Fails if a blob is not stored. */
     public void keep(NamedContent content, boolean isPinned) throws IOException, StoreFull, InterruptedException {
-        keep(content, isPinned, "");
+        keep(content, isPinned, content.id());
     }
 
-    private void keep(NamedContent content, boolean isPinned, String keySuffix)
+    private void keep(NamedContent content, boolean isPinned, String key)
             throws IOException, StoreFull, InterruptedException {
         store.names().recordDurably(content);
         if (isPinned) {
             ImportedBlobs.copy(store, content);
-            pin(content, content.id() + keySuffix);
+            pin(content, key);
         }
     }
 

@@ -5,6 +5,7 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -45,6 +46,8 @@ public final class Removal {
 
     private final Map<Digest, Long> partialBytes = new HashMap<>();
 
+    private final Set<String> currentVersions = new HashSet<>();
+
     private record Selected(NamedContent header, List<Pins.Pin> pins, List<Digest> blobs) {}
 
     /** @param isForced whether the operator's pins are released */
@@ -54,6 +57,12 @@ public final class Removal {
         this.isDryRun = isDryRun;
         this.isForced = isForced;
         notePartials();
+    }
+
+    /** @param ids of the versions that published names resolve to. These are refused */
+    public Removal keeping(Set<String> ids) {
+        currentVersions.addAll(ids);
+        return this;
     }
 
     private void notePartials() {
@@ -174,8 +183,14 @@ public final class Removal {
     }
 
     private boolean mayRemove(Holdings.Entry entry) {
+        if (currentVersions.contains(entry.content().id())) {
+            refuse(entry.content().version() + " is the current version of "
+                    + entry.content().name()
+                    + ": publish another version first, remove the whole name, or add --force");
+            return false;
+        }
         Optional<Pins.Pin> obstacle = entry.pins().stream()
-                .filter(pin -> pin.owner() != PinOwner.Kind.PUBLISHER)
+                .filter(pin -> pin.owner() != PinOwner.Kind.PUBLISHER && !DefaultPins.isOne(pin))
                 .filter(pin -> !isForced || pin.owner() != PinOwner.Kind.OPERATOR)
                 .max(Comparator.comparing(Pins.Pin::owner));
         obstacle.ifPresent(pin -> refuse(entry.content().name()

@@ -40,13 +40,13 @@ import ringpull.volume.folder.ShardCheck;
                     + " shares their blocks, if it is on the same file system; otherwise it copies them.",
             "",
             "Prints the digest and the name of each file, and at the end a digest that covers all of them, with"
-                    + " their names. Any client of any node can read them.",
+                    + " their names. Any client of any node can read them, if it knows a digest.",
             "",
             "The command fails if a file changes, appears or vanishes while it runs. It warns of truncated safetensors"
                 + " files, and of shards that an index lists and the folder lacks. Executable files stay executable.",
             "",
-            "The files must fit into the store together, and may be 250,000 at most. The store is a cache: without"
-                    + " --pin, they are evicted when space is needed. ringpull ls shows them under their path.",
+            "The files must fit into the store together, and may be 250,000 at most. Without --name, they stay"
+                    + " pinned on this node until ringpull rm or unpin, and ringpull ls shows them under their path.",
             "",
             "With --name, the files become the newest version of ring://NAME. A node that has the previous version"
                     + " downloads only a delta of each changed file, if that saves at least half. Every node may move"
@@ -68,8 +68,15 @@ public final class AddCommand extends ControlCommand {
     @Parameters(paramLabel = "FILE|DIR", description = "What to add. Symbolic links are followed.")
     private Path path = Path.of("");
 
-    @Option(names = "--pin", description = "Keep the files on this node until ringpull unpin.")
+    @Option(
+            names = "--pin",
+            description = "Keep the files on this node until ringpull unpin. ringpull rm then needs --force.")
     private boolean pin;
+
+    @Option(
+            names = "--no-pin",
+            description = "Let the store evict the files when it needs space, even their last copy.")
+    private boolean noPin;
 
     @Mixin
     private PublishOptions publishing = new PublishOptions();
@@ -79,6 +86,16 @@ public final class AddCommand extends ControlCommand {
 
     public AddCommand(boolean terminal) {
         this.terminal = terminal;
+    }
+
+    @Override
+    protected void beforeConnecting() throws CommandFailed {
+        if (noPin && (pin || copies.isGiven())) {
+            throw new CommandFailed(ExitCode.WRONG_USAGE, "--no-pin cannot be combined with --pin or --copies");
+        }
+        if (noPin && publishing.name().isPresent()) {
+            throw new CommandFailed(ExitCode.WRONG_USAGE, "with --name, --keep 0 takes the place of --no-pin");
+        }
     }
 
     @Override
@@ -176,11 +193,12 @@ public final class AddCommand extends ControlCommand {
         return reply.getIsConfirmed() ? ExitCode.DONE : ExitCode.ACTION_NEEDED;
     }
 
-    /** Records the path as the name of the files, and pins them if asked to. Until then, the open port keeps them. */
+    /** Records the path as the name of the files, and pins them. Until then, the open port keeps them. */
     private void name(ControlClient daemon, Digest root) throws CommandFailed {
         NameAddedRequest added = NameAddedRequest.newBuilder()
                 .setPath(absolutePath())
                 .setRoot(root.toString())
+                .setDefaultPin(!pin && !noPin)
                 .build();
         daemon.nameAdded(added);
         try {

@@ -214,7 +214,7 @@ public final class PinKeeper implements AutoCloseable {
                                 ? " beyond the space that it may use, and pinned content without an origin is never"
                                         + " evicted"
                                 : ", so most other pulls are streamed from their origins without being cached")
-                        + ": unpin content (see ringpull ls), shorten [prefetch], or "
+                        + ": release content with ringpull rm or unpin (see ringpull ls), shorten [prefetch], or "
                         + store.capacity().advice(pinnedBytes)));
     }
 
