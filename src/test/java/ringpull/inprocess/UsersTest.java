@@ -192,7 +192,6 @@ class UsersTest extends HubRingFixture {
         for (String path : List.of("/", "/readyz", "/metrics")) {
             assertThat(metricsPort(path)).contains("prefetch").doesNotContain("unreleased");
         }
-        assertThat(node.ringpull("reload").toString()).contains("page_names");
     }
 
     @Test

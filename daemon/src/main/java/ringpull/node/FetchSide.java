@@ -54,6 +54,7 @@ import ringpull.core.limits.RateLimiter;
 import ringpull.core.limits.Wait;
 import ringpull.core.manifest.ManifestType;
 import ringpull.core.metrics.Meters;
+import ringpull.core.metrics.ProblemList;
 import ringpull.core.metrics.ProblemList.Kind;
 import ringpull.core.pki.RingSecret;
 import ringpull.core.trace.Journal;
@@ -62,6 +63,8 @@ import ringpull.fetch.Sources;
 import ringpull.fetch.chunked.ChunkedLayers;
 import ringpull.host.helper.WrongHandoffs;
 import ringpull.host.setup.CertsDirectories;
+import ringpull.host.setup.ClosedDirectories;
+import ringpull.host.setup.Precedence;
 import ringpull.jobs.scrub.Damage;
 import ringpull.jobs.scrub.ReadGuard;
 import ringpull.jobs.scrub.Verifier;
@@ -131,7 +134,11 @@ final class FetchSide {
         Pauses pauses = members.homes.pauses();
         HttpEnvironment http = HttpEnvironment.real().with(node.timeouts()).with(pauses);
         authorities = http.authorities();
-        registries = new OciOrigin(tables, site(config.mirror(), store.tags(), clock), http);
+        CertsDirectories certs = new CertsDirectories(config.mirror(), clock);
+        ClosedDirectories closed =
+                new ClosedDirectories(certs, () -> Precedence.of(live.of(LiveConfig.Part.REGISTRIES)), clock);
+        meters.problems().watch(ProblemList.Kind.CLIENT, closed::problems);
+        registries = new OciOrigin(tables, site(config.mirror(), certs, closed, store.tags(), clock), http);
         pauses.identifyRoutesWith(registries::route);
 
         records = new SharedRecords(store, store.tags(), members.recordPeers(), privateNames, clock);
@@ -234,10 +241,10 @@ final class FetchSide {
         meters.problems().watch(Kind.STORE, wrongHandoffs::problems);
     }
 
-    /** Notes a client's request for a registry, and returns whether {@code [mirror] exclude} lists it. */
+    /** Notes a client's request for a registry, and returns whether it is not mirrored. */
     boolean requestExcludes(String registry) {
         origin.requested(registry);
-        return node.config().mirror().excludes(registry);
+        return registries.isExcluded(registry);
     }
 
     private Duration newHolderWait() {
@@ -263,11 +270,16 @@ final class FetchSide {
         return Optional.of(SignatureSide.start(node, sources, hub, pulls));
     }
 
-    private static OciOrigin.Site site(Config.Mirror mirror, TagRecords tags, InstantSource clock) {
+    private static OciOrigin.Site site(
+            Config.Mirror mirror,
+            CertsDirectories certs,
+            ClosedDirectories closed,
+            TagRecords tags,
+            InstantSource clock) {
         return new OciOrigin.Site(
                 PrivateAddresses.areAllowed(mirror),
-                mirror::excludes,
-                new CertsDirectories(mirror, clock)::hosts,
+                registry -> mirror.excludes(registry) || closed.declines(registry),
+                certs::hosts,
                 new StoredGrantors(tags, clock));
     }
 

@@ -119,7 +119,8 @@ public final class OciOrigin
 
     private RegistryClient client(String registry) throws OriginException {
         if (isExcluded(registry)) {
-            throw new OriginException.Forbidden(registry + " is not mirrored, because [mirror] exclude lists it");
+            throw new OriginException.Forbidden(registry
+                    + " is not mirrored, because [mirror] exclude lists it, or the daemon cannot read its certs.d");
         }
         return registries.client(registry);
     }

@@ -80,7 +80,8 @@ record ApiRequest(Target target, boolean head, RequestedRange range, Optional<St
             throw Refusal.ofRepository(Reason.FORBIDDEN, "a daemon does not use another daemon's mirror from certs.d");
         }
         if (registry.map(Repository::registryName).filter(excluded).isPresent()) {
-            throw Refusal.ofRepository(Reason.FORBIDDEN, "[mirror] exclude lists this registry");
+            throw Refusal.ofRepository(
+                    Reason.FORBIDDEN, "[mirror] exclude lists this registry, or the daemon cannot read its certs.d");
         }
     }
 
