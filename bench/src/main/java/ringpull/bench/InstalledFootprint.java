@@ -110,8 +110,8 @@ final class InstalledFootprint {
             }
             if (i % 2 == 0) {
                 try (UnpackerClient unpacker = UnpackerClient.connect(services.socket("unpacker"))) {
-                    if (unpacker.probe().isPresent()
-                            || unpacker.leases(NAMESPACE).isEmpty()) {
+                    var _ = unpacker.leases(NAMESPACE);
+                    if (unpacker.probe().isPresent()) {
                         throw new IOException("the unpacker does not work: " + unpacker.probe());
                     }
                 }

@@ -13,7 +13,6 @@ import ringpull.fuzz.Fuzz;
 import ringpull.v1.ControlGrpc;
 import ringpull.v1.FetchRequest;
 import ringpull.v1.HoldersRequest;
-import ringpull.v1.ImagePullRequest;
 import ringpull.v1.ReadRequest;
 import ringpull.v1.ResolveRequest;
 import ringpull.v1.TraceRequest;
@@ -56,10 +55,6 @@ class ControlFuzzTest {
                             end(
                                     client,
                                     s -> s.read(ReadRequest.parseFrom(input)).forEachRemaining(_ -> {}));
-                            end(
-                                    client,
-                                    s -> s.pull(ImagePullRequest.parseFrom(input))
-                                            .forEachRemaining(event -> {}));
                         });
             }
         }

@@ -22,6 +22,7 @@ import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Objects;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -34,7 +35,6 @@ import ringpull.v1.Contents;
 import ringpull.v1.FetchRequest;
 import ringpull.v1.HoldersRequest;
 import ringpull.v1.ImagePullEvent;
-import ringpull.v1.ImagePullRequest;
 import ringpull.v1.ReadRequest;
 import ringpull.v1.ResolveRequest;
 import ringpull.v1.StatusRequest;
@@ -126,20 +126,19 @@ class ControlServerTest {
                 TestClient first = new TestClient(daemon.socket);
                 TestClient other = new TestClient(daemon.socket)) {
             daemon.publish("tag", TestImages.manifest(TestImages.bytes(20, 2), layer));
-            ImagePullRequest fetch = ImagePullRequest.newBuilder()
-                    .setImage(TestDaemon.REPOSITORY + "@" + daemon.publish(layer))
-                    .setLayerBytes(layer.length)
+            String digest = daemon.publish(layer).toString();
+            FetchRequest fetch = FetchRequest.newBuilder()
+                    .setBlob(FetchRequest.Blob.newBuilder()
+                            .setRepository(resolve(first, TestDaemon.REPOSITORY + ":tag", true)
+                                    .getRepository())
+                            .setDigest(digest))
                     .build();
-            ImagePullRequest resolve = ImagePullRequest.newBuilder()
-                    .setImage(TestDaemon.REPOSITORY + ":tag")
-                    .setCopy(true)
-                    .build();
-            first.stub().pull(resolve).forEachRemaining(_ -> {});
 
-            assertIsForbidden(other.stub().pull(fetch));
-            assertIsForbidden(first.stub().pull(fetch.toBuilder().setSend(true).build()));
+            assertIsForbidden(other.stub().fetch(fetch));
+            assertIsForbidden(
+                    first.stub().read(ReadRequest.newBuilder().setDigest(digest).build()));
             assertThat(daemon.store.find(Digest.of(layer))).isEmpty();
-            first.stub().pull(fetch).forEachRemaining(_ -> {});
+            first.stub().fetch(fetch).forEachRemaining(_ -> {});
             assertThat(daemon.store.find(Digest.of(layer))).isPresent();
         }
     }
@@ -246,22 +245,28 @@ class ControlServerTest {
             daemon.publish(config);
             daemon.publish("latest", TestImages.manifest(config, layer));
             daemon.origin.holdFrom(1 << 20);
-            ImagePullRequest request = ImagePullRequest.newBuilder()
-                    .setImage("registry.example/team/image")
-                    .build();
-
             try (TestClient client = new TestClient(daemon.socket)) {
+                Iterator<FetchRequest> requests = Stream.generate(
+                                () -> all(resolve(client, "registry.example/team/image", false)))
+                        .limit(ControlService.PULLS_MAX + 2)
+                        .toList()
+                        .iterator();
                 List<Context.CancellableContext> callers = new ArrayList<>();
                 for (int i = 0; i < ControlService.PULLS_MAX; i++) {
                     Context.CancellableContext caller = Context.current().withCancellation();
                     callers.add(caller);
-                    Iterator<ImagePullEvent> events =
-                            caller.wrap(() -> client.stub().pull(request)).call();
+                    Iterator<ImagePullEvent> events = caller.wrap(
+                                    () -> client.stub().fetch(requests.next()))
+                            .call();
                     assertThat(events.hasNext()).isTrue();
                 }
-                Iterator<ImagePullEvent> next = client.stub().pull(request);
+                Iterator<ImagePullEvent> next = client.stub().fetch(requests.next());
                 assertThat(next.next().getQueued().getAhead()).isZero();
-                assertThat(client.stub().pull(request).next().getQueued().getAhead())
+                assertThat(client.stub()
+                                .fetch(requests.next())
+                                .next()
+                                .getQueued()
+                                .getAhead())
                         .isEqualTo(1);
 
                 callers.getFirst().cancel(null);
@@ -285,11 +290,9 @@ class ControlServerTest {
             daemon.publish("latest", TestImages.manifest(TestImages.bytes(10, 2), TestImages.bytes(3 << 20, 1)));
             daemon.publish(TestImages.bytes(3 << 20, 1));
             daemon.origin.holdFrom(1 << 20);
-            ImagePullRequest request = ImagePullRequest.newBuilder()
-                    .setImage("registry.example/team/image")
-                    .build();
             try (TestClient client = new TestClient(daemon.socket)) {
-                Iterator<ImagePullEvent> events = client.stub().pull(request);
+                FetchRequest request = all(resolve(client, "registry.example/team/image", false));
+                Iterator<ImagePullEvent> events = client.stub().fetch(request);
                 assertThat(events.hasNext()).isTrue();
 
                 daemon.close();

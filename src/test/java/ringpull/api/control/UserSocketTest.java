@@ -117,7 +117,6 @@ class UserSocketTest {
                         "Read",
                         "Lend",
                         "ReadRange",
-                        "FindPoints",
                         "Space",
                         "Unpin",
                         "RenewUrl");

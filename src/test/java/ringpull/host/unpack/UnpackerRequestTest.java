@@ -13,7 +13,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 import ringpull.core.blob.Digest;
 import ringpull.host.os.Descriptor;
 
-/** Daemons of earlier releases send these words, so they must not change. */
+/** A daemon of the previous release sends these words, so they must not change. */
 class UnpackerRequestTest {
     private static final Digest A = Digest.of(new byte[] {1});
     private static final Digest B = Digest.of(new byte[] {2});
@@ -46,7 +46,6 @@ class UnpackerRequestTest {
         assertThat(parse("lease 2")).isEqualTo(new UnpackerRequest.ListedLease(2));
         try (Descriptor file = Descriptor.inMemory("layer")) {
             assertThat(parse("layer 2", file)).isEqualTo(new UnpackerRequest.Layer(2, file));
-            assertThat(parse("points 2", file)).isEqualTo(new UnpackerRequest.Points(file));
             assertThat(parse("content n @a @b", file)).isEqualTo(new UnpackerRequest.Content("n", A, B, file));
         }
     }

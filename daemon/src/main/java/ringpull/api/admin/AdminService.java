@@ -4,7 +4,6 @@ import io.grpc.Status;
 import io.grpc.stub.StreamObserver;
 import java.io.IOException;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -14,11 +13,9 @@ import ringpull.api.handover.Drain;
 import ringpull.api.members.OtherMembers;
 import ringpull.api.members.Selection;
 import ringpull.catalog.name.NamePattern;
-import ringpull.cluster.ring.MemberVersion;
 import ringpull.cluster.rpc.Answers;
 import ringpull.core.blob.Reference;
 import ringpull.jobs.load.Pause;
-import ringpull.store.NamedContent;
 import ringpull.v1.AdminGrpc;
 import ringpull.v1.DrainEvent;
 import ringpull.v1.DrainRequest;
@@ -124,27 +121,17 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
         if (request.getEverywhere()) {
             selection = Optional.of(others.select(request.getOn(), true));
             for (String name : request.getNamesList()) {
-                onOthers.put(name, namesOnOthers(name, selection.get()));
+                onOthers.put(name, namesOnOthers(name));
             }
         }
         return new RingRemoval(node, others).run(request, selection, onOthers);
     }
 
     /** On another node, the same path may stand for other files. A bare digest would also select their published names. */
-    private List<String> namesOnOthers(String name, Selection selection) throws IOException {
-        boolean hasOlder = selection.others().stream().anyMatch(MemberVersion::isBefore06);
-        if (!(Reference.parse(name) instanceof Reference.Added)) {
-            Optional<String> untagged = NamePattern.withoutTag(name);
-            return hasOlder && untagged.isPresent() ? List.of(name, untagged.get()) : List.of(name);
-        }
-        List<String> names = new ArrayList<>();
-        for (NamedContent added : node.added(name)) {
-            names.add(NamePattern.ofAdded(added));
-            if (hasOlder) {
-                names.add(NamePattern.ofAddedWithoutPath(added));
-            }
-        }
-        return names;
+    private List<String> namesOnOthers(String name) throws IOException {
+        return Reference.parse(name) instanceof Reference.Added
+                ? node.added(name).stream().map(NamePattern::ofAdded).toList()
+                : List.of(name);
     }
 
     @Override
@@ -163,7 +150,7 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
             String name = node.completed(request.getName());
             var _ = NamePattern.parse(name);
             Selection selection = others.select(request.getOn(), true);
-            return new RingRelease(node, others).run(selection, name, namesOnOthers(name, selection));
+            return new RingRelease(node, others).run(selection, name, namesOnOthers(name));
         });
     }
 

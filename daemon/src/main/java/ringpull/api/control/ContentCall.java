@@ -30,7 +30,6 @@ import ringpull.core.blob.BlobFile;
 import ringpull.core.blob.ByteRange;
 import ringpull.core.blob.Chunk;
 import ringpull.core.blob.Digest;
-import ringpull.core.blob.ImageName;
 import ringpull.core.blob.Reason;
 import ringpull.core.blob.Reference;
 import ringpull.core.blob.Source;
@@ -44,7 +43,6 @@ import ringpull.origin.url.WebFile;
 import ringpull.store.PinOwner;
 import ringpull.store.StoreFull;
 import ringpull.v1.Contents;
-import ringpull.v1.ImagePullRequest;
 import ringpull.v1.ResolveRequest;
 
 /**
@@ -55,8 +53,7 @@ import ringpull.v1.ResolveRequest;
  * the work is split into three calls, whose shared state belongs to the command's connection ({@link Granted}, {@link ConnectionPins}).
  *
  * <p>{@link #resolve} asks the catalog with the caller's identity, and grants the name's content to the connection. {@code fetch}
- * downloads all of a granted name, or some of its blobs. {@link #read} sends a stored file. {@link #pull} maps the single call of
- * earlier releases to these.
+ * downloads all of a granted name, or some of its blobs. {@link #read} sends a stored file.
  *
  * <p>Being listed in a granted manifest does not make a blob readable, because a manifest can name any digest. Reading also needs a
  * {@link Permit}, which is requested only in {@link #allowRead}.
@@ -399,51 +396,6 @@ final class ContentCall {
             throw Status.FAILED_PRECONDITION.withDescription(e.getMessage()).asRuntimeException();
         }
         call.finish("", digest.toString(), 0, "");
-    }
-
-    /** Runs the request of an earlier release's command, whose fields select among the calls. */
-    void pull(ImagePullRequest request) throws PullFailed, StoreFull, InterruptedException {
-        if (request.hasFolderBytes()) {
-            pins.checkSpace(request.getFolderBytes());
-            call.available(pins.availableBytes());
-            call.finish(request.getImage(), "", 0, "");
-        } else if (request.hasLayerBytes()) {
-            ImageName name = Digest.tryParse(request.getImage()).isPresent()
-                    ? new ImageName(Source.RING_ONLY, request.getImage())
-                    : Catalog.imageName(request.getImage());
-            Digest digest = Catalog.parsed(() -> Digest.parse(name.reference()));
-            if (request.getSend()) {
-                read(digest);
-            } else {
-                fetch(name.source(), digest);
-            }
-        } else {
-            Contents contents = resolve(toResolve(request));
-            int failed = call.announce(contents);
-            if (contents.getId().isEmpty()) {
-                call.available(contents.getAvailableBytes());
-                call.finish(contents.getName(), contents.getVersion(), failed, contents.getNote());
-            } else {
-                fetch(contents.getId());
-            }
-        }
-    }
-
-    private static ResolveRequest toResolve(ImagePullRequest pull) {
-        ResolveRequest.Builder request = ResolveRequest.newBuilder()
-                .setName(pull.getImage())
-                .setPlatform(pull.getPlatform())
-                .setUrl(pull.getUrl())
-                .setDigest(pull.getDigest())
-                .setRenews(pull.getRenews())
-                .addAllInclude(pull.getIncludeList())
-                .addAllExclude(pull.getExcludeList())
-                .setHubToken(pull.getHubToken())
-                .setCopy(pull.getCopy());
-        if (pull.hasTenantDockerConfig()) {
-            request.setTenantDockerConfig(pull.getTenantDockerConfig());
-        }
-        return request.build();
     }
 
     private ContentPulls.Pulled file(Source source, ContentPart file) throws StoreFull, InterruptedException {

@@ -33,12 +33,9 @@ import ringpull.v1.CheckPortsReply;
 import ringpull.v1.CheckPortsRequest;
 import ringpull.v1.ControlGrpc;
 import ringpull.v1.FetchRequest;
-import ringpull.v1.FindPointsReply;
-import ringpull.v1.FindPointsRequest;
 import ringpull.v1.HoldersReply;
 import ringpull.v1.HoldersRequest;
 import ringpull.v1.ImagePullEvent;
-import ringpull.v1.ImagePullRequest;
 import ringpull.v1.LendReply;
 import ringpull.v1.LendRequest;
 import ringpull.v1.ListObjectsReply;
@@ -371,11 +368,6 @@ final class ControlService extends ControlGrpc.ControlImplBase {
     }
 
     @Override
-    public void findPoints(FindPointsRequest request, StreamObserver<FindPointsReply> observer) {
-        unary(observer, localCalls, FindPointsReply::getDefaultInstance);
-    }
-
-    @Override
     public void space(SpaceRequest request, StreamObserver<SpaceReply> observer) {
         unary(observer, localCalls, () -> {
             if (request.getNeededBytes() > 0) {
@@ -387,15 +379,6 @@ final class ControlService extends ControlGrpc.ControlImplBase {
                     .setAvailableBytes(ConnectionPins.current().availableBytes())
                     .build();
         });
-    }
-
-    @Override
-    public void pull(ImagePullRequest request, StreamObserver<ImagePullEvent> observer) {
-        inTurn(
-                observer,
-                request.hasLayerBytes() ? layerTurns : pullTurns,
-                request.getCopy(),
-                (content, _) -> content.pull(request));
     }
 
     private interface ContentWork {

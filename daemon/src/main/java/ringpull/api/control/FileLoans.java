@@ -106,10 +106,7 @@ public final class FileLoans implements AutoCloseable {
             }
             String ticket = UUID.randomUUID().toString();
             tickets.put(ticket, new Loan(path, version));
-            return loan.setFile(path.toString())
-                    .setVersion(version.text())
-                    .setTicket(ticket)
-                    .build();
+            return loan.setFile(path.toString()).setTicket(ticket).build();
         } catch (IOException e) {
             throw new PullFailed(Reason.NOT_HELD, "cannot lend " + blob + ": " + e.getMessage());
         }

@@ -91,26 +91,6 @@ final class PullCall implements UrlFiles.Progress {
                 .build());
     }
 
-    /** Sends a list of files as blob events, which earlier releases expect. Returns how many cannot be downloaded. */
-    int announce(Contents contents) {
-        int failed = 0;
-        for (Contents.File file : contents.getFilesList()) {
-            ImagePullEvent.Blob.Builder blob =
-                    ImagePullEvent.Blob.newBuilder().setDigest(file.getDigest()).setSizeBytes(file.getSizeBytes());
-            if (!file.getPath().isEmpty()) {
-                send(blob.setRole("file").setNote(file.getPath()));
-            }
-            if (!file.getReason().isEmpty()) {
-                failed++;
-                send(blob.setRole(ContentPart.Role.LAYER.toString())
-                        .setState(ImagePullEvent.State.FAILED)
-                        .setReason(file.getReason())
-                        .setNote(file.getPath() + ": " + file.getNote()));
-            }
-        }
-        return failed;
-    }
-
     /** Asks the caller for a new URL. Returns false if the call has ended. */
     synchronized boolean expired(String id) {
         boolean isOpen = !completed && !call.isCancelled();
@@ -127,10 +107,6 @@ final class PullCall implements UrlFiles.Progress {
                     .setPrivateFile(blob.digest().fileName())
                     .build());
         }
-    }
-
-    void available(long bytes) {
-        send(ImagePullEvent.newBuilder().setAvailableBytes(bytes).build());
     }
 
     /** Announces that the file follows as {@link #data}. */

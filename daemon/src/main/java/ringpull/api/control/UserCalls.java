@@ -37,7 +37,6 @@ final class UserCalls extends HandlerRegistry {
             ControlGrpc.getReadMethod(),
             ControlGrpc.getLendMethod(),
             ControlGrpc.getReadRangeMethod(),
-            ControlGrpc.getFindPointsMethod(),
             ControlGrpc.getSpaceMethod(),
             ControlGrpc.getUnpinMethod(),
             ControlGrpc.getRenewUrlMethod());
@@ -64,11 +63,9 @@ final class UserCalls extends HandlerRegistry {
         FetchRequest.Blob repository digest
         ReadRequest digest
         LendRequest digest wants_ladder
-        LendReply file version ticket ladder_pages
+        LendReply file ticket ladder_pages
         ReadRangeRequest digest offset length
         ReadRangeReply data
-        FindPointsRequest layer
-        FindPointsReply digest
         SpaceRequest needed_bytes
         SpaceReply available_bytes
         UnpinRequest digest closing more_digests

@@ -38,7 +38,6 @@ import ringpull.cluster.home.HomeAnswers;
 import ringpull.cluster.ring.Holders;
 import ringpull.cluster.ring.Member;
 import ringpull.cluster.ring.MemberId;
-import ringpull.cluster.ring.MemberVersion;
 import ringpull.cluster.ring.Membership;
 import ringpull.cluster.ring.Restriction;
 import ringpull.cluster.ring.RingLimits;
@@ -149,14 +148,7 @@ final class Handover {
         this.changes = store.names().changes();
         this.tally = tally;
         this.cordon = cordon;
-        this.staying = new HashSet<>(staying(ring));
-        if (!cordon.isEmpty()) {
-            // Earlier releases do not know whether they are cordoned, and would never release the pins.
-            ring.members().stream()
-                    .map(Membership.MemberState::member)
-                    .filter(MemberVersion::isBefore03)
-                    .forEach(member -> staying.remove(member.id()));
-        }
+        this.staying = staying(ring);
     }
 
     /** The other members that are alive, and neither drained nor cordoned. */
@@ -344,7 +336,7 @@ final class Handover {
             List<Member> holders = holders(blob);
             if (holders.isEmpty() && blob.sizeBytes() > GROUPED_BYTES_MAX) {
                 batches.addAll(HandoverBatch.of(List.of(blob), cordon));
-            } else if (holders.stream().noneMatch(Handover::isOfEarlierRelease)) {
+            } else {
                 byHolder.computeIfAbsent(holders.stream().map(Member::id).min(preferred), _ -> new ArrayList<>())
                         .add(blob);
             }
@@ -401,11 +393,6 @@ final class Handover {
         return request.build();
     }
 
-    /** Such a member cannot confirm a blob, but it cannot be drained either. */
-    private static boolean isOfEarlierRelease(Member member) {
-        return MemberVersion.of(member).isEmpty();
-    }
-
     private List<Member> holders(BlobSummary blob) {
         return ring.holders(blob.digest()).stream()
                 .map(Holders.Holder::member)
@@ -427,15 +414,8 @@ final class Handover {
                         ring.order(batch.blobs().getFirst().digest(), RingLimits.MEMBERS).stream())
                 .filter(member -> staying.contains(member.id()))
                 .distinct()
-                .sorted(Comparator.comparing(Handover::isOfEarlierRelease)
-                        .thenComparing(MemberVersion::isBefore03)
-                        .thenComparing(member -> losesName(batch, member)))
                 .limit(MEMBERS_TRIED_MAX)
                 .toList();
-    }
-
-    private static boolean losesName(HandoverBatch batch, Member taker) {
-        return batch.content().isHidden() && MemberVersion.isBefore05(taker);
     }
 
     private void deliver(HandoverBatch batch, boolean isEssential) {
@@ -452,18 +432,12 @@ final class Handover {
         // Essential content displaces last copies only if no member has space without that.
         for (boolean mayEvict : isEssential ? List.of(false, true) : List.of(false)) {
             reasons.clear();
-            for (Member member : candidates.stream()
-                    .sorted(Comparator.comparing(one -> mayEvict && MemberVersion.isBefore06(one)))
-                    .toList()) {
-                // Release 0.2.0 has only the operator's pin.
-                boolean pin = batch.isPinned() || (batch.isKept() && MemberVersion.isBefore03(member));
-                TakeRequest.Builder sent = request.toBuilder().setPin(pin).setReplacesCache(mayEvict);
-                // Earlier releases can only be asked to evict as for any download.
-                sent.setMayEvict(mayEvict && batch.isKept() && MemberVersion.isBefore06(member));
-                if (losesName(batch, member)) {
-                    sent.getContentBuilder().clearName().clearVersion().setKind(NamedContent.Kind.FILES.name());
-                }
-                Optional<MissedNode> missed = take(member, sent.build(), end, isWanted);
+            TakeRequest sent = request.toBuilder()
+                    .setPin(batch.isPinned())
+                    .setReplacesCache(mayEvict)
+                    .build();
+            for (Member member : candidates) {
+                Optional<MissedNode> missed = take(member, sent, end, isWanted);
                 if (missed.isEmpty()) {
                     delivered(batch, member, isEssential);
                     return;
@@ -484,7 +458,7 @@ final class Handover {
                         : !TakePieces.fitsOneMessage(request))
                 && !end.isExpired();
         if (isDivided) {
-            // Earlier releases take no long list, and several members may have space together.
+            // Several members may have space together.
             batch.divide().forEach(part -> deliver(part, isEssential));
         }
         if (!isDivided || batch.isKept()) {

@@ -9,7 +9,6 @@ import ringpull.catalog.hub.ModelName;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.ImageName;
 import ringpull.core.blob.Reference;
-import ringpull.core.blob.Source;
 import ringpull.core.blob.TypedDigest;
 import ringpull.store.NamedContent;
 
@@ -72,20 +71,6 @@ public final class NamePattern {
     /** The text that selects added files on any node, and no other name of them. */
     public static String ofAdded(NamedContent added) {
         return (added.name().startsWith("/") ? added.name() : "/") + "@" + added.version();
-    }
-
-    /** Releases before 0.6.0 compare the path of {@link #ofAdded}. This text selects the files that they list under the digest. */
-    public static String ofAddedWithoutPath(NamedContent added) {
-        return new ImageName(Source.RING_ONLY, added.version()).wireName() + "@" + added.version();
-    }
-
-    /** For {@code NAME:TAG@DIGEST}, the text with which releases before 0.6.0 select {@code NAME@DIGEST} and no other tag. */
-    public static Optional<String> withoutTag(String text) {
-        return Reference.parse(text) instanceof Reference.Image image
-                        && image.isInRegistry()
-                        && !image.name().equals(image.listedName())
-                ? Optional.of(image.name() + "@" + image.name().reference())
-                : Optional.empty();
     }
 
     /** @param anyTag whether an image's name without a tag selects every tag, and not {@code latest} */
@@ -221,7 +206,7 @@ public final class NamePattern {
     }
 
     /** Whether the text names files of a web server, a bucket or a share. */
-    public boolean isOfFiles() {
+    private boolean isOfFiles() {
         return reference instanceof Reference.Url
                 || reference instanceof Reference.Bucket
                 || reference instanceof Reference.Shared;

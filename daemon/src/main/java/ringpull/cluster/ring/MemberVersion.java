@@ -4,8 +4,7 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * The program version of a member. It is announced as an entry of {@link Member#transports}, because members of earlier releases pass
- * that list on unchanged, and would drop a new field.
+ * The program version of a member. It is announced as an entry of {@link Member#transports}.
  */
 public final class MemberVersion {
     private static final String PREFIX = "v=";
@@ -21,7 +20,7 @@ public final class MemberVersion {
                 .toList();
     }
 
-    /** Empty for a member of a release that does not announce it. */
+    /** Empty if the member announces none. */
     public static String of(Member member) {
         for (String entry : member.transports()) {
             if (entry.startsWith(PREFIX)) {
@@ -29,27 +28,6 @@ public final class MemberVersion {
             }
         }
         return "";
-    }
-
-    /** Whether the member runs release 0.2 or an earlier one. */
-    public static boolean isBefore03(Member member) {
-        String version = of(member);
-        return version.isEmpty() || version.startsWith("0.1.") || version.startsWith("0.2.");
-    }
-
-    /** Whether the member runs release 0.3 or an earlier one. */
-    public static boolean isBefore04(Member member) {
-        return isBefore03(member) || of(member).startsWith("0.3.");
-    }
-
-    /** Whether the member runs release 0.4 or an earlier one. */
-    public static boolean isBefore05(Member member) {
-        return isBefore04(member) || of(member).startsWith("0.4.");
-    }
-
-    /** Whether the member runs release 0.5 or an earlier one. */
-    public static boolean isBefore06(Member member) {
-        return isBefore05(member) || of(member).startsWith("0.5.");
     }
 
     /** The member's transports without its version. */

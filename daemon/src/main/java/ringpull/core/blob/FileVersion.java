@@ -42,11 +42,6 @@ public record FileVersion(Object key, FileTime modified, FileTime changed) {
         return of(Path.of("/proc/self/fd/" + Descriptors.number(file.channel())));
     }
 
-    /** Equal in all processes of a host that see the same state of the same file. */
-    public String text() {
-        return key + " " + modified + " " + changed;
-    }
-
     /** Java has no fstat(2) for a channel. */
     private static final class Descriptors {
         private static final Field DESCRIPTOR;

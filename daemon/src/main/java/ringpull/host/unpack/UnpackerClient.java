@@ -30,9 +30,6 @@ public final class UnpackerClient implements AutoCloseable {
 
     private final HelperClient connection;
 
-    /** The answer to {@link #begin}. */
-    private String begun = "";
-
     /** Why snapshots are made. That decides their namespace, and how long the unpacker keeps them. */
     public sealed interface Purpose {
         /** containerd is waiting for this config. */
@@ -87,95 +84,91 @@ public final class UnpackerClient implements AutoCloseable {
             case Purpose.Import(String namespace, Digest config) -> "import " + namespace + " " + config.hex();
             case Purpose.Keep keep -> {
                 if (keep.renewer().isPresent()) {
-                    var _ = exchangeIfKnown("renewer " + keep.renewer().get().hex());
+                    var _ = exchange("renewer " + keep.renewer().get().hex());
                 }
-                var _ = exchangeIfKnown("since " + keep.since().toEpochMilli());
+                var _ = exchange("since " + keep.since().toEpochMilli());
                 yield "keep " + keep.namespace() + " " + keep.key().hex() + " "
                         + keep.lifetime().toSeconds();
             }
         };
-        begun = exchange(request, Optional.empty());
+        String begun = exchange(request);
         if (purpose.isRepeat()) {
-            var _ = exchangeIfKnown("ample");
+            var _ = exchange("ample");
         }
         return parse(begun);
     }
 
     /** Lets the unused snapshots of older pulls give way to a reservation. Ask again until it returns true. */
     public boolean evictFor(long bytes) throws IOException {
-        return value("evict " + bytes).map(Boolean::parseBoolean).orElse(true);
+        return Boolean.parseBoolean(value("evict " + bytes));
     }
 
     /** Writes the snapshots that exist to disk. Ask again until it returns true. */
     public boolean sync() throws IOException {
-        return value("sync").map(Boolean::parseBoolean).orElse(true);
+        return Boolean.parseBoolean(value("sync"));
     }
 
-    /** Lists the leases of {@link Purpose.Keep}. Empty if the unpacker is too old for that, and for {@link #exists}. */
-    public Optional<List<KeptLease>> leases(String namespace) throws IOException {
-        Optional<Long> count = number("leases " + namespace);
+    /** Lists the leases of {@link Purpose.Keep}. */
+    public List<KeptLease> leases(String namespace) throws IOException {
+        long count = number("leases " + namespace);
         List<KeptLease> leases = new ArrayList<>();
-        for (long i = 0; i < count.orElse(0L); i++) {
-            leases.add(KeptLease.parse(exchange("lease " + i, Optional.empty()).replaceFirst("^ok ", "")));
+        for (long i = 0; i < count; i++) {
+            leases.add(KeptLease.parse(exchange("lease " + i).replaceFirst("^ok ", "")));
         }
-        return count.map(_ -> leases);
+        return leases;
     }
 
     public boolean exists(String namespace, Digest snapshot) throws IOException {
-        return value("exists " + namespace + " " + snapshot.hex())
-                .map(Boolean::parseBoolean)
-                .orElse(false);
+        return Boolean.parseBoolean(value("exists " + namespace + " " + snapshot.hex()));
     }
 
     /** The free share of containerd's file system; 0 if it is unknown. */
     public long freePercent() throws IOException {
-        return number("free").orElse(0L);
+        return number("free");
     }
 
     /** The space that kubelet could free by removing images; 0 if it is little or unknown. */
     public long unusedImageBytes() throws IOException {
-        return number("unused").orElse(0L);
+        return number("unused");
     }
 
-    private Optional<Long> number(String request) throws IOException {
-        return value(request).map(Longs::tryParse);
-    }
-
-    /** Asks for one word. Empty from an unpacker of 0.5.0 or earlier, which has not been restarted yet. */
-    private Optional<String> value(String request) throws IOException {
-        try {
-            String answer = exchange(request, Optional.empty()).replaceFirst("^ok ", "");
-            if (answer.contains(" ")) {
-                throw new IOException(parse(answer)
-                        .declined()
-                        .map(UnpackState.Decline::detail)
-                        .orElse(answer));
-            }
-            return Optional.of(answer);
-        } catch (HelperClient.Refused e) {
-            return Optional.empty();
+    private long number(String request) throws IOException {
+        Long number = Longs.tryParse(value(request));
+        if (number == null) {
+            throw new IOException("the unpacker is of another version: restart it");
         }
+        return number;
+    }
+
+    /** Asks for one word. */
+    private String value(String request) throws IOException {
+        String answer = exchange(request).replaceFirst("^ok ", "");
+        if (answer.contains(" ")) {
+            throw new IOException(
+                    parse(answer).declined().map(UnpackState.Decline::detail).orElse(answer));
+        }
+        return answer;
     }
 
     /** Claims the missing snapshots. Returns empty while another pull is making the lowest of them. */
     public Optional<UnpackState> claim() throws IOException {
-        String answer = exchangeIfKnown("claim");
+        String answer = exchange("claim");
         return answer.equals("ok " + WAIT) ? Optional.empty() : Optional.of(parse(answer));
     }
 
     /** Replaces this image's reservation of containerd's disk. Returns false, and changes nothing, if too little would stay free. */
     public boolean reserve(long bytes) throws IOException {
-        return parse(exchangeIfKnown("reserve " + bytes)).declined().isEmpty();
+        return parse(exchange("reserve " + bytes)).declined().isEmpty();
     }
 
     /** False if this image is unpacked even without a reservation, because containerd would otherwise write the same files. */
     public boolean needsReservation() throws IOException {
-        return value("reserved").map(Boolean::parseBoolean).orElse(true);
+        return Boolean.parseBoolean(value("reserved"));
     }
 
     /** Whether a folder is on the file system of the snapshots. */
     public boolean sharesDiskWith(Path folder) throws IOException {
-        return exchangeIfKnown("device").equals("ok " + Files.getAttribute(folder, "unix:dev"));
+        return exchange("device").equals("ok " + Files.getAttribute(folder, "unix:dev"));
     }
 
     /** Starts an extractor for the layers that have no snapshot. */
@@ -218,8 +211,8 @@ public final class UnpackerClient implements AutoCloseable {
         var _ = ask("layer " + layer, Optional.of(blob));
     }
 
-    /** The namespace of this connection's image; empty if the unpacker is too old to {@link #writeContent}. */
-    public Optional<String> namespace() throws IOException {
+    /** The namespace of this connection's image. */
+    public String namespace() throws IOException {
         return value("namespace");
     }
 
@@ -232,7 +225,7 @@ public final class UnpackerClient implements AutoCloseable {
         Optional<UnpackState.Decline> declined = ask(
                         "content " + namespace + " " + manifest.hex() + " " + layer.hex(), Optional.of(blob))
                 .declined();
-        while (declined.isEmpty() && value("written").equals(Optional.of("false"))) {
+        while (declined.isEmpty() && value("written").equals("false")) {
             if (Thread.interrupted()) {
                 throw new InterruptedException();
             }
@@ -247,9 +240,7 @@ public final class UnpackerClient implements AutoCloseable {
 
     /** Describes a layer that this connection has committed. */
     public Extraction extraction(int layer) throws IOException {
-        UnixSocket.Message answer = connection.exchange("extraction " + layer, Optional.empty(), ANSWER_MAX);
-        answer.close(); // an unpacker of 0.5.0 passes restart points
-        String[] fields = answer.text().split(" ", -1);
+        String[] fields = exchange("extraction " + layer).split(" ", -1);
         if (fields.length != 3 || !fields[1].matches("\\d{1,18}")) {
             throw new IOException("the unpacker is of another version: restart it");
         }
@@ -260,13 +251,8 @@ public final class UnpackerClient implements AutoCloseable {
         return parse(exchange(request, file));
     }
 
-    /** An older unpacker, which has not been restarted yet, refuses these requests. Its first answer then stands. */
-    private String exchangeIfKnown(String request) throws IOException {
-        try {
-            return exchange(request, Optional.empty());
-        } catch (HelperClient.Refused e) {
-            return begun;
-        }
+    private String exchange(String request) throws IOException {
+        return exchange(request, Optional.empty());
     }
 
     private static UnpackState parse(String answer) throws IOException {

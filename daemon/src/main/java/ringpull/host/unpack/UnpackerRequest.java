@@ -51,10 +51,7 @@ sealed interface UnpackerRequest {
 
     record Layer(int index, Descriptor blob) implements UnpackerRequest {}
 
-    /** A daemon of 0.5.0 passes restart points, which are ignored. */
-    record Points(Descriptor file) implements UnpackerRequest {}
 
-    record Skipped(int index, Digest layer) implements UnpackerRequest {}
 
     record ListedMissing(int index) implements UnpackerRequest {}
 
@@ -83,8 +80,6 @@ sealed interface UnpackerRequest {
             case "reserve 1" -> new Reserve(Long.parseLong(words[1]));
             case "evict 1" -> new Evict(Long.parseLong(words[1]));
             case "layer 1 file" -> new Layer(Integer.parseInt(words[1]), file.orElseThrow());
-            case "points 1 file" -> new Points(file.orElseThrow());
-            case "skipped 2" -> new Skipped(Integer.parseInt(words[1]), digest(words[2]));
             case "missing 1" -> new ListedMissing(Integer.parseInt(words[1]));
             case "extraction 1" -> new Extraction(Integer.parseInt(words[1]));
             case "content 3 file" ->

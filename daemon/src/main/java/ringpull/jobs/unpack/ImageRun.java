@@ -226,10 +226,10 @@ final class ImageRun implements AutoCloseable {
     private void delivered(int layer, UnpackerClient unpacker) throws IOException {
         ContentPart part = image.layers().get(layer);
         report.delivered(part);
-        Optional<String> namespace = unpacker.namespace();
+        String namespace = unpacker.namespace();
         Path file = downloaded.get(layer);
-        if (namespace.isPresent() && file != null) {
-            onSkipped.accept(new MissingContent.Layer(namespace.get(), image.manifest(), part, file));
+        if (file != null) {
+            onSkipped.accept(new MissingContent.Layer(namespace, image.manifest(), part, file));
         }
     }
 

@@ -247,12 +247,9 @@ final class UnpackLoop implements AutoCloseable {
                 unreleased.remove(key);
             }
         }
-        Optional<List<KeptLease>> leases = unpacker.leases(namespace);
-        if (leases.isEmpty()) {
-            return;
-        }
+        List<KeptLease> leases = unpacker.leases(namespace);
         Map<Digest, Pins.Pin> ofOperator = LeaseKeys.ofOperator(store.pins());
-        for (KeptLease lease : leases.get()) {
+        for (KeptLease lease : leases) {
             if (wanted.contains(lease.key()) || unreleased.contains(lease.key())) {
                 continue;
             }
@@ -263,7 +260,7 @@ final class UnpackLoop implements AutoCloseable {
                 unpacker.release(namespace, lease.key());
             }
         }
-        complete = leases.get().stream()
+        complete = leases.stream()
                 .filter(KeptLease::isComplete)
                 .map(KeptLease::key)
                 .collect(Collectors.toSet());
