@@ -31,6 +31,7 @@ final class IndexedTags implements TagRecords {
     /** Each kind has its own limit, so that requests for names that never existed, or for many files, cannot evict useful records. */
     private enum Kind {
         TAG,
+        DIGEST,
         SHARED,
         POINTS,
         ANONYMOUS,
@@ -54,7 +55,10 @@ final class IndexedTags implements TagRecords {
             if (name.source() instanceof Source.Hub && name.reference().equals(TagRecords.FILE_LIST)) {
                 return FILE_LIST;
             }
-            return name.reference().equals(TagRecords.REPOSITORY) ? REPOSITORY : TAG;
+            if (name.reference().equals(TagRecords.REPOSITORY)) {
+                return REPOSITORY;
+            }
+            return ImageName.isTag(name.reference()) ? TAG : DIGEST;
         }
     }
 

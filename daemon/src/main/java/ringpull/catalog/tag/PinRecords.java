@@ -133,6 +133,9 @@ public final class PinRecords implements TagRecords.OfPins, Pins.Listener {
         NamedContent content = pin.content();
         List<Version> versions = isReleased ? List.of() : versions(pin);
         boolean isComplete = versions.isEmpty() || content.parts().stream().noneMatch(store.names()::isMissing);
+        if (!isReleased && content.kind() == NamedContent.Kind.IMAGE && content.privateDigests().isEmpty()) {
+            recordRoot(content);
+        }
         String id = pin.owner() + " " + pin.key();
         Set<ImageName> names = new HashSet<>();
         synchronized (byKey) {
@@ -153,6 +156,14 @@ public final class PinRecords implements TagRecords.OfPins, Pins.Listener {
             }
         }
         names.forEach(this::update);
+    }
+
+    /** A pin may have come in a rollout or a drain, from the node that asked the registry. */
+    private void recordRoot(NamedContent image) {
+        image.parts().stream()
+                .filter(part -> part.digest().toString().equals(image.version()))
+                .forEach(root -> Source.ofWire(root.source())
+                        .ifPresent(repository -> ServedManifests.record(store.tags(), repository, root.digest())));
     }
 
     @Override
