@@ -202,7 +202,7 @@ record HubExchange(
         boolean isPublicFile = outcome instanceof Answer.Open open
                 && open.response().answer().file().isPresent();
         if (!isPublicFile && xet.filter(XetExchange::mayLackKey).isPresent()) {
-            discard(outcome);
+            HubGrants.discard(outcome);
             throw XetExchange.expiredUrl();
         }
         switch (outcome) {
