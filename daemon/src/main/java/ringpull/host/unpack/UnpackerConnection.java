@@ -119,6 +119,7 @@ final class UnpackerConnection implements AutoCloseable {
                 image().reserve(bytes) ? ACCEPTED : refuse(Outcome.NO_SPACE, "not reserved");
             case UnpackerRequest.Evict r -> eviction.makeSpace(containerd(), image(), r.bytes(), since, kept != null);
             case UnpackerRequest.Layer(int index, Descriptor blob) -> accept(() -> image().layer(index, blob));
+            case UnpackerRequest.Skipped(int index, Digest layer) -> accept(() -> image().skipped(index, layer));
             case Word.MISSING -> {
                 missing = MissingLayer.findAll(containerd());
                 yield missing.size();

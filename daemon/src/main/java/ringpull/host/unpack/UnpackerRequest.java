@@ -53,6 +53,8 @@ sealed interface UnpackerRequest {
 
 
 
+    record Skipped(int index, Digest layer) implements UnpackerRequest {}
+
     record ListedMissing(int index) implements UnpackerRequest {}
 
     record Extraction(int layer) implements UnpackerRequest {}
@@ -80,6 +82,7 @@ sealed interface UnpackerRequest {
             case "reserve 1" -> new Reserve(Long.parseLong(words[1]));
             case "evict 1" -> new Evict(Long.parseLong(words[1]));
             case "layer 1 file" -> new Layer(Integer.parseInt(words[1]), file.orElseThrow());
+            case "skipped 2" -> new Skipped(Integer.parseInt(words[1]), digest(words[2]));
             case "missing 1" -> new ListedMissing(Integer.parseInt(words[1]));
             case "extraction 1" -> new Extraction(Integer.parseInt(words[1]));
             case "content 3 file" ->
