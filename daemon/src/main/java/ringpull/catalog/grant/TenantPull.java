@@ -62,6 +62,7 @@ public final class TenantPull implements AutoCloseable {
     private boolean isPrivate;
     private boolean isQuestion;
     private boolean tokenHasSecret;
+    private boolean endsAtLimit;
     private Optional<OriginException> refusedLogin = Optional.empty();
 
     /** Whether the registry has failed to answer, so that its last answers count. */
@@ -97,6 +98,15 @@ public final class TenantPull implements AutoCloseable {
         this.loggedInNanos = System.nanoTime() - TOKEN_LIFETIME_MIN.toNanos();
     }
 
+    /** Makes a rate limit end this pull, for a caller that may use the node's record. That can be later than the last anonymous answer. */
+    public void endAtLimit() {
+        endsAtLimit = true;
+    }
+
+    private boolean isFinal(OriginException failure) {
+        return endsAtLimit && failure.reason() == Reason.BUSY;
+    }
+
     /** Like {@link ContentPulls#inspect}. Nothing may be pulled afterwards. */
     public Image inspect(Optional<Platform> platform) throws OriginException, PullFailed, InterruptedException {
         isQuestion = true;
@@ -111,7 +121,8 @@ public final class TenantPull implements AutoCloseable {
             try {
                 return manifestsOnce(platform, progress);
             } catch (OriginException e) {
-                if (!retry.await(Retry.Temporary.ifPaused(Wait.ORIGIN_FAULT, e.retryAfter()), Thread::sleep)) {
+                if (isFinal(e)
+                        || !retry.await(Retry.Temporary.ifPaused(Wait.ORIGIN_FAULT, e.retryAfter()), Thread::sleep)) {
                     throw e;
                 }
             }
@@ -191,8 +202,9 @@ public final class TenantPull implements AutoCloseable {
                 failure = e;
             }
         }
-        Optional<Attestations.Served> last =
-                failure.extent() == OriginException.Extent.NONE ? lastVersion(anonymous) : Optional.empty();
+        Optional<Attestations.Served> last = failure.extent() == OriginException.Extent.NONE && !isFinal(failure)
+                ? lastVersion(anonymous)
+                : Optional.empty();
         if (last.isEmpty()) {
             throw failure;
         }

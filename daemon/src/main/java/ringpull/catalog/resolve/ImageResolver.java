@@ -44,11 +44,12 @@ final class ImageResolver {
         Check check = login.isEmpty() ? Check.WITHOUT_LOGIN : Check.BEFORE_LOGIN;
         boolean isChecked = identity instanceof CallerIdentity.Node node && node.isChecked();
         try {
-            return withFallback(
-                    name,
-                    login,
-                    () -> asNode(name, isChecked ? Check.DONE : check, caller),
-                    pull -> resolve(pull, caller));
+            return withFallback(name, login, () -> asNode(name, isChecked ? Check.DONE : check, caller), pull -> {
+                if (services.tenants().get().tags().hasRecord(name)) {
+                    pull.endAtLimit();
+                }
+                return resolve(pull, caller);
+            });
         } catch (PullFailed e) {
             // The login has met the rate limit too, so the registry's last answer counts.
             if (e.reason() == Reason.BUSY

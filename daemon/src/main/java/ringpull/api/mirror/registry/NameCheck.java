@@ -10,6 +10,7 @@ import ringpull.catalog.grant.AccessGrants;
 import ringpull.catalog.tag.Tags;
 import ringpull.catalog.tag.Tags.TagOutcome;
 import ringpull.core.blob.ContentKind;
+import ringpull.core.blob.Digest;
 import ringpull.core.blob.ImageName;
 import ringpull.core.blob.Reason;
 import ringpull.core.limits.Tasks;
@@ -23,6 +24,7 @@ final class NameCheck {
     private final Optional<String> credentials;
     private final Tags tags;
     private final AccessGrants grants;
+    private final RecentNames recent;
     private Exchange exchange;
     private boolean waitsLonger;
 
@@ -40,6 +42,7 @@ final class NameCheck {
         this.credentials = credentials;
         this.exchange = exchange;
         this.tags = registry.tags();
+        this.recent = registry.recent();
         this.grants = registry.privateImages().grants();
     }
 
@@ -100,13 +103,16 @@ final class NameCheck {
     /** A 429 is an outage once the client's own token, or its lack of one, has met it. A client without a fallback cannot find out. */
     private Result afterLimit(TagOutcome.Unresolved limit) throws Refusal, InterruptedException {
         waitLonger();
-        if (exchange.patience().isZero()) {
+        if (hasFallback()) {
             boolean logsInHere = RegistryClientKind.of(exchange.userAgent()) == RegistryClientKind.CONTAINERD;
             AccessGrants.Answer answer = inTime(() -> grants.checkLimit(name, credentials, logsInHere));
             if (!(answer instanceof AccessGrants.Answer.Refused refused)) {
                 return new Result.ForClient(answer);
             }
             if (refused.reason() != Reason.BUSY) {
+                if (credentials.isPresent()) {
+                    return new Result.ForClient(answer);
+                }
                 throw refusal(limit);
             }
         }
@@ -114,6 +120,14 @@ final class NameCheck {
             case TagOutcome.Resolved manifest -> new Result.Open(manifest);
             case TagOutcome.Unresolved failure -> throw refusal(failure);
         };
+    }
+
+    /** podman's pull by digest looks like the rest of its previous pull from that repository, but no index of that lists the digest. */
+    private boolean hasFallback() {
+        return exchange.patience().isZero()
+                || Digest.tryParse(name.reference())
+                        .filter(digest -> !recent.isListed(name.repository(), digest))
+                        .isPresent();
     }
 
     private AccessGrants.Answer inTime(Callable<AccessGrants.Answer> question) throws Refusal, InterruptedException {

@@ -24,6 +24,9 @@ import ringpull.core.limits.Caches;
 public final class RecentNames {
     private static final Duration NAMED_FOR = Duration.ofSeconds(10);
 
+    /** podman may wait for a signature's tag before it requests the manifest for its platform. */
+    private static final Duration LISTED_FOR = Duration.ofSeconds(30);
+
     /** Covers a client's own request to the registry, which it makes after a refusal. */
     private static final Duration REFUSED_FOR = Duration.ofMinutes(2);
 
@@ -42,7 +45,7 @@ public final class RecentNames {
     public RecentNames(BiPredicate<Digest, Digest> lists, InstantSource clock) {
         this.lists = lists;
         this.clock = clock;
-        this.roots = Caches.map(REPOSITORIES_MAX, NAMED_FOR, clock);
+        this.roots = Caches.map(REPOSITORIES_MAX, LISTED_FOR, clock);
         this.refused = Caches.set(REPOSITORIES_MAX, REFUSED_FOR, clock);
     }
 
@@ -72,6 +75,11 @@ public final class RecentNames {
                         .filter(root -> root.client.equals(client) && root.at.isAfter(oldest))
                         .anyMatch(root ->
                                 root.manifest.equals(manifest) ? root.wasHead : lists.test(root.manifest, manifest));
+    }
+
+    /** Whether an index that a client has recently pulled lists this manifest. */
+    boolean isListed(Repository repository, Digest manifest) {
+        return roots.getOrDefault(repository, List.of()).stream().anyMatch(root -> lists.test(root.manifest, manifest));
     }
 
     /** Records that a request for a manifest by its digest has got an error. */
