@@ -161,7 +161,7 @@ class PinnedCommandsTest {
         Files.write(folder.resolve("a.bin"), blob(1));
         Files.write(folder.resolve(".ringpull-" + UUID.randomUUID() + ".part"), blob(2));
 
-        Ran ran = ringpull("add", folder.toString(), "--json");
+        Ran ran = ringpull("add", folder.toString(), "--no-pin", "--json");
 
         assertThat(ran.exitCode()).as(ran.err()).isZero();
         assertThat(ran.err()).contains("ignored");

@@ -48,8 +48,7 @@ class AddTest extends LocalRingFixture {
     void aFileWhoseDigestIsKnownLeavesItsServerOnce() throws Exception {
         byte[] data = OriginContract.random(9 * MIB);
         try (ModelHub server = new ModelHub()) {
-            server.with("data.bin", data)
-                    .with("data.bin.sha256", Digest.of(data).hex().getBytes(StandardCharsets.UTF_8));
+            server.with("data.bin", data);
             String registry = "[[registry]]\nname = '" + server.url().getAuthority() + "'";
 
             ring.atOnce(ring.grow(2, config -> config.more(registry)), node -> fromUrl(node, server));
@@ -62,10 +61,7 @@ class AddTest extends LocalRingFixture {
         byte[] bytes = Objects.requireNonNull(server.files().get("data.bin"));
         String url = server.url() + "/" + ModelHub.MODEL + "/resolve/main/data.bin";
         Path folder = temp.resolve("from-url-" + node.name());
-        String hex = Digest.of(bytes).hex();
-        Ran result = node.name().equals("n1")
-                ? node.ringpull("pull", url + "?download=true", "--sha256", hex, "--to", folder.toString())
-                : node.ringpull("pull", url, "--to", folder.toString()); // the server says it
+        Ran result = node.ringpull("pull", url, "--sha256", Digest.of(bytes).hex(), "--to", folder.toString());
         assertThat(folder.resolve("data.bin")).hasBinaryContent(bytes);
         return result;
     }

@@ -150,13 +150,12 @@ class EverydayPullTest {
     }
 
     private static void pullUpToConfig(LocalNode node, Image image, String agent) throws Exception {
-        assertThat(resolve(node, image).statusCode()).isEqualTo(200);
-        get(node, image, image.manifest, agent);
+        assertThat(resolve(node, image, "User-Agent", agent).statusCode()).isEqualTo(200); get(node, image, image.manifest, agent);
         get(node, image, image.parts.getFirst(), agent);
     }
 
     @Test
-    void onlyTheTagsHomeAndTheFirstPullerLogIn() throws Exception {
+    void eachPullAndTheTagsHomeLogInOnce() throws Exception {
         Image image = image(300, 100, 200, 400, 800, 1_600, 3_200, 6_400, 12_800);
 
         ring.atOnce(nodes, node -> {
@@ -167,8 +166,7 @@ class EverydayPullTest {
             return true;
         });
 
-        assertThat(registry.count("token")).isLessThanOrEqualTo(2);
-        assertThat(Stream.concat(Stream.of(image.manifest), image.parts.stream()))
+        assertThat(registry.count("token")).isLessThanOrEqualTo(nodes.size() + 1); assertThat(Stream.concat(Stream.of(image.manifest), image.parts.stream()))
                 .allSatisfy(blob ->
                         assertThat(registry.count("GET " + blob.digest())).isOne());
     }

@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Test;
 import ringpull.core.blob.Digest;
 import ringpull.transport.Await;
 
-/** The home of a tag, a manifest or a small blob asks the registry once, and answers all members that want it. */
+/** The home of a manifest or a small blob asks the registry once, and answers all members that want it. Each member checks the tag. */
 class HomesTellTest extends LocalRingFixture {
     private static final int NODES = 4;
 
@@ -26,20 +26,19 @@ class HomesTellTest extends LocalRingFixture {
         ring.atOnce(nodes, node -> node.resolve("none"));
     }
 
-    /** The registry answers only when all members are waiting for the tag's home. */
+    /** The registry answers only when all members are waiting for it. */
     private List<Integer> resolveTogether(String tag) throws IOException, InterruptedException {
-        String name = "tag " + LocalRing.REGISTRY + "/" + LocalRing.REPOSITORY + ":" + tag;
-        LocalNode home = ring.home(Digest.of(name.getBytes(StandardCharsets.UTF_8)));
         ring.registry().valve().holdAnswers();
-        List<Future<Integer>> statuses =
-                ring.begin(nodes, node -> node.resolve(tag).statusCode());
-        Await.until("all to wait for the tag's home", () -> home.metric("ringpull_tags_waiting", Map.of()) == NODES);
+        List<Future<Integer>> statuses = ring.begin(nodes, node -> node.resolve(tag).statusCode());
+        for (LocalNode node : nodes) {
+            Await.until("a node to wait for the tag", () -> node.metric("ringpull_tags_waiting", Map.of()) == 1);
+        }
         ring.registry().valve().open();
         return LocalRing.outcomesOf(statuses);
     }
 
     @Test
-    void whatAllAskForTogetherIsAskedOnce() throws Exception {
+    void whatAllAskForTogetherIsDownloadedOnce() throws Exception {
         KnownBlob config = ring.blob(300);
         KnownBlob manifest = ring.image("v1", List.of(config, ring.blob(2_000)));
 
@@ -48,11 +47,11 @@ class HomesTellTest extends LocalRingFixture {
             assertThat(ring.atOnce(nodes, node -> node.get(blob).body())).containsOnly(blob.bytes());
         }
 
-        assertThat(ring.registry().requests("v1")).hasSize(1);
+        assertThat(ring.registry().requests("v1")).hasSize(NODES);
         assertDownloadedOnce(List.of(manifest, config));
     }
 
-    /** The only other request is the HEAD with which the first puller finds out whether it has to log in. */
+    /** The other requests are HEADs: checks of the manifest, and one that finds out whether the puller has to log in. */
     private void assertDownloadedOnce(List<KnownBlob> blobs) {
         List<BlobRegistry.Request> requests = blobs.stream()
                 .flatMap(blob -> ring.registry().requests(blob.digest()).stream())
@@ -61,17 +60,16 @@ class HomesTellTest extends LocalRingFixture {
                 .filteredOn(request -> request.method().equals("GET"))
                 .hasSameSizeAs(blobs)
                 .doesNotHaveDuplicates();
-        assertThat(requests).hasSizeLessThanOrEqualTo(blobs.size() + 1);
+        assertThat(requests).hasSizeLessThanOrEqualTo(blobs.size() + NODES + 1);
     }
 
     @Test
-    void aTagThatIsNotThereIsAskedForOnceToo() throws Exception {
+    void eachMemberAsksAboutAMissingTag() throws Exception {
         assertThat(resolveTogether("missing")).containsOnly(404);
 
         assertThat(ring.registry().requests("missing"))
-                .extracting(BlobRegistry.Request::method)
-                .as("once, and then with GET: some registries answer 404 to every HEAD")
-                .containsExactly("HEAD", "GET");
+                .as("with HEAD, and then with GET: some registries answer 404 to every HEAD")
+                .hasSize(2 * NODES);
     }
 
     @Test

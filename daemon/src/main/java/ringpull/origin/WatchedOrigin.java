@@ -49,7 +49,7 @@ public final class WatchedOrigin extends RateLimitedOrigin {
 
     /**
      * Records that a client of the mirror has named a registry. Only these can be a problem: a command, a volume or a job reports its own
-     * failure, and a mistyped name must not raise an alert here or on the tag's home.
+     * failure, and a mistyped name must not raise an alert.
      */
     public void requested(String registry) {
         requested.add(registry);

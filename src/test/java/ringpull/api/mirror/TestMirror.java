@@ -52,7 +52,7 @@ public final class TestMirror implements AutoCloseable {
     public final Journal journal = new Journal(now::get);
     /** The scripted store and origin answer at once, but their threads may start late on a busy machine. */
     private final Timeouts timeouts =
-            Timeouts.STANDARD.with(Wait.CLIENT_CALL_MIN, Duration.ofSeconds(5)).with(congestion);
+            Timeouts.STANDARD.with(Wait.CLIENT_CALL_MIN, Duration.ofSeconds(5)).with(Wait.HUB_SILENCE, Duration.ofSeconds(3)).with(congestion);
 
     public final Path directory;
     final MirrorServer.Context context;
@@ -103,7 +103,7 @@ public final class TestMirror implements AutoCloseable {
                         Optional.empty(),
                         EarlyLayers.NONE),
                 new HubContext(
-                        new HubGrants(hub, now::get, Timeouts.STRETCHED),
+                        new HubGrants(hub, now::get, timeouts),
                         images,
                         new NoArrivals(),
                         Optional.empty(),

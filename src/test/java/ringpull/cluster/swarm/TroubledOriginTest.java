@@ -17,7 +17,10 @@ class TroubledOriginTest {
     private static final long MIB = 1 << 20;
     private static final int BLOBS = 4;
 
-    /** The probes of the first two minutes. */
+    /** A pause holds for all nodes only after a second one has failed, and a third may have begun by then. */
+private static final int FIRST_ATTEMPTS = 3 * BLOBS;
+
+/** The probes of the first two minutes. */
     private static final int PROBES = 16;
 
     private static void assertDone(SwarmSimulation swarm, double withinSeconds) {
@@ -37,7 +40,7 @@ class TroubledOriginTest {
 
         assertThat(swarm.runUntil(120, swarm::allDone)).isFalse();
 
-        assertThat(swarm.origin().requests()).isBetween((long) PROBES - 2, (long) BLOBS + PROBES + racks);
+        assertThat(swarm.origin().requests()).isBetween((long) PROBES - 2, (long) FIRST_ATTEMPTS + PROBES + racks);
         swarm.origin().busyShare(0);
         assertDone(swarm, 140);
         assertThat(swarm.egress()).as("one chunk more for each rack").isLessThan(1.05 + racks / 32.0);

@@ -17,6 +17,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
@@ -207,13 +208,12 @@ abstract class TcpContract extends TransportContract {
         TestBlobs.MemorySink received = new TestBlobs.MemorySink(0, large.length);
         ConnectionPool pool = ((TcpTransport) transport).pool();
         TcpConnection connection = pool.take(holder).connection();
-        RangeRequest request = new RangeRequest(
-                Digest.of(large),
-                all,
+        AtomicBoolean hasResumed = new AtomicBoolean();
+RangeRequest request = new RangeRequest(Digest.of(large), all,
                 (offset, bytes) -> {
                     if (offset == 0) {
                         connection.gate().setPaused(true);
-                    } else if (offset > large.length / 2) {
+                    } else if (hasResumed.get() && offset > large.length / 2) {
                         connection.gate().setPaused(true); // the shortest possible pauses
                         connection.gate().setPaused(false);
                     }
@@ -228,8 +228,8 @@ abstract class TcpContract extends TransportContract {
         }
         assertThat(request.rest().length()).isPositive();
 
-        connection.gate().setPaused(false);
-        assertThat(paused.get()).isEmpty();
+        hasResumed.set(true);
+connection.gate().setPaused(false); assertThat(paused.get()).isEmpty();
         assertThat(Digest.of(received.bytes())).isEqualTo(request.blob());
     }
 

@@ -225,10 +225,17 @@ public final class TenantPull implements AutoCloseable {
         Tags.TagOutcome now = services.tags.resolve(name, new Tags.Asker(Wait.ORIGIN_FAULT_BRIEF, false));
         if (now.isOutage()
                 || (now instanceof Tags.TagOutcome.Unresolved failed && failed.cause() == Tags.Cause.LIMIT)) {
-            return ImageName.isTag(name.reference()) ? orPinned(last) : last;
+            return (ImageName.isTag(name.reference()) ? orPinned(last) : last).filter(served -> !hasMovedSince(served, now));
         }
         return last.filter(served -> now instanceof Tags.TagOutcome.Resolved current
                 && current.digest().equals(served.digest()));
+    }
+
+    /** The node's login may have got a later answer than the last anonymous one. */
+    private static boolean hasMovedSince(Attestations.Served served, Tags.TagOutcome now) {
+        return now instanceof Tags.TagOutcome.Resolved recorded
+                && !recorded.digest().equals(served.digest())
+                && recorded.earlier().filter(earlier -> earlier.age().compareTo(served.age()) < 0).isPresent();
     }
 
     /** A pin chooses only the version. The tag and each blob must still have been served anonymously. */

@@ -13,6 +13,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 import ringpull.catalog.tag.Tags.TagOutcome;
@@ -55,6 +56,9 @@ final class Lookups implements AutoCloseable {
     private final Map<ImageName, List<Lookup>> byName = Caches.map(NAMES_MAX);
 
     final SilentOrigins silent;
+
+/** The callers that are waiting for an answer. */
+final AtomicInteger waiting = new AtomicInteger();
 
     Lookups(Origin origin, RecordedTags records, LongSupplier nanoTime, Timeouts timeouts) {
         this.origin = origin;

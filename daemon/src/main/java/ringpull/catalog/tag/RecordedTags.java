@@ -28,7 +28,7 @@ import ringpull.store.TagRecords.TagRecord;
 
 /**
  * The origin's last answer for each tag and digest, for use in an outage. A node reports its answers to the name's home and the members that
- * follow it, where others find them. A tag's digest cannot be verified, so members exchange it only in a ring with certificates. Thread-safe.
+ * follow it, where others find them. A tag's digest cannot be verified, so members exchange it only over mutual TLS. Thread-safe.
  */
 public final class RecordedTags {
     private static final FoldedLog log = FoldedLog.of(RecordedTags.class);

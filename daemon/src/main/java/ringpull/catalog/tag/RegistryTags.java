@@ -50,9 +50,8 @@ public final class RegistryTags implements Tags {
         }
         prepare(name, asker);
         TagOutcome outcome;
-        try (Check check = new Check(name, asker)) {
-            outcome = check.run();
-        }
+        lookups.waiting.incrementAndGet();
+try (Check check = new Check(name, asker)) { outcome = check.run(); } finally { lookups.waiting.decrementAndGet(); }
         return noted(name, outcome);
     }
 
@@ -200,8 +199,8 @@ public final class RegistryTags implements Tags {
             }
             String advice = failure.retryAfter().isPositive()
                     ? ""
-                    : ". A node without a route needs a gateway: a node in a ring with a secret that has a"
-                            + " [[registry]] table for "
+                    : ". If this node has no route to it, it needs a gateway: a ring with a secret or certificates, and"
+ + " on a node with a route, a [[registry]] table for "
                             + name.source().wireHost();
             return new TagOutcome.Unresolved(failure.reason(), failure.detail(), failure.retryAfter(), Cause.OTHER)
                     .because("this is no outage, because the registry answers " + member.get() + advice);

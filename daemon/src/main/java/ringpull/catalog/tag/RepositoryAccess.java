@@ -45,7 +45,7 @@ public final class RepositoryAccess {
     /** Delay before retrying a recheck that was inconclusive. */
     static final Duration RETRY = Duration.ofMinutes(1);
 
-    /** An answer that came through a tag's home may be this old. A repeated answer is stored no more often. */
+    /** An answer that came through another member may be this old. A repeated answer is stored no more often. */
     private static final Duration RECENT = Duration.ofMillis(1_500);
 
     private static final int REPOSITORIES_MAX = 4_096;

@@ -32,7 +32,7 @@ public final class SharedTags implements AutoCloseable {
     private final RecordedTags records;
     private final Verdicts verdicts;
     private final Timeouts timeouts;
-    private final AtomicInteger waiting = new AtomicInteger();
+    
 
     /** Whether the last lookup has met an outage. The next one then does not wait for its home to fail first. */
     private volatile boolean isFailing;
@@ -62,7 +62,7 @@ public final class SharedTags implements AutoCloseable {
 
     /** Returns the hub's answer or failure, and never a record. Without a record, the caller waits even for a silent hub. Blocks. */
     public TagOutcome resolve(ImageName path, Caller caller) throws InterruptedException {
-        waiting.incrementAndGet();
+        lookups.waiting.incrementAndGet();
         try (Question question = new Question(path, caller)) {
             TagOutcome outcome = question.await();
             if (outcome.isAnswer() && caller.mayChange()) {
@@ -71,7 +71,7 @@ public final class SharedTags implements AutoCloseable {
             isFailing = outcome.isOutage();
             return outcome;
         } finally {
-            waiting.decrementAndGet();
+            lookups.waiting.decrementAndGet();
         }
     }
 
@@ -163,9 +163,9 @@ public final class SharedTags implements AutoCloseable {
         }
     }
 
-    /** The number of local and remote requests that are waiting for a shared lookup. */
+    /** The number of local and remote requests that are waiting for a lookup. */
     public int waiting() {
-        return waiting.get();
+        return lookups.waiting.get();
     }
 
     /** Answers as the tag's home; see {@link HomeAnswers#lookUp}. Returns only the origin's current answer, because the caller has its own records. */
@@ -174,7 +174,7 @@ public final class SharedTags implements AutoCloseable {
         long sinceNanos = since.orElse(0) == 0 || since.getAsLong() - nowNanos > 0 ? nowNanos : since.getAsLong();
         Lookups.Lookup lookup = since.isPresent() ? lookups.since(tag, sinceNanos) : lookups.recent(tag);
         String credential = records.access().credential(tag.source());
-        waiting.incrementAndGet();
+        lookups.waiting.incrementAndGet();
         try {
             return switch (lookup.await(timeouts.of(Wait.HOME_ANSWER)).orElse(null)) {
                 case TagOutcome.Resolved(var digest, var mediaType, var sizeBytes, var _) ->
@@ -189,7 +189,7 @@ public final class SharedTags implements AutoCloseable {
                 case null -> new HomeAnswers.Asking(sinceNanos, lookup.watch.lastResponse());
             };
         } finally {
-            waiting.decrementAndGet();
+            lookups.waiting.decrementAndGet();
         }
     }
 

@@ -638,7 +638,8 @@ public enum ProblemType {
      * have asked is not listed, because they report their own failures.
      *
      * <p>Fix: Follow the message, which has the cause. Check the network and the proxy, the registry's CA, and the
-     * login in its `[[registry]]` entry. For a hub, check `[hub] endpoints`.
+     * login in its `[[registry]]` entry. For a hub, check `[hub] endpoints`. A node without a route to a registry needs a
+     * gateway: a node that has a route, and a `[[registry]]` entry for that registry.
      */
     ORIGIN_FAILING(Text.PRIVATE, "pulls from a registry or hub fail, or bypass Ringpull"),
 

@@ -16,6 +16,7 @@ import ringpull.core.blob.Digest;
 import ringpull.core.blob.Repository;
 import ringpull.core.limits.MemoryBudget;
 import ringpull.core.limits.Wait;
+import ringpull.core.manifest.ManifestType;
 import ringpull.core.text.Problem;
 import ringpull.origin.Grantors;
 import ringpull.origin.Origin.TagAnswer;
@@ -128,7 +129,7 @@ final class RegistryClient {
             throws OriginException, InterruptedException {
         Optional<Digest> wanted = Digest.tryParse(reference);
         Optional<TagAnswer> head =
-                head(manifest).filter(found -> wanted.orElse(found.digest()).equals(found.digest()));
+                head(manifest, wanted).filter(found -> wanted.orElse(found.digest()).equals(found.digest()));
         TagAnswer answer;
         if (head.isPresent() || wanted.isEmpty()) {
             answer = head.isPresent() ? head.get() : hashed(read(manifest));
@@ -163,7 +164,7 @@ final class RegistryClient {
 
     /** Resolves a reference with HEAD, or else by downloading and hashing the manifest. */
     static TagAnswer tagAnswer(HttpContent.Get manifest) throws OriginException, InterruptedException {
-        Optional<TagAnswer> head = head(manifest);
+        Optional<TagAnswer> head = head(manifest, Optional.empty());
         return head.isPresent() ? head.get() : hashed(read(manifest));
     }
 
@@ -355,7 +356,7 @@ final class RegistryClient {
      * Empty if the response lacks headers or is a refusal: many gateways support only GET, and reject HEAD with various
      * statuses. Only a challenge to log in is final, as it is for containerd.
      */
-    private static Optional<TagAnswer> head(HttpContent.Get manifest) throws OriginException, InterruptedException {
+    private static Optional<TagAnswer> head(HttpContent.Get manifest, Optional<Digest> wanted) throws OriginException, InterruptedException {
         EndpointAnswer reached;
         try {
             reached = manifest.send("HEAD", MANIFEST_HEADERS, Purpose.ANSWER);
@@ -370,9 +371,11 @@ final class RegistryClient {
             if (isChallenge || answer.status() == 429 || (answer.status() >= 500 && answer.status() != 501)) {
                 throw reached.failure();
             }
-            Optional<Digest> digest = answer.header("Docker-Content-Digest").flatMap(Digest::tryParse);
-            Optional<Long> length = answer.length();
             Optional<String> mediaType = answer.mediaType();
+// The header is optional. The type of a manifest shows that this is no proxy's page.
+Optional<Digest> digest = answer.header("Docker-Content-Digest").flatMap(Digest::tryParse)
+.or(() -> mediaType.filter(ManifestType::isExact).flatMap(_ -> wanted));
+Optional<Long> length = answer.length();
             boolean complete = answer.status() == 200
                     && digest.isPresent()
                     && length.isPresent()
