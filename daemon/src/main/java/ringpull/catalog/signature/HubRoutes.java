@@ -16,7 +16,7 @@ import ringpull.core.blob.Reason;
 import ringpull.origin.hub.HubRepository;
 
 /** Finds the repository that a path of the hub may lead to, however it is spelled. */
-final class HubRoutes {
+public final class HubRoutes {
     private static final Set<String> KINDS = Set.of("models", "datasets", "spaces", "kernels");
     private static final Pattern NAME = Pattern.compile("\\w[\\w.-]*");
 
@@ -39,6 +39,29 @@ final class HubRoutes {
                 || DOT_SEGMENT.matcher(fullyDecoded(plain)).find()) {
             throw unclear();
         }
+        List<HubRepository> found = ofPlain(plain);
+        if (!found.stream().flatMap(one -> Stream.of(one.name().split("/", -1))).allMatch(NAME.asMatchPredicate())) {
+            throw unclear();
+        }
+        return found;
+    }
+
+    /** The path as the most lenient server reads it: decoded, in lower case, and without its query, parameters, dots or empty segments. */
+    public static String normalized(String path) {
+        Deque<String> segments = new ArrayDeque<>();
+        for (String segment : fullyDecoded(path.replaceFirst("[?#].*", "")).split("[/\\\\]", -1)) {
+            String name = segment.replaceFirst("(?s);.*", "");
+            switch (name) {
+                case "", "." -> {}
+                case ".." -> segments.pollLast();
+                default -> segments.add(name.toLowerCase(Locale.ROOT));
+            }
+        }
+        return String.join("/", segments);
+    }
+
+    /** Like {@link #repositories}, for a decoded path in lower case. The names may be invalid. */
+    public static List<HubRepository> ofPlain(String plain) {
         Deque<String> segments = new ArrayDeque<>(List.of(plain.split("/", -1)));
         boolean isApi = skip(segments, "api");
         boolean isPrefixed = skip(segments, isApi ? "resolve-cache" : "v2");
@@ -55,9 +78,6 @@ final class HubRoutes {
                         && !hasKind
                         && NAME.matcher(name.getFirst()).matches())) {
             return List.of();
-        }
-        if (!name.stream().allMatch(NAME.asMatchPredicate())) {
-            throw unclear();
         }
         return Stream.of(String.join("/", name), name.getFirst())
                 .distinct()

@@ -16,10 +16,13 @@ public record PublishedPatterns(List<String> patterns) {
                 .apply(value);
     }
 
-    /** Whether the hub must not be asked about a model. The hub ignores the case of a name. */
+    /** Whether the hub must not be asked about a model. The hub ignores the case of a name, and the suffix {@code .git}. */
     public boolean covers(String model) {
         String name = model.toLowerCase(Locale.ROOT);
-        return patterns.stream().anyMatch(pattern -> PolicyPattern.matches(pattern.toLowerCase(Locale.ROOT), name));
+        String plain = name.replaceFirst("\\.git$", "");
+        return patterns.stream()
+                .map(pattern -> pattern.toLowerCase(Locale.ROOT))
+                .anyMatch(pattern -> PolicyPattern.matches(pattern, name) || PolicyPattern.matches(pattern, plain));
     }
 
     /**

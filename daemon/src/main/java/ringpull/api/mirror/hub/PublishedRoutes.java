@@ -5,16 +5,12 @@ import com.fasterxml.jackson.databind.JsonNode;
 import io.netty.handler.codec.http.HttpResponseStatus;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
-import java.io.InputStream;
-import java.io.SequenceInputStream;
-import java.net.URLDecoder;
-import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Optional;
-import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import ringpull.api.mirror.exchange.Refusal;
 import ringpull.catalog.resolve.PublishedModels;
+import ringpull.catalog.signature.HubRoutes;
 import ringpull.core.blob.Reason;
 import ringpull.core.text.Mapper;
 import ringpull.origin.http.HttpBody;
@@ -25,18 +21,17 @@ import ringpull.origin.hub.HubWrite;
 
 /** Recognizes the requests that concern a model in {@code [hub] published}, none of which may reach the hub. */
 record PublishedRoutes(PublishedModels models) {
-    /** The first two components after a model's prefix. The name is the first, or both. */
-    private static final Pattern START = Pattern.compile(
-            "(?is)(?:api/(?:resolve-cache/)?models/|models/|v2/"
-                + "|(?!(?:api|datasets|spaces|kernels|buckets|papers|oauth)/))([^/]+?)(?:\\.git)?/+([^/]+?)(?:\\.git)?(?:/.*)?");
+    /** These paths have the form of a model's. */
+    private static final Pattern OTHER = Pattern.compile("(?s)uploads|(?:buckets|papers|oauth)/.*");
 
-    /** The routes that follow a name without an owner. */
-    private static final Pattern ROUTE = Pattern.compile(
-            "resolve|raw|blob|info|git-\\w+-pack|revision|tree|paths-info|refs|commits?|preupload|xet-\\w+-token|branch|tag"
-                + "|discussions|settings");
+    /** A name without an owner, and a route that follows it. */
+    private static final Pattern WITH_ROUTE = Pattern.compile(
+            "[^/]+/(?:resolve|raw|blob|info|git-\\w+-pack|revision|tree|paths-info|refs|commits?|preupload|xet-\\w+-token"
+                + "|branch|tag|discussions|settings|duplicate|super-squash|lfs-files)");
 
-    /** These name their repository in the body. */
-    private static final Pattern MANAGEMENT = Pattern.compile("api/repos/(?:create|delete|move)(?:\\?.*)?");
+    /** These name a repository in the body. */
+    private static final Pattern MANAGEMENT =
+            Pattern.compile("api/(?:repos/(?:create|delete|move)|models/.+/duplicate)");
 
     private static final int MANAGEMENT_BYTES_MAX = 32 << 10;
 
@@ -47,49 +42,47 @@ record PublishedRoutes(PublishedModels models) {
     }
 
     boolean covers(HubPath path) {
-        Optional<HubQuestion> question =
-                question(path).filter(known -> !known.repository().name().contains("%"));
-        // The metadata of owner/name has the same form as another route of a name without an owner.
-        if (question.isPresent() && question.get().route() != HubQuestion.Route.INFO) {
-            return models.covers(question.get().repository());
-        }
+        Optional<HubQuestion> question = question(path);
         if (question.map(HubQuestion::repository).filter(models::covers).isPresent()) {
             return true;
         }
-        Matcher start = START.matcher(decoded(path.text().replaceFirst("\\?.*", "")));
-        return start.matches()
-                && (covers(start.group(1) + "/" + start.group(2))
-                        || (ROUTE.matcher(start.group(2)).matches() && covers(start.group(1))));
+        String plain = HubRoutes.normalized(path.text());
+        List<HubRepository> names = HubRoutes.ofPlain(plain);
+        // The metadata of owner/name has the same form as another route of a name without an owner.
+        boolean isClear = question.filter(known -> known.route() != HubQuestion.Route.INFO
+                        && names.contains(known.repository().inLowerCase()))
+                .isPresent();
+        if (isClear || names.isEmpty() || OTHER.matcher(plain).matches()) {
+            return false;
+        }
+        return models.covers(names.getFirst())
+                || (WITH_ROUTE.matcher(names.getFirst().name()).matches() && models.covers(names.getLast()));
     }
 
     private boolean covers(String model) {
         return models.covers(new HubRepository("models", model));
     }
 
-    private static String decoded(String path) {
-        try {
-            return URLDecoder.decode(path, StandardCharsets.UTF_8);
-        } catch (IllegalArgumentException e) {
-            return path;
-        }
-    }
-
-    /** Refuses to create, delete or rename such a model. Returns a request whose body can still be read. */
+    /** Refuses to create, delete or rename such a model, or to copy another to it. Returns a request whose body can still be read. */
     HubRequest checkWrite(HubRequest request) throws Refusal, IOException {
         if (request.write().isEmpty()
-                || !MANAGEMENT.matcher(request.path().text()).matches()) {
+                || !MANAGEMENT
+                        .matcher(HubRoutes.normalized(request.path().text()))
+                        .matches()) {
             return request;
         }
         HubWrite write = request.write().get();
-        InputStream rest = write.body().content().get();
-        byte[] start = rest.readNBytes(MANAGEMENT_BYTES_MAX);
-        if (names(start).stream().anyMatch(name -> !name.isEmpty() && covers(name))) {
+        byte[] body = write.body().content().get().readNBytes(MANAGEMENT_BYTES_MAX + 1);
+        if (body.length > MANAGEMENT_BYTES_MAX) {
+            throw Refusal.tooLarge(
+                    "with [hub] published, a request that creates, copies, moves or deletes a repository may have "
+                            + (MANAGEMENT_BYTES_MAX >> 10) + " KiB at most: send it to the hub directly");
+        }
+        if (names(body).stream().anyMatch(name -> !name.isEmpty() && covers(name))) {
             throw readOnly();
         }
         HttpBody again = new HttpBody(
-                write.body().mediaType(),
-                write.body().lengthBytes(),
-                () -> new SequenceInputStream(new ByteArrayInputStream(start), rest));
+                write.body().mediaType(), write.body().lengthBytes(), () -> new ByteArrayInputStream(body));
         return new HubRequest(
                 request.read(),
                 request.address(),
@@ -108,6 +101,7 @@ record PublishedRoutes(PublishedModels models) {
         return json.path("type").asText("model").equals("model")
                 ? List.of(
                         (owner.isEmpty() ? "" : owner + "/") + json.path("name").asText(""),
+                        json.path("repository").asText(""),
                         json.path("fromRepo").asText(""),
                         json.path("toRepo").asText(""))
                 : List.of();
