@@ -184,8 +184,7 @@ class PublishTest extends LocalRingFixture {
     }
 
     @Test
-    void aRestartedNodeThatHasNotFoundItsRingDoesNotTrustItsOwnRecord() throws Exception {
-
+    void aRestartedNodeThatHasNotFoundItsRingServesOnlyWhatItHasPublishedOrPins() throws Exception {
         List<LocalNode> nodes = ring.grow(2);
         Path first = step();
         String exact =
@@ -201,11 +200,12 @@ class PublishTest extends LocalRingFixture {
                 ring.start(nodes.getFirst().config()),
                 ring.start(nodes.getLast().config()));
 
-        for (Ran pulled : ring.atOnce(alone, node -> node.run("pull", NAME))) {
-            assertThat(pulled.exitCode()).isOne();
-            assertThat(pulled.err()).contains("no other node has answered", exact);
-        }
-        ring.atOnce(alone, node -> node.ringpull("pull", exact));
+        List<Ran> pulled = ring.atOnce(alone, node -> node.run("pull", NAME));
+        assertThat(pulled).extracting(Ran::exitCode).containsExactly(0, 1);
+        assertThat(pulled.getFirst().out() + pulled.getFirst().err()).contains("there may be a newer version");
+        assertThat(pulled.getLast().err()).contains("no other node has answered", exact);
+        alone.getLast().ringpull("pin", exact);
+        alone.getLast().ringpull("pull", NAME);
         assertThat(ring.atOnce(
                         alone,
                         node -> node.run("add", first.toString(), "--name", "other")

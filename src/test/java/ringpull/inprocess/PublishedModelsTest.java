@@ -183,6 +183,58 @@ class PublishedModelsTest extends HubRingFixture {
     }
 
     @Test
+    void pathsThatTheHubMayNormalizeAndWritesThatNameAModelInTheirBodyStayHere() throws Exception {
+        LocalNode node = node("published = ['acme/policy', 'solo']");
+        String file = "/resolve/main/config.json";
+
+        for (String path : List.of(
+                "./acme/policy" + file,
+                "acme/./policy" + file,
+                "acme//policy" + file,
+                "x/%2e%2e/acme/policy" + file,
+                "datasets/%252E%252E/solo" + file,
+                "acme/policy.git" + file,
+                "api//models/acme/policy",
+                "api/models/./solo/tree/main",
+                "api/models/acme/policy.git/revision/main")) {
+            assertThat(error(node, "/hf/" + path)).as(path).startsWith("404");
+        }
+        assertThat(node.run("pull", "hf://acme/policy.git").exitCode()).isEqualTo(5);
+        String json = "application/json";
+        String create = "{\"name\":\"solo\"}";
+        assertThat(List.of(
+                        post(node, "/api/models/other/base/duplicate", json, "{\"repository\":\"acme/policy\"}"),
+                        post(node, "/api/models/solo/duplicate", json, "{\"repository\":\"other/copy\"}"),
+                        post(node, "/api/repos/create/", json, create),
+                        post(node, "/api/repos/create", json, " ".repeat(40_000) + create)))
+                .extracting(HttpResponse::statusCode)
+                .containsExactly(403, 403, 403, 413);
+        assertThat(hub.requests()).isEmpty();
+
+        for (String path : List.of("solo/other" + file, "other/base/resolve/main//config.json")) {
+            var _ = node.send("GET", "/hf/" + path);
+            assertThat(hub.requests()).anyMatch(request -> request.contains(path));
+        }
+    }
+
+    @Test
+    void aRolloutReachesAnUnlistedNodeAsADeltaWithoutTheHub() throws Exception {
+        LocalNode trainer = node(LIST);
+        LocalNode unlisted = node("");
+        publish(trainer, MODEL, model(WEIGHTS));
+        trainer.ringpull("pull", "--everywhere", "hf://" + MODEL);
+        byte[] tuned = Checkpoints.step(new Random(1), WEIGHTS);
+        publish(trainer, MODEL, model(tuned));
+
+        JsonNode rollout = trainer.ringpull("pin", "--everywhere", "hf://" + MODEL, "--json")
+                .json();
+
+        assertThat(unlisted.storedFile(Digest.of(tuned))).hasBinaryContent(tuned);
+        assertThat(rollout.path("downloaded_bytes").asLong()).isBetween(1L, tuned.length / 2L + 10_000);
+        assertThat(hub.requests()).isEmpty();
+    }
+
+    @Test
     void anUnlistedNodeStaysClosedWhileTheHubIsDown() throws Exception {
         LocalNode listed = node(LIST);
         LocalNode unlisted = node("[users]\ngroups = ['*']");
@@ -287,6 +339,10 @@ class PublishedModelsTest extends HubRingFixture {
         server.ringpull("pull", "hf://" + MODEL, "--to", temp + "/to");
         assertThat(temp.resolve("to/config.json")).exists();
         assertThat(temp.resolve("to/added.py")).doesNotExist();
+
+        LocalNode other = node(
+                "[[policy]]\nmodels = ['hf://acme/*']\nmode = 'enforce'\nkeys = ['" + temp.resolve("key.pub") + "']");
+        server.ringpull("pull", "--on", other.name(), "hf://" + MODEL);
 
         files.put(FILE, CONFIG);
         publish(trainer, MODEL, files);

@@ -11,6 +11,8 @@ import java.util.List;
 import java.util.concurrent.Future;
 import org.junit.jupiter.api.Test;
 import ringpull.cli.Ran;
+import ringpull.core.limits.Timeouts;
+import ringpull.core.limits.Wait;
 
 /** Promoting, rolling back and listing the versions of published names, and the selection of their files. */
 class TagTest extends LocalRingFixture {
@@ -136,6 +138,47 @@ class TagTest extends LocalRingFixture {
         }
 
         assertThat(pinned(small, POLICY)).hasSize(2).contains(last);
+    }
+
+    @Test
+    void aFailedTagReleasesNoVersion() throws Exception {
+        ring.useTimeouts(Timeouts.STRETCHED.withStandard(Wait.NAME_HOLDERS));
+        LocalNode trainer = ring.grow(1).getFirst();
+        LocalNode small = ring.grow(1, config -> config.quota("5 MiB")).getFirst();
+        small.ringpull("add", step(2 * MIB).toString(), "--name", POLICY);
+        small.ringpull("add", step(2 * MIB).toString(), "--name", POLICY);
+        List<String> kept = pinned(small, POLICY);
+        Path sharing = step(2 * MIB);
+        Files.copy(temp.resolve("step1/weights"), sharing.resolve("more"));
+        trainer.ringpull("add", sharing.toString(), "--name", "too-large");
+        publish(trainer, CANARY, 2 * MIB);
+
+        assertThat(small.run("tag", "too-large", POLICY).err()).contains("does not fit");
+        assertThat(pinned(small, POLICY)).hasSize(2).isEqualTo(kept);
+
+        small.ringpull("pause");
+        assertThat(small.run("tag", CANARY, POLICY).err()).contains("paused");
+        assertThat(pinned(small, POLICY)).isEqualTo(kept);
+        small.ringpull("resume");
+
+        small.ringpull("holders", CANARY);
+        trainer.stop();
+        assertThat(small.run("tag", CANARY, POLICY).err()).contains("a file of the version");
+        assertThat(pinned(small, POLICY)).isEqualTo(kept);
+    }
+
+    @Test
+    void aLoadersCommitNamesAVersion() throws Exception {
+        List<LocalNode> nodes = ring.grow(2);
+        String good = publish(nodes.getFirst(), POLICY, 100);
+        publish(nodes.getFirst(), POLICY, 100);
+        String commit = POLICY + "@" + good.substring(7, 47);
+
+        assertThat(current(nodes.getLast(), commit)).isEqualTo(good);
+        nodes.getLast().ringpull("pin", commit);
+        nodes.getLast().ringpull("tag", commit, POLICY);
+
+        assertThat(current(nodes.getFirst(), POLICY)).isEqualTo(good);
     }
 
     @Test

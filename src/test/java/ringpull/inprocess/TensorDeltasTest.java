@@ -5,6 +5,7 @@ import static ringpull.inprocess.LocalRing.MIB;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HashMap;
@@ -18,6 +19,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import ringpull.cli.Ran;
 import ringpull.core.blob.Digest;
 import ringpull.core.delta.Checkpoints;
+import ringpull.v1.PublishedVersion;
 
 /** Deltas between versions whose tensors are in other files, and the bytes that commands report for a delta. */
 class TensorDeltasTest extends LocalRingFixture {
@@ -110,6 +112,41 @@ class TensorDeltasTest extends LocalRingFixture {
         nodes.getFirst().ringpull("add", folder(tuned), "--name", "tuned");
 
         assertThat(reusedBytes(nodes.getLast(), tuned)).isZero();
+    }
+
+    @Test
+    void aPromotedVersionKeepsItsDeltas() throws Exception {
+        List<LocalNode> nodes = ring.grow(3);
+        nodes.getFirst().ringpull("add", folder(shards(2, "", 0, 0)), "--name", "base");
+        nodes.getLast().ringpull("pull", "ring://base");
+        Map<String, byte[]> tuned = shards(1, "", 0, 1);
+        nodes.getFirst().ringpull("add", folder(tuned), "--name", "canary", "--base", "base");
+
+        nodes.get(1).ringpull("tag", "canary", "tuned");
+
+        assertThat(reusedBytes(nodes.getLast(), tuned)).isGreaterThan((TENSORS - 2L) * TENSOR_BYTES);
+    }
+
+    @Test
+    void aRecordThatHasLostSomeBasesOfADeltaGivesTheWholeFile() throws Exception {
+        List<LocalNode> nodes = ring.grow(2);
+        nodes.getFirst().ringpull("add", folder(shards(2, "", 0, 0)), "--name", "tuned");
+        nodes.getLast().ringpull("pull", "ring://tuned");
+        Map<String, byte[]> tuned = shards(1, "", 0, 1);
+        nodes.getFirst().ringpull("add", folder(tuned), "--name", "tuned");
+        nodes.getLast().stop();
+        Path file = nodes.getLast()
+                .config()
+                .directory()
+                .resolve("state/published")
+                .resolve(Digest.of("ring://tuned".getBytes(StandardCharsets.UTF_8))
+                        .hex());
+        PublishedVersion.Builder record = PublishedVersion.parseFrom(Files.readAllBytes(file)).toBuilder();
+        assertThat(record.getDeltas(0).getMoreBaseDigestsList()).isNotEmpty();
+        record.getDeltasBuilder(0).clearMoreBaseDigests();
+        Files.write(file, record.build().toByteArray());
+
+        assertThat(reusedBytes(ring.join(nodes.getLast().config()), tuned)).isZero();
     }
 
     @Test

@@ -6,23 +6,29 @@ import java.io.IOException;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import ringpull.catalog.hub.ModelName;
 import ringpull.catalog.image.ContentPulls;
 import ringpull.catalog.image.PartProgress;
+import ringpull.catalog.image.PullFailed;
 import ringpull.catalog.name.DefaultPins;
 import ringpull.catalog.publish.PublishedNames;
 import ringpull.cluster.ring.Restriction;
 import ringpull.cluster.ring.wire.RingNode;
 import ringpull.cluster.swarm.wire.SwarmDecoder;
 import ringpull.core.blob.Digest;
+import ringpull.core.blob.ImageName;
 import ringpull.core.blob.Reference;
 import ringpull.core.blob.Source;
 import ringpull.core.manifest.ContentPart;
@@ -75,12 +81,19 @@ public final class Intake {
         if (!request.getCordon().isEmpty() && !cordon.isKnown()) {
             throw refusal("it cannot see whether it is cordoned: see ringpull status there");
         }
-        copy(request, caller, received);
+        Map<Digest, Long> reported = new ConcurrentHashMap<>();
+        copy(request, caller, progress -> {
+            long before = reported.getOrDefault(progress.part().digest(), 0L);
+            if (progress.receivedBytes() > before) {
+                reported.put(progress.part().digest(), progress.receivedBytes());
+                received.accept(progress.receivedBytes() - before);
+            }
+        });
         refuseIfLeaving(); // its own handover may have begun without these blobs
     }
 
     /** Like {@link #take}, for content that the sender keeps. This node takes that even if it may be removed soon. */
-    public void copy(TakeRequest request, String caller, LongConsumer received)
+    public void copy(TakeRequest request, String caller, Consumer<PartProgress> received)
             throws IOException, StoreFull, InterruptedException {
         NamedContent content = store.names().decode(request.getContent());
         Map<ContentPart, List<String>> blobs = blobs(request, content);
@@ -121,6 +134,9 @@ public final class Intake {
                                     : " without evicting last copies: ")
                             + store.capacity().advice(0));
                 }
+                if (request.getMayEvict() && PublishedNames.isVersion(content, request.getPublished())) {
+                    useDeltas(request.getPublished());
+                }
                 try {
                     download(missing, blobs, received);
                 } finally {
@@ -143,6 +159,17 @@ public final class Intake {
                     missing.size(),
                     isKept ? ", pinned" : "",
                     caller);
+        }
+    }
+
+    /** Downloads use the deltas of a version once it is resolved, and its list is here. */
+    private void useDeltas(PublishedVersion version) throws InterruptedException {
+        if (version.getDeltasCount() > 0) {
+            try {
+                var _ = pulls.describe(ImageName.parse(version.getName() + "@" + version.getRoot()), Optional.empty());
+            } catch (PullFailed e) {
+                log.debug("the files of {} are copied whole", version.getName(), e);
+            }
         }
     }
 
@@ -208,11 +235,23 @@ public final class Intake {
         return records;
     }
 
-    /** This node's record of the content's name, if that is a published one. */
+    /** This node's record of the content's name, if that is a published one, or of the name that it is the current model of. */
     public Optional<PublishedVersion> publishedVersion(NamedContent content) {
-        return Reference.parse(content.name()) instanceof Reference.Published
-                ? published.get().record(content.name())
-                : Optional.empty();
+        return switch (Reference.parse(content.name())) {
+            case Reference.Published name -> published.get().record(name.text());
+            case Reference.Model model
+            when content.kind() == NamedContent.Kind.MODEL -> {
+                String repository = ModelName.of(model).repository();
+                yield Stream.of(repository, repository.toLowerCase(Locale.ROOT))
+                        .flatMap(name -> published
+                                .get()
+                                .record(Reference.Published.of(name).text())
+                                .stream())
+                        .filter(record -> PublishedNames.isVersion(content, record))
+                        .findFirst();
+            }
+            default -> Optional.empty();
+        };
     }
 
     public void adopt(List<HandedRecord> copied) throws IOException, StoreFull {
@@ -286,20 +325,15 @@ public final class Intake {
     }
 
     private void download(
-            Map<ContentPart, Source> missing, Map<ContentPart, List<String>> sources, LongConsumer received)
+            Map<ContentPart, Source> missing, Map<ContentPart, List<String>> sources, Consumer<PartProgress> received)
             throws InterruptedException {
-        Map<Digest, Long> reported = new ConcurrentHashMap<>();
         List<PartProgress> ends = pulls.pull(missing, progress -> {
             Digest digest = progress.part().digest();
             // The sources decide whether an origin can withdraw the blob.
             if (progress.state() == PartProgress.State.DONE) {
                 sources.getOrDefault(progress.part(), List.of()).forEach(source -> store.noteSource(digest, source));
             }
-            long before = reported.getOrDefault(digest, 0L);
-            if (progress.receivedBytes() > before) {
-                reported.put(digest, progress.receivedBytes());
-                received.accept(progress.receivedBytes() - before);
-            }
+            received.accept(progress);
         });
         for (PartProgress end : ends) {
             if (end.state() == PartProgress.State.FAILED) {

@@ -76,6 +76,7 @@ final class RolloutContent implements Rollout.Content, AutoCloseable {
             return copiesAll
                     || options.getDryRun()
                     || isPrivate
+                    || item.isPublishedModel()
                     || item.reference().isEmpty();
         }
 
@@ -291,7 +292,6 @@ final class RolloutContent implements Rollout.Content, AutoCloseable {
             reserving.addCopies(
                     copy.toBuilder().setRequest(copy.getRequest().toBuilder().clearBlobs()));
             TakeRequest.Builder whole = copy.getRequest().toBuilder().setPin(options.getPin());
-            runner.intake().publishedVersion(item.content()).ifPresent(whole::setPublished);
             last.addCopies(copy.toBuilder().setRequest(whole));
         }
         SentTask first = SentTask.of(reserving.build());
@@ -314,6 +314,7 @@ final class RolloutContent implements Rollout.Content, AutoCloseable {
         TakeRequest.Builder request = TakeRequest.newBuilder()
                 .setContent(store.names().encode(content))
                 .setMayEvict(true);
+        runner.intake().publishedVersion(content).ifPresent(request::setPublished);
         Map<Digest, String> origins = item.sources();
         Set<Digest> seen = new HashSet<>();
         for (int i = 0; i < content.parts().size(); i++) {

@@ -30,6 +30,12 @@ record RolloutItem(NamedContent content, Optional<Resolved> resolved) {
         return content.parts().stream().anyMatch(part -> part.digest().isPrivate());
     }
 
+    /** Whether this is a name in {@code [hub] published}. A node without that list would ask the hub for it. */
+    boolean isPublishedModel() {
+        return resolved.orElse(null) instanceof Resolved.FileList list
+                && list.sources().containsValue(Source.RING_ONLY);
+    }
+
     boolean isContainerImage() {
         return resolved.orElse(null) instanceof Resolved.Artifact artifact
                 && artifact.image().isRunnable();

@@ -36,17 +36,13 @@ final class TaskProgress implements Consumer<PartProgress> {
         Long before = received.get(digest);
         if (before != null && step.receivedBytes() > before) {
             received.put(digest, step.receivedBytes());
-            add(step.receivedBytes() - before);
+            downloadedBytes += step.receivedBytes() - before;
+            missingBytes = Math.max(0, missingBytes - (step.receivedBytes() - before));
         }
         // Only the end of a download tells how much of it was taken from an older blob.
         if (step.state() == PartProgress.State.DONE && received.remove(digest) != null) {
             downloadedBytes -= step.reusedBytes();
         }
-    }
-
-    synchronized void add(long bytes) {
-        downloadedBytes += bytes;
-        missingBytes = Math.max(0, missingBytes - bytes);
     }
 
     synchronized void beginUnpacking() {

@@ -115,7 +115,7 @@ public record TaskRunner(
                 });
             }
             for (RolloutTask.Copy copy : copies) {
-                intake.copy(copy.getRequest(), sender, progress::add);
+                intake.copy(copy.getRequest(), sender, progress);
             }
             complete.addAll(contents.subList(names.size(), contents.size()));
             missing.keySet().removeIf(blob -> store.summary(blob).isEmpty());

@@ -128,6 +128,29 @@ final class KeptVersions {
         }
     }
 
+    /** Fails if these blobs do not fit, even in place of all older versions. */
+    void checkSpace(String name, Map<Digest, Long> blobs) throws StoreFull {
+        List<Pins.Pin> kept = kept(records.apply(name), name);
+        Map<Digest, Long> older = sizes(kept);
+        older.keySet().removeAll(sizes(current(name).stream().toList()).keySet());
+        // The blobs of older versions still need space if other pins or the new version have them.
+        Map<Digest, Long> needed = sizes(
+                store.pins().all().stream().filter(pin -> !kept.contains(pin)).toList());
+        needed.putAll(blobs);
+        needed.keySet().removeIf(blob -> !older.containsKey(blob) && (!blobs.containsKey(blob) || stays(blob)));
+        try (PinOwner space = store.pinOwner()) {
+            if (bytes(needed) > space.availableBytes() + bytes(older)) {
+                checkBesideCurrent(name, bytes(needed), space);
+                space.checkSpace(bytes(needed));
+            }
+        }
+    }
+
+    /** Whether a blob is stored, and cannot be evicted. */
+    boolean stays(Digest blob) {
+        return store.summary(blob).isPresent() && !store.isEvictable(blob);
+    }
+
     /** Releases older versions, the oldest first, until one more file of this size fits. */
     synchronized void makeRoom(String name, long sizeBytes) throws IOException {
         makeRoomForBlobs(name);

@@ -95,7 +95,7 @@ public final class PublishedNames implements Tags, AutoCloseable {
         members = new NameExchange(parts, records);
         recipes = new DeltaRecipes(parts.store, parts.pulls, parts.isWithheld, threads);
         copies = new CopiedVersions(parts, records);
-        publisher = new Publisher(parts, records, members, threads);
+        publisher = new Publisher(parts, records, members, threads, this::awaitHolders);
     }
 
     NameRecords records() {
@@ -135,7 +135,7 @@ public final class PublishedNames implements Tags, AutoCloseable {
                             Reason.UNREACHABLE, "this node knows no version of the name, and " + staleReason.get());
         }
         Digest root = Digest.parse(version.getRoot());
-        if (!hasAnswer && wanted.isEmpty()) {
+        if (!hasAnswer && wanted.isEmpty() && !isOwn(version)) {
             return new TagOutcome.Unresolved(
                     Reason.UNREACHABLE,
                     "its newest version is unknown, because no other node has answered: see ringpull members, or name"
@@ -153,6 +153,25 @@ public final class PublishedNames implements Tags, AutoCloseable {
         Optional<Earlier> earlier =
                 wanted.isEmpty() ? staleReason.map(why -> new Earlier(Duration.ZERO, "", why)) : Optional.empty();
         return new TagOutcome.Resolved(root, "", -1, earlier);
+    }
+
+    /** Whether this node has published a version, or pins it under its name, also as a model. It then serves it in an outage. */
+    private boolean isOwn(PublishedVersion version) {
+        String name = Reference.parse(version.getName()).withoutScheme();
+        return version.getPublisher().equals(parts.ring.self().name())
+                || parts.store.pins().all().stream()
+                        .map(Pins.Pin::content)
+                        .anyMatch(content -> isVersion(content, version)
+                                && Reference.parse(content.name())
+                                        .withoutScheme()
+                                        .equalsIgnoreCase(name));
+    }
+
+    /** Whether content has a record's version. A model has the first digits of it as its commit. */
+    public static boolean isVersion(NamedContent content, PublishedVersion record) {
+        return content.kind() == NamedContent.Kind.MODEL
+                ? record.getRoot().startsWith("sha256:" + content.version())
+                : record.getRoot().equals(content.version());
     }
 
     /** Why the name may have a newer version than this node's record says. */

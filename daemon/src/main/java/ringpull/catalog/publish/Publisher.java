@@ -3,9 +3,11 @@ package ringpull.catalog.publish;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import java.io.IOException;
+import java.util.Collection;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Iterator;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -15,8 +17,10 @@ import org.slf4j.LoggerFactory;
 import ringpull.catalog.hub.WholeModels;
 import ringpull.catalog.name.Holdings;
 import ringpull.catalog.name.NamePattern;
+import ringpull.cluster.ring.Restriction;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.ImageName;
+import ringpull.core.blob.Reference;
 import ringpull.core.blob.Source;
 import ringpull.core.hash.HashThreads;
 import ringpull.core.manifest.ContentPart;
@@ -39,10 +43,22 @@ public final class Publisher {
     private final NameExchange members;
     private final HashThreads threads;
     private final KeptVersions kept;
+    private final HolderWait holders;
+
+    /** See {@link PublishedNames#awaitHolders(Collection)}. */
+    interface HolderWait {
+        void await(Collection<Digest> blobs) throws InterruptedException;
+    }
 
     private record Base(String version, Map<String, ContentPart> files) {}
 
-    Publisher(PublishedNames.Parts parts, NameRecords records, NameExchange members, HashThreads threads) {
+    Publisher(
+            PublishedNames.Parts parts,
+            NameRecords records,
+            NameExchange members,
+            HashThreads threads,
+            HolderWait holders) {
+        this.holders = holders;
         this.parts = parts;
         this.store = parts.store();
         this.records = records;
@@ -52,7 +68,7 @@ public final class Publisher {
     }
 
     /** Checks a request before its files are added or pulled. They may need the space of the kept versions. */
-    public void prepare(PublishRequest request) throws IOException, StoreFull {
+    public void prepare(PublishRequest request) throws IOException, StoreFull, InterruptedException {
         String name = ImageName.checkPublished(request.getName());
         if (!request.getBase().isEmpty()) {
             var _ = named(request.getBase());
@@ -62,6 +78,7 @@ public final class Publisher {
             return;
         }
         ManifestContents listing = listing(Digest.parse(request.getRoot()));
+        checkObtainable(name, listing);
         // A version that is released may share files with this one, which then need space too.
         for (long freedBytes = 0; freedBytes < neededBytes(listing); ) {
             freedBytes = neededBytes(listing);
@@ -69,11 +86,35 @@ public final class Publisher {
         }
     }
 
+    /** Fails before any kept version is released for one that cannot arrive. */
+    private void checkObtainable(String name, ManifestContents listing) throws StoreFull, InterruptedException {
+        Map<Digest, Long> sizes = new HashMap<>();
+        listing.parts().forEach(part -> sizes.put(part.digest(), part.sizeBytes()));
+        kept.checkSpace(name, sizes);
+        List<Digest> missing = sizes.keySet().stream()
+                .filter(blob -> !blob.canHave(0) && store.summary(blob).isEmpty())
+                .toList();
+        if (!missing.isEmpty() && parts.ring().has(Restriction.PAUSED)) {
+            throw Status.FAILED_PRECONDITION
+                    .withDescription("this node must download the version, but is paused: run ringpull resume")
+                    .asRuntimeException();
+        }
+        holders.await(missing);
+        for (Digest blob : missing) {
+            if (parts.ring().find(blob, false).isEmpty()) {
+                throw Status.NOT_FOUND
+                        .withDescription(
+                                "no live node has " + blob + ", a file of the version: start a node that has it")
+                        .asRuntimeException();
+            }
+        }
+    }
+
     /** The size of a version's blobs that do not stay on this node anyway. */
     private long neededBytes(ManifestContents listing) {
         return listing.parts().stream()
                 .distinct()
-                .filter(part -> store.summary(part.digest()).isEmpty() || store.isEvictable(part.digest()))
+                .filter(part -> !kept.stays(part.digest()))
                 .mapToLong(ContentPart::sizeBytes)
                 .sum();
     }
@@ -102,8 +143,11 @@ public final class Publisher {
                 next.addAllDeltas(new DeltaWriter(parts, base.get().files, listing.files(), deltas)
                         .write(threads, !request.getBase().isEmpty(), reply));
             }
-            if (next.getDeltasCount() == 0 && previous.getRoot().equals(next.getRoot())) {
-                next.addAllDeltas(previous.getDeltasList()); // the command was repeated
+            if (next.getDeltasCount() == 0) {
+                next.addAllDeltas(knownDeltas(previous, root));
+                if (next.getDeltasCount() > 0 && request.getBase().isEmpty()) {
+                    reply.clearNotes(); // they say why there are no deltas
+                }
             }
             // The long part comes before the lock, which the commands for all names share.
             store.sync(Stream.concat(
@@ -125,6 +169,9 @@ public final class Publisher {
         log.info("published {} as {}, with {} deltas", root, name, version.getDeltasCount());
         Set<Digest> counted = new HashSet<>();
         base.ifPresent(found -> found.files.values().forEach(file -> counted.add(file.digest())));
+        version.getDeltasList().stream()
+                .filter(delta -> counted.contains(Digest.parse(delta.getBaseDigest())))
+                .forEach(delta -> reply.putDeltaBytes(delta.getFileDigest(), delta.getDeltaBytes()));
         return reply.setBase(base.map(Base::version).orElse(""))
                 .setMovedBytes(listing.files().values().stream()
                         .filter(file -> counted.add(file.digest()))
@@ -132,6 +179,21 @@ public final class Publisher {
                                 reply.getDeltaBytesOrDefault(file.digest().toString(), file.sizeBytes()))
                         .sum())
                 .build();
+    }
+
+    /** The deltas that a version already has, if the command is repeated or the version is another name's current one. */
+    private List<PublishedVersion.Delta> knownDeltas(PublishedVersion previous, Digest root) throws IOException {
+        Stream<PublishedVersion> others = parts.names()
+                .holdings()
+                .select(NamePattern.parse(root.toString()))
+                .map(entry -> entry.content().name())
+                .filter(name -> Reference.parse(name) instanceof Reference.Published)
+                .map(records::find);
+        return Stream.concat(Stream.of(previous), others)
+                .filter(record -> record.getRoot().equals(root.toString()) && record.getDeltasCount() > 0)
+                .findFirst()
+                .map(PublishedVersion::getDeltasList)
+                .orElse(List.of());
     }
 
     private Optional<Base> previous(PublishedVersion previous, PublishReply.Builder reply) throws IOException {

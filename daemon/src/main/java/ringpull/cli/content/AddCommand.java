@@ -189,11 +189,8 @@ public final class AddCommand extends ControlCommand {
                     .setVersion(root.toString())
                     .build());
         }
-        if (!reply.getIsConfirmed()) {
-            err().println("ringpull: no other node has recorded the new version, so they may still get the previous"
-                    + " one: check ringpull members and the daemon's log, and run the command again");
-        }
-        return reply.getIsConfirmed() ? ExitCode.DONE : ExitCode.ACTION_NEEDED;
+        VersionOptions.checkConfirmed(reply);
+        return ExitCode.DONE;
     }
 
     /** Records the path as the name of the files, and pins them. Until then, the open port keeps them. */

@@ -87,12 +87,7 @@ public final class TagCommand extends ControlCommand {
             out().println(target + " is " + root + copies.summary());
         }
         reply.getNotesList().forEach(note -> err().println("ringpull: " + note));
-        if (!reply.getIsConfirmed()) {
-            throw new CommandFailed(
-                    ExitCode.ACTION_NEEDED,
-                    "no other node has recorded the version, so they may still get the previous one: check ringpull"
-                            + " members and the daemon's log, and run the command again");
-        }
+        VersionOptions.checkConfirmed(reply);
         return ExitCode.DONE;
     }
 

@@ -7,6 +7,7 @@ import ringpull.api.client.ControlClient;
 import ringpull.api.client.ExitCode;
 import ringpull.cli.common.NameArgument;
 import ringpull.core.blob.Reference;
+import ringpull.v1.PublishReply;
 import ringpull.v1.PublishRequest;
 
 /** The options that {@code add --name} and {@code tag} share. */
@@ -52,6 +53,16 @@ final class VersionOptions {
                 .setBase(base.orElse(""))
                 .setKeep(keep.orElse(KEEP))
                 .setIsKeepGiven(keep.isPresent());
+    }
+
+    /** Fails if other nodes may not learn of the version. */
+    static void checkConfirmed(PublishReply reply) throws CommandFailed {
+        if (!reply.getIsConfirmed()) {
+            throw new CommandFailed(
+                    ExitCode.ACTION_NEEDED,
+                    "no other node has recorded the new version, so they may still get the previous one: check"
+                            + " ringpull members and the daemon's log, and run the command again");
+        }
     }
 
     /** A single word is a name in the ring, as after {@code --name}. */

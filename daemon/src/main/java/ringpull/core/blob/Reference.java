@@ -105,7 +105,8 @@ public sealed interface Reference {
         private static final Pattern FORM = Pattern.compile("(.+)@((?:sha256:)?[0-9a-f]{" + DIGITS_MIN + ",64})(/.*)?");
 
         public boolean isAbbreviated() {
-            return !version.matches("(?:sha256:)?[0-9a-f]{64}|[0-9a-f]{40}");
+            boolean isCommit = name instanceof Model && version.matches("[0-9a-f]{40}");
+            return !isCommit && !version.matches("(?:sha256:)?[0-9a-f]{64}");
         }
 
         /** Whether this is the given digest or commit. */
