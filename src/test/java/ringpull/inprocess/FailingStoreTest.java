@@ -38,6 +38,7 @@ class FailingStoreTest extends MountFixture {
     private static final KnownBlob ADDED = KnownBlob.random(1, 2 * LocalRing.MIB);
     private static final byte[] SHARD = KnownBlob.random(2, 5 * LocalRing.MIB).bytes();
 
+    private static final int ENOENT = 2;
     private static final int EIO = 5;
     private static final int EACCES = 13;
     private static final int EXDEV = 18;
@@ -230,6 +231,23 @@ class FailingStoreTest extends MountFixture {
         awaitProblem("cannot be read");
 
         repair();
+        assertRecovers();
+        assertAddedFileIsKept();
+    }
+
+    /** As if the disk returned just after each attempt to open the file. */
+    @Test
+    void aFileThatOnlySeemsMissingIsKept() throws Exception {
+        startOnFuse();
+
+        fail(new Fault("open", ENOENT, 0));
+        var _ = node.run("verify", ADDED.digest().toString());
+        Await.until(
+                "the blob is withdrawn",
+                () -> peer.view().holders(ADDED.digest()).isEmpty());
+
+        repair();
+        assertThat(node.storedFile(ADDED.digest())).exists();
         assertRecovers();
         assertAddedFileIsKept();
     }

@@ -48,6 +48,11 @@ public final class BlobSummaries {
             return (flags & flag) != 0;
         }
 
+        /** Whether it has an origin, or a newer blob has replaced it. */
+        boolean isReplaceable() {
+            return has(HAS_ORIGIN | SUPERSEDED);
+        }
+
         BlobSummary summary() {
             return new BlobSummary(digest, sizeBytes, lastUse);
         }
@@ -64,7 +69,7 @@ public final class BlobSummaries {
         put(new Row(blob.digest(), blob.sizeBytes(), blob.lastUse(), all));
     }
 
-    synchronized void put(Row blob) {
+    private void put(Row blob) {
         int row = rows.put(blob.digest);
         count(row, -1);
         rows.set(row, SIZE, blob.sizeBytes);

@@ -22,6 +22,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import ringpull.core.blob.BlobFile;
 import ringpull.core.blob.ByteRange;
@@ -83,6 +84,12 @@ final class CompleteBlobs {
     /** Set when a file is found missing or unreadable. {@link StoreWatch} then checks all the others. */
     final AtomicBoolean isSuspect = new AtomicBoolean();
 
+    /** Counts the blobs that were taken back. It rises while a blob is both stored and set aside. */
+    final AtomicLong takenBack = new AtomicLong();
+
+    /** Describes the blobs whose records are lost. */
+    volatile FileBlobStore.MediaTypes types = _ -> Optional.empty();
+
     /** See {@link FileBlobStore#onUse}. */
     volatile Consumer<Digest> onUse = _ -> {};
 
@@ -129,6 +136,15 @@ final class CompleteBlobs {
 
     boolean has(Digest digest) {
         return blobs.has(digest);
+    }
+
+    /** A blob that is stored or set aside. */
+    synchronized Optional<BlobSummaries.Row> onDisk(Digest digest) {
+        return blobs.find(digest).or(() -> unreadable.find(digest).map(UnreadableBlobs.Entry::blob));
+    }
+
+    Optional<StoredBlob> findOnDisk(Digest digest) {
+        return find(digest).or(() -> onDisk(digest).flatMap(details::of));
     }
 
     /** The blobs that are not linked. */
@@ -216,14 +232,22 @@ final class CompleteBlobs {
         try {
             file = new BlobFile(digest, sizeBytes, FileChannel.open(layout.blob(digest), StandardOpenOption.READ));
         } catch (NoSuchFileException e) {
-            lose(digest, "its file is missing");
+            if (!forgetIfMissing(digest)) {
+                throw e;
+            }
             return Optional.empty();
         }
         boolean isUsable = false;
         try {
             long fileBytes = file.channel().size();
             if (fileBytes != sizeBytes) {
-                lose(digest, "its file has " + fileBytes + " bytes instead of " + sizeBytes);
+                if (drop(digest)) {
+                    log.warn(
+                            "removed {} from the store: its file has {} bytes instead of {}",
+                            digest,
+                            fileBytes,
+                            sizeBytes);
+                }
                 return Optional.empty();
             }
             var _ = file.read(new ByteRange(0, Math.min(1, sizeBytes)));
@@ -246,9 +270,13 @@ final class CompleteBlobs {
         });
     }
 
-    /** Repeats the read that has failed. Returns false if the blob stays set aside. Calls must not overlap. */
+    /**
+     * Repeats the read that has failed. Returns false if the blob stays set aside. If the index no longer has its record, the blob gets
+     * a new one without sources. Calls must not overlap.
+     */
     boolean takeBack(UnreadableBlobs.Entry entry) {
         Digest digest = entry.blob().digest();
+        StoredBlob blob;
         try (BlobFile file = openFile(digest, entry.blob().sizeBytes()).orElse(null)) {
             if (file == null) {
                 return true;
@@ -257,16 +285,25 @@ final class CompleteBlobs {
                 var _ = file.hash(failed.bytes().upTo(file.sizeBytes()));
             }
             var _ = index.ladderPage(digest, 0);
+            blob = details.of(entry.blob()).orElse(null);
+            if (blob == null) {
+                if (index.blob(digest).isPresent()) {
+                    return false;
+                }
+                blob = new StoredBlob(
+                        digest,
+                        file.sizeBytes(),
+                        types.of(file).orElse(""),
+                        Set.of(),
+                        entry.blob().lastUse());
+            }
         } catch (IOException e) {
             return false;
         }
         synchronized (this) {
             if (unreadable.find(digest).equals(Optional.of(entry))) {
-                StoredBlob blob = details.of(entry.blob()).orElse(null);
-                if (blob == null) {
-                    return false;
-                }
-                blobs.put(entry.blob());
+                details.add(blob, entry.blob().flags());
+                takenBack.incrementAndGet();
                 unreadable.remove(digest);
                 unsaved.add(digest);
                 changes.added(blob);
@@ -281,10 +318,11 @@ final class CompleteBlobs {
         justVerified.clear();
     }
 
-    /** Writes the records that are in memory again, after the index was deleted. */
+    /** Writes the records that are in memory again, after the index was deleted. The other blobs are left to {@link #takeBack}. */
     void rewrite() throws IOException {
         unsaved.addAll(details.inMemory());
         saveUses();
+        blobs.iterator().forEachRemaining(blob -> find(blob.digest()));
     }
 
     Optional<FileVersion> version(Digest digest) {
@@ -312,10 +350,30 @@ final class CompleteBlobs {
         return now.equals(justVerified.get(digest));
     }
 
-    private void lose(Digest digest, String why) throws IOException {
-        if (drop(digest)) {
-            log.warn("removed {} from the store: {}", digest, why);
+    /** False if the file is there after all, because its disk has just returned. Deletes nothing but a dangling link. */
+    private synchronized boolean forgetIfMissing(Digest digest) throws IOException {
+        if (onDisk(digest).isEmpty()) {
+            return true;
         }
+        try {
+            layout.disk.require();
+            if (!Files.notExists(layout.blob(digest))) {
+                return false;
+            }
+            layout.disk.require();
+        } catch (IOException e) {
+            layout.fault.report(e);
+            throw e;
+        }
+        if (isLinked(digest)) {
+            drop(digest);
+            log.info("removed {} from the store because containerd or a library deleted it", digest);
+        } else {
+            removals.add(digest);
+            forget(digest);
+            log.warn("removed {} from the store: its file is missing", digest);
+        }
+        return true;
     }
 
     /** Whether an external string is non-empty and short enough to store. */
@@ -463,8 +521,8 @@ final class CompleteBlobs {
         for (int i = 0; i < LINKS_PER_CHECK && uncheckedLinks.hasNext(); i++) {
             Digest digest = uncheckedLinks.next();
             try {
-                if (Files.notExists(layout.blob(digest)) && drop(digest)) {
-                    log.info("removed {} from the store because containerd deleted it", digest);
+                if (Files.notExists(layout.blob(digest))) {
+                    var _ = forgetIfMissing(digest);
                 }
             } catch (IOException e) {
                 log.warn("containerd deleted {}, but it cannot be removed from the store: {}", digest, e.toString());

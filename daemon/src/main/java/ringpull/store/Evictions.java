@@ -90,9 +90,7 @@ public final class Evictions {
 
     /** Whether a stored blob has an origin, or a newer one has replaced it. */
     public boolean isReplaceable(Digest digest) {
-        return blobs.find(digest)
-                .filter(blob -> blob.has(BlobSummaries.HAS_ORIGIN) || blob.has(BlobSummaries.SUPERSEDED))
-                .isPresent();
+        return blobs.find(digest).filter(BlobSummaries.Row::isReplaceable).isPresent();
     }
 
     private void setSuperseded(Collection<Digest> digests, boolean isOn) {

@@ -137,6 +137,7 @@ public abstract class FileBlobStore implements BlobStore {
 
     /** Starts to verify the files that are whole but not in the index. Called at most once. */
     public final void verifyUnindexed(MediaTypes types) {
+        complete.types = types;
         UnindexedBlobs verification = new UnindexedBlobs(partials, disk, types, lastingPins::tellAll);
         verification.start();
         found = verification;
@@ -345,6 +346,26 @@ public abstract class FileBlobStore implements BlobStore {
         return complete.blobs.stream(_ -> true).map(BlobSummaries.Row::summary);
     }
 
+    /** Like {@link #summary}, and also finds a blob that is set aside. */
+    public final Optional<BlobSummary> summaryOnDisk(Digest digest) {
+        return complete.onDisk(digest).map(BlobSummaries.Row::summary);
+    }
+
+    /** Like {@link #find}, and also finds a blob that is set aside, if its record can be read. */
+    public final Optional<StoredBlob> findOnDisk(Digest digest) {
+        return complete.findOnDisk(digest);
+    }
+
+    /** The blobs that are set aside. */
+    public final Stream<BlobSummary> unreadable() {
+        return complete.unreadable.all().stream().map(entry -> entry.blob().summary());
+    }
+
+    /** Whether a blob is stored or set aside, has no origin, and has not been replaced by a newer one. */
+    public final boolean isOriginal(Digest digest) {
+        return complete.onDisk(digest).filter(blob -> !blob.isReplaceable()).isPresent();
+    }
+
     /** The most recently used of the blobs that are pinned, or of the others, with the latest at the end. */
     public final List<Digest> latest(boolean arePinned, int max) {
         return complete.blobs
@@ -455,7 +476,7 @@ public abstract class FileBlobStore implements BlobStore {
 
     @Override
     public final boolean remove(Digest digest) throws IOException {
-        if (!complete.has(digest) && complete.unreadable.find(digest).isEmpty()) {
+        if (complete.onDisk(digest).isEmpty()) {
             return false;
         }
         boolean removed = disk.call(() -> complete.drop(digest));
@@ -509,7 +530,7 @@ public abstract class FileBlobStore implements BlobStore {
     public final boolean discard(Digest digest) throws IOException {
         return !pins.isPinned(digest)
                 && partials.replace(digest, () -> pins.dropUnlessPinned(digest))
-                && !complete.has(digest);
+                && complete.onDisk(digest).isEmpty();
     }
 
     @Override

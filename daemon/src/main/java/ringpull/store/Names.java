@@ -4,6 +4,8 @@ import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Function;
+import ringpull.core.blob.Digest;
 import ringpull.core.blob.PrivateNames;
 import ringpull.v1.StoredName;
 
@@ -44,9 +46,9 @@ public final class Names {
         changes.incrementAndGet();
     }
 
-    /** A counter that rises whenever a command has added, published or pinned content, before that command ends. */
+    /** A counter that rises whenever a command has added, published or pinned content, before that command ends, and when an unreadable blob returns. */
     public long changes() {
-        return changes.get();
+        return changes.get() + complete.takenBack.get();
     }
 
     private synchronized void record(NamedContent content, boolean isDurable) throws IOException {
@@ -100,11 +102,26 @@ public final class Names {
 
     /** The stored blob of a part: the public one, or else the private one from the part's origin. */
     public Optional<BlobSummary> stored(NamedContent.Part part) {
+        return lookUp(part, complete::summary);
+    }
+
+    /** Like {@link #stored}, for a blob that is set aside. */
+    public Optional<BlobSummary> unreadable(NamedContent.Part part) {
+        return complete.unreadable.all().isEmpty()
+                ? Optional.empty()
+                : lookUp(
+                        part,
+                        digest -> complete.unreadable
+                                .find(digest)
+                                .map(entry -> entry.blob().summary()));
+    }
+
+    private Optional<BlobSummary> lookUp(NamedContent.Part part, Function<Digest, Optional<BlobSummary>> blobs) {
         int slash = part.source().indexOf('/');
-        return complete.summary(part.digest())
+        return blobs.apply(part.digest())
                 .or(() -> slash < 0 || part.digest().isPrivate()
                         ? Optional.empty()
-                        : complete.summary(privateNames.name(part.source().substring(0, slash), part.digest())));
+                        : blobs.apply(privateNames.name(part.source().substring(0, slash), part.digest())));
     }
 
     /** Whether a part has yet to be downloaded. An empty file never has. */

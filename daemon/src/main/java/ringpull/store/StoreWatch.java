@@ -1,10 +1,12 @@
 package ringpull.store;
 
+import com.google.common.collect.Comparators;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
 import java.time.InstantSource;
 import java.util.Collections;
 import java.util.Iterator;
@@ -39,6 +41,7 @@ final class StoreWatch {
 
     private Iterator<BlobSummaries.Row> unchecked = Collections.emptyIterator();
     private Iterator<UnreadableBlobs.Entry> untried = Collections.emptyIterator();
+    private Instant workingSince = Instant.MIN;
     private boolean wasFailing;
     private boolean mustRewrite;
     private boolean hasProbed;
@@ -77,6 +80,9 @@ final class StoreWatch {
         boolean isFailing = layout.fault.last().isPresent();
         if (isFailing && !wasFailing) {
             complete.isSuspect.set(true);
+        }
+        if (isFailing || wasFailing) {
+            workingSince = clock.instant();
         }
         wasFailing = isFailing;
 
@@ -161,15 +167,17 @@ final class StoreWatch {
         }
     }
 
-    /** Whether a blob that stays unreadable on a working disk may make way for a new download. */
+    /**
+     * Whether a blob that stays unreadable on a working disk may make way for a new download. The last copy of a pinned blob may not,
+     * because its origin may be down, or need a URL or credentials.
+     */
     private boolean isExpendable(UnreadableBlobs.Entry entry) {
         Digest digest = entry.blob().digest();
-        boolean hasOrigin = entry.blob().has(BlobSummaries.HAS_ORIGIN);
-        if (hasOrigin && !pins.isPinned(digest)) {
+        if (entry.blob().has(BlobSummaries.HAS_ORIGIN) && !pins.isPinned(digest)) {
             return true;
         }
         return entry.cause() instanceof BlobFile.Unreadable
-                && entry.since().plus(LASTING).isBefore(clock.instant())
-                && (evictions.isHeldElsewhere(digest) || (hasOrigin && !digest.isPrivate()));
+                && Comparators.max(entry.since(), workingSince).plus(LASTING).isBefore(clock.instant())
+                && evictions.isHeldElsewhere(digest);
     }
 }

@@ -3,6 +3,8 @@ package ringpull.store.rocksdb;
 import static org.assertj.core.api.Assertions.assertThat;
 import static ringpull.store.TestBlob.CHUNK;
 
+import com.google.common.io.MoreFiles;
+import com.google.common.io.RecursiveDeleteOption;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.nio.ByteBuffer;
@@ -107,6 +109,26 @@ class LostIndexTest {
             try (RocksBlobStore store = open()) {
                 assertThat(held(store)).hasSize(3);
             }
+        }
+    }
+
+    @Test
+    void anIndexThatIsDeletedUnderARunningStoreCostsNoBlob() throws Exception {
+        storeAll();
+        try (RocksBlobStore store = openAndVerify()) {
+            MoreFiles.deleteRecursively(state.resolve("index"), RecursiveDeleteOption.ALLOW_INSECURE);
+
+            Await.until("the index is back", () -> {
+                store.checkDisk();
+                return Files.exists(state.resolve("index/CURRENT"))
+                        && store.problems().isEmpty();
+            });
+
+            assertThat(store.find(other.digest()).orElseThrow().mediaType()).isEqualTo("application/100");
+        }
+        try (RocksBlobStore store = open()) {
+            assertThat(held(store)).hasSize(3);
+            assertThat(file(blob.digest())).hasBinaryContent(blob.bytes());
         }
     }
 

@@ -69,7 +69,8 @@ import ringpull.v1.TakeRequest;
  * eventually fill up.
  *
  * <p>Pins and blobs without an origin are therefore <em>essential</em>. They go first with their records, and alone decide whether the
- * attempt has failed. The cache follows, as far as space and time allow.
+ * attempt has failed. The cache follows, as far as space and time allow. An essential blob that this node cannot read is saved only if
+ * another member has it, and confirms that.
  *
  * <p>Blobs travel in batches, and a name's blobs stay together where possible. A batch is offered to a few members, beginning with
  * those that hold most of it. If none takes an essential batch, they are asked again, and may then displace their cache. At the end,
@@ -177,6 +178,7 @@ final class Handover {
                         .filter(isWanted)
                         .filter(blob -> !store.evictions().isReplaceable(blob.digest())),
                 true);
+        deliverBlobs(essentialUnreadable(isWorthSaving).filter(this::hasHolder), true);
         Map<Digest, Member> essential = tally.takers();
         Map<ImageName, TagRecord> ofCache = records.all();
         // Records without a blob say who may read, and what an origin has withdrawn.
@@ -204,12 +206,48 @@ final class Handover {
         // A member may have evicted its batch since, or died. The cache may have used up the time for this check.
         each(List.copyOf(deliveries), BATCHES_AT_ONCE, this::confirm);
 
+        failUnreadable(isWorthSaving);
+
         // Libraries, imported images and a running add store blobs without a record.
         return result(hasChanged()
                 || store.blobs()
                         .filter(isWanted)
                         .filter(tally::isUntried)
                         .anyMatch(blob -> isAdded(blob) && holders(blob).isEmpty()));
+    }
+
+    private Stream<BlobSummary> essentialUnreadable(Predicate<BlobSummary> isWorthSaving) {
+        List<BlobSummary> unreadable = store.unreadable().filter(isWorthSaving).toList();
+        if (unreadable.isEmpty()) {
+            return Stream.empty();
+        }
+        Set<Digest> pinned = store.pins().all().stream()
+                .filter(CordonPins::isHandedOver)
+                .flatMap(pin -> pin.content().parts().stream())
+                .flatMap(part -> store.names().unreadable(part).stream())
+                .map(BlobSummary::digest)
+                .collect(Collectors.toSet());
+        return unreadable.stream().filter(blob -> pinned.contains(blob.digest()) || store.isOriginal(blob.digest()));
+    }
+
+    private void failUnreadable(Predicate<BlobSummary> isWorthSaving) {
+        Map<Digest, Member> takers = tally.takers();
+        List<BlobSummary> unsaved = essentialUnreadable(isWorthSaving)
+                .filter(blob -> !takers.containsKey(blob.digest()))
+                .toList();
+        if (!unsaved.isEmpty()) {
+            tally.failed(
+                    "pinned or added blobs that cannot be read",
+                    unsaved,
+                    "no other node has confirmed a copy: see ringpull status");
+        }
+        if (unsaved.stream().anyMatch(blob -> store.isOriginal(blob.digest()))) {
+            leavesOriginal = true;
+        }
+    }
+
+    private boolean hasHolder(BlobSummary blob) {
+        return !holders(blob).isEmpty();
     }
 
     private boolean hasChanged() {
@@ -281,8 +319,10 @@ final class Handover {
         Window window = new Window(true);
         while (entries.hasNext()) {
             Holdings.Entry entry = entries.next();
-            List<BlobSummary> blobs =
-                    entry.blobs().stream().filter(isWorthSaving).toList();
+            List<BlobSummary> blobs = Stream.concat(
+                            entry.blobs().stream(), entry.unreadable().stream().filter(this::hasHolder))
+                    .filter(isWorthSaving)
+                    .toList();
             List<BlobSummary> originals = originals(entry.content(), blobs);
             if (isPinned.test(entry.content()) ? !blobs.isEmpty() : hasLastCopy(originals)) {
                 delivered.add(entry.content().id());

@@ -83,7 +83,7 @@ public record HandoverBatch(NamedContent content, List<BlobSummary> blobs, boole
             if (blob != null) {
                 request.addBlobs(TakeRequest.Blob.newBuilder()
                         .setPart(i)
-                        .addAllSources(store.find(blob.digest())
+                        .addAllSources(store.findOnDisk(blob.digest())
                                 .map(StoredBlob::sources)
                                 .orElse(Set.of())));
             }

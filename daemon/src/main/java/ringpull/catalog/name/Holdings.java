@@ -73,9 +73,19 @@ public final class Holdings {
      *
      * @param blobs the distinct blobs of it that are stored
      * @param missing the distinct parts that are not
+     * @param unreadable the blobs of missing parts that are set aside
      */
     public record Entry(
-            NamedContent content, List<Pins.Pin> pins, List<BlobSummary> blobs, List<NamedContent.Part> missing) {
+            NamedContent content,
+            List<Pins.Pin> pins,
+            List<BlobSummary> blobs,
+            List<NamedContent.Part> missing,
+            List<BlobSummary> unreadable) {
+        public Entry(
+                NamedContent content, List<Pins.Pin> pins, List<BlobSummary> blobs, List<NamedContent.Part> missing) {
+            this(content, pins, blobs, missing, List.of());
+        }
+
         public boolean isComplete() {
             return missing.isEmpty();
         }
@@ -100,7 +110,11 @@ public final class Holdings {
         /** The stored and the missing blobs. */
         public Stream<Digest> digests() {
             return Stream.concat(
-                    blobs.stream().map(BlobSummary::digest), missing.stream().map(NamedContent.Part::digest));
+                    blobs.stream().map(BlobSummary::digest),
+                    Stream.concat(
+                                    unreadable.stream().map(BlobSummary::digest),
+                                    missing.stream().map(NamedContent.Part::digest))
+                            .distinct());
         }
     }
 
@@ -164,7 +178,14 @@ public final class Holdings {
                 }
             }
         }
-        return new Entry(content, pins, blobs, missing);
+        return new Entry(
+                content,
+                pins,
+                blobs,
+                missing,
+                missing.stream()
+                        .flatMap(part -> store.names().unreadable(part).stream())
+                        .toList());
     }
 
     /** Empty if the blob belongs to no name. */
@@ -190,6 +211,7 @@ public final class Holdings {
     boolean isObsolete(Entry entry) {
         return !entry.isComplete()
                 && entry.pins.isEmpty()
+                && entry.unreadable.isEmpty()
                 && entry.missing.stream()
                         .noneMatch(part ->
                                 partial.contains(part.digest()) || store.pins().isInUse(part.digest()))

@@ -164,10 +164,9 @@ public final class Removal {
                 .flatMap(Holdings.Entry::digests)
                 .filter(isCopy)
                 .collect(Collectors.toSet());
-        List<Digest> copies = store.blobs()
-                .filter(blob -> isCopy.test(blob.digest()))
+        List<Digest> copies = onDisk().filter(blob -> isCopy.test(blob.digest()))
                 .filter(blob -> !named.contains(blob.digest()) && !store.isLinked(blob.digest()))
-                .flatMap(blob -> store.find(blob.digest()).stream())
+                .flatMap(blob -> store.findOnDisk(blob.digest()).stream())
                 .filter(blob -> !blob.sources().contains(StoredBlob.ADDED))
                 .map(StoredBlob::digest)
                 .toList();
@@ -180,6 +179,10 @@ public final class Removal {
             store.syncRemovals();
         }
         return result;
+    }
+
+    private Stream<BlobSummary> onDisk() {
+        return Stream.concat(store.unreadable(), store.blobs());
     }
 
     private boolean mayRemove(Holdings.Entry entry) {
@@ -209,7 +212,7 @@ public final class Removal {
         List<Digest> blobs = new ArrayList<>();
         for (NamePattern pattern : patterns) {
             List<Digest> found = pattern.isDigest()
-                    ? Stream.concat(store.blobs().map(BlobSummary::digest), partialBytes.keySet().stream())
+                    ? Stream.concat(onDisk().map(BlobSummary::digest), partialBytes.keySet().stream())
                             .filter(pattern::selects)
                             .toList()
                     : List.of();
@@ -241,8 +244,9 @@ public final class Removal {
     }
 
     private String remove(Digest blob) throws IOException {
-        Optional<Long> sizeBytes =
-                store.summary(blob).map(BlobSummary::sizeBytes).or(() -> Optional.ofNullable(partialBytes.get(blob)));
+        Optional<Long> sizeBytes = store.summaryOnDisk(blob)
+                .map(BlobSummary::sizeBytes)
+                .or(() -> Optional.ofNullable(partialBytes.get(blob)));
         if (sizeBytes.isEmpty()) {
             return "";
         }
