@@ -259,7 +259,8 @@ class WithdrawnBlobsTest extends FetchFixture {
     void tagsOfAWithdrawnRepositoryAreRetriedAsSoonAsItsBlobs() throws Exception {
         ScriptedAccess clients = new ScriptedAccess();
         clients.challenge = Optional.of("Bearer realm=x");
-        AccessGrants grants = new AccessGrants(clients, new ClientLogins(now::get), access, now::get, Timeouts.STRETCHED);
+        AccessGrants grants =
+                new AccessGrants(clients, new ClientLogins(now::get), access, now::get, Timeouts.STRETCHED);
         access.record(REPOSITORY, false);
         grants.ask(REPOSITORY, ContentKind.MANIFEST, "v1", Optional.empty());
         assertThat(grants.isPrivate(REPOSITORY, Optional.empty())).isTrue();

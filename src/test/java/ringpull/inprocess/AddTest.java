@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static ringpull.inprocess.LocalRing.MIB;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;

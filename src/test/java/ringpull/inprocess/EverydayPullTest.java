@@ -150,7 +150,8 @@ class EverydayPullTest {
     }
 
     private static void pullUpToConfig(LocalNode node, Image image, String agent) throws Exception {
-        assertThat(resolve(node, image, "User-Agent", agent).statusCode()).isEqualTo(200); get(node, image, image.manifest, agent);
+        assertThat(resolve(node, image, "User-Agent", agent).statusCode()).isEqualTo(200);
+        get(node, image, image.manifest, agent);
         get(node, image, image.parts.getFirst(), agent);
     }
 
@@ -166,7 +167,8 @@ class EverydayPullTest {
             return true;
         });
 
-        assertThat(registry.count("token")).isLessThanOrEqualTo(nodes.size() + 1); assertThat(Stream.concat(Stream.of(image.manifest), image.parts.stream()))
+        assertThat(registry.count("token")).isLessThanOrEqualTo(nodes.size() + 1);
+        assertThat(Stream.concat(Stream.of(image.manifest), image.parts.stream()))
                 .allSatisfy(blob ->
                         assertThat(registry.count("GET " + blob.digest())).isOne());
     }

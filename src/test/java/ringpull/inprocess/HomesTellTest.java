@@ -3,14 +3,12 @@ package ringpull.inprocess;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Future;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import ringpull.core.blob.Digest;
 import ringpull.transport.Await;
 
 /** The home of a manifest or a small blob asks the registry once, and answers all members that want it. Each member checks the tag. */
@@ -29,7 +27,8 @@ class HomesTellTest extends LocalRingFixture {
     /** The registry answers only when all members are waiting for it. */
     private List<Integer> resolveTogether(String tag) throws IOException, InterruptedException {
         ring.registry().valve().holdAnswers();
-        List<Future<Integer>> statuses = ring.begin(nodes, node -> node.resolve(tag).statusCode());
+        List<Future<Integer>> statuses =
+                ring.begin(nodes, node -> node.resolve(tag).statusCode());
         for (LocalNode node : nodes) {
             Await.until("a node to wait for the tag", () -> node.metric("ringpull_tags_waiting", Map.of()) == 1);
         }

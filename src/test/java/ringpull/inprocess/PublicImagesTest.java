@@ -319,7 +319,9 @@ class PublicImagesTest extends GatewayFixture {
 
             gets(node, repository + ":v1");
 
-assertThat(limited.requests("v1")).as("each node checks a name itself").isEmpty();
+            assertThat(limited.requests("v1"))
+                    .as("each node checks a name itself")
+                    .isEmpty();
         }
     }
 

@@ -97,7 +97,7 @@ class SilentSourcesTest extends LocalRingFixture {
             ring.whileTimePasses(() -> {
                 LocalRing.outcomesOf(pulls);
                 assertThat(LocalRing.outcomesOf(resolved)).containsOnly(200);
-                
+
                 ring.atOnce(nodes, node -> node.resolve(tag));
                 return LocalRing.outcomesOf(beginAll(List.of(config))); // its home is the tag's
             });
@@ -111,8 +111,10 @@ class SilentSourcesTest extends LocalRingFixture {
     void aHomeThatWaitsForTheRegistryIsNotReplaced() throws Exception {
         List<LocalNode> nodes = ring.grow(3);
         KnownBlob manifest = manifest(ring.blob(10));
-        ring.atOnce(nodes, node -> node.send("HEAD", manifest.path(LocalRing.REPOSITORY) + "?ns=" + LocalRing.REGISTRY));
-ring.registry().valve().holdAnswers(); List<Future<KnownBlob>> pulls = ring.begin(nodes, node -> node.pull(manifest));
+        ring.atOnce(
+                nodes, node -> node.send("HEAD", manifest.path(LocalRing.REPOSITORY) + "?ns=" + LocalRing.REGISTRY));
+        ring.registry().valve().holdAnswers();
+        List<Future<KnownBlob>> pulls = ring.begin(nodes, node -> node.pull(manifest));
         Await.until(
                 "the home's request",
                 () -> !ring.registry().downloads(manifest.digest()).isEmpty());
@@ -144,7 +146,8 @@ ring.registry().valve().holdAnswers(); List<Future<KnownBlob>> pulls = ring.begi
             ring.whileTimePasses(() -> LocalRing.outcomesOf(beginAll(all)));
 
             for (KnownBlob blob : small) {
-                assertThat(ring.registry().downloads(blob.digest())).as(ring.traces(blob))
+                assertThat(ring.registry().downloads(blob.digest()))
+                        .as(ring.traces(blob))
                         .hasSize(1);
             }
             assertThat(ring.traces(large))

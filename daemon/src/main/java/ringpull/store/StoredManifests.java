@@ -27,12 +27,14 @@ final class StoredManifests implements Migrations.Step {
     public Index.Contents run(Index.Contents before) throws IOException {
         Map<ImageName, TagRecord> tags = new HashMap<>(before.tags());
         for (Map.Entry<ImageName, TagRecord> tag : before.tags().entrySet()) {
-            if (ImageName.isTag(tag.getKey().reference()) && !tag.getValue().verdict().isRefusal()) {
+            if (ImageName.isTag(tag.getKey().reference())
+                    && !tag.getValue().verdict().isRefusal()) {
                 add(tags, tag.getKey().source(), tag.getValue().digest());
             }
         }
         Iterator<BlobSummaries.Row> rows = before.blobs().stream(_ -> true)
-                .filter(row -> row.sizeBytes() <= ManifestJson.BYTES_MAX && !row.digest().isPrivate())
+                .filter(row -> row.sizeBytes() <= ManifestJson.BYTES_MAX
+                        && !row.digest().isPrivate())
                 .iterator();
         while (rows.hasNext()) {
             StoredBlob blob = index.blob(rows.next().digest()).orElse(null);

@@ -51,8 +51,10 @@ public final class TestMirror implements AutoCloseable {
     public final Congestion congestion = new Congestion(() -> 0);
     public final Journal journal = new Journal(now::get);
     /** The scripted store and origin answer at once, but their threads may start late on a busy machine. */
-    private final Timeouts timeouts =
-            Timeouts.STANDARD.with(Wait.CLIENT_CALL_MIN, Duration.ofSeconds(5)).with(Wait.HUB_SILENCE, Duration.ofSeconds(3)).with(congestion);
+    private final Timeouts timeouts = Timeouts.STANDARD
+            .with(Wait.CLIENT_CALL_MIN, Duration.ofSeconds(5))
+            .with(Wait.HUB_SILENCE, Duration.ofSeconds(3))
+            .with(congestion);
 
     public final Path directory;
     final MirrorServer.Context context;

@@ -27,8 +27,8 @@ class AccessGrantsTest {
     private Instant now = Instant.parse("2026-01-01T00:00:00Z");
     private final ScriptedAccess registry = new ScriptedAccess();
 
-    private final AccessGrants grants =
-            new AccessGrants(registry, new ClientLogins(() -> now), LocalTags.access(() -> now), () -> now, Timeouts.STRETCHED);
+    private final AccessGrants grants = new AccessGrants(
+            registry, new ClientLogins(() -> now), LocalTags.access(() -> now), () -> now, Timeouts.STRETCHED);
 
     @BeforeEach
     void fill() {

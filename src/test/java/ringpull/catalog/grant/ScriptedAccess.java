@@ -35,7 +35,8 @@ public class ScriptedAccess implements ClientAccess {
             this,
             new ClientLogins(InstantSource.system()),
             LocalTags.access(InstantSource.system()),
-            InstantSource.system(), Timeouts.STRETCHED);
+            InstantSource.system(),
+            Timeouts.STRETCHED);
 
     /** The repository has this under this reference. */
     public void put(Repository repository, String reference, TagAnswer content) {

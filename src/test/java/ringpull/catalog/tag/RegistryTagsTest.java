@@ -26,7 +26,6 @@ import ringpull.transport.Await;
 /** The registry's answer decides, and a record takes its place only in an outage. */
 class RegistryTagsTest extends LookupFixture {
     private static final ImageName BY_DIGEST = new ImageName(REPOSITORY, OLD.toString());
-    
 
     private final LocalTags tags = node(true);
 

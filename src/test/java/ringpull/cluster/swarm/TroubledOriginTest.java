@@ -18,9 +18,9 @@ class TroubledOriginTest {
     private static final int BLOBS = 4;
 
     /** A pause holds for all nodes only after a second one has failed, and a third may have begun by then. */
-private static final int FIRST_ATTEMPTS = 3 * BLOBS;
+    private static final int FIRST_ATTEMPTS = 3 * BLOBS;
 
-/** The probes of the first two minutes. */
+    /** The probes of the first two minutes. */
     private static final int PROBES = 16;
 
     private static void assertDone(SwarmSimulation swarm, double withinSeconds) {

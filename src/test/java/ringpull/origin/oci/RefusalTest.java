@@ -155,12 +155,14 @@ class RefusalTest extends HostileFixture {
                 false));
 
         handler = (_, out) -> send(out, 401, "WWW-Authenticate: Basic realm=x");
-assertThat(resolves(tags, "v1")).isFalse();
-Files.writeString(file, "{}");
+        assertThat(resolves(tags, "v1")).isFalse();
+        Files.writeString(file, "{}");
 
-assertRecorded(tags, false, false); }
+        assertRecorded(tags, false, false);
+    }
 
-@Test void oneBlockedImageDoesNotWithdrawItsRepository() throws Exception {
+    @Test
+    void oneBlockedImageDoesNotWithdrawItsRepository() throws Exception {
         Tags tags = tags(registry(NAME, server()));
         assertThat(resolves(tags, "v2")).isTrue();
 

@@ -39,7 +39,12 @@ class StoredManifestsTest {
     @Test
     void aRequestUnderAnotherNameAfterTheMigrationCountsForNothing() throws Exception {
         try (RocksBlobStore store = open()) {
-            WholeBlobs.put(store, BY_DIGEST, ByteBuffer.wrap(MANIFEST), "application/vnd.oci.image.manifest.v1+json", APP.wireName());
+            WholeBlobs.put(
+                    store,
+                    BY_DIGEST,
+                    ByteBuffer.wrap(MANIFEST),
+                    "application/vnd.oci.image.manifest.v1+json",
+                    APP.wireName());
             store.tags().record(new ImageName(APP, "v1"), new TagRecords.TagRecord(BY_TAG, "", 1, Instant.now()));
         }
         IndexFiles.forgetMigrations(state);

@@ -209,7 +209,9 @@ abstract class TcpContract extends TransportContract {
         ConnectionPool pool = ((TcpTransport) transport).pool();
         TcpConnection connection = pool.take(holder).connection();
         AtomicBoolean hasResumed = new AtomicBoolean();
-RangeRequest request = new RangeRequest(Digest.of(large), all,
+        RangeRequest request = new RangeRequest(
+                Digest.of(large),
+                all,
                 (offset, bytes) -> {
                     if (offset == 0) {
                         connection.gate().setPaused(true);
@@ -229,7 +231,8 @@ RangeRequest request = new RangeRequest(Digest.of(large), all,
         assertThat(request.rest().length()).isPositive();
 
         hasResumed.set(true);
-connection.gate().setPaused(false); assertThat(paused.get()).isEmpty();
+        connection.gate().setPaused(false);
+        assertThat(paused.get()).isEmpty();
         assertThat(Digest.of(received.bytes())).isEqualTo(request.blob());
     }
 

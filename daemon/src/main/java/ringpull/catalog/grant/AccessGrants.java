@@ -79,7 +79,12 @@ public final class AccessGrants {
     /**
      * @param access a success of this node's own requests ends a refusal at once
      */
-    public AccessGrants(ClientAccess registries, ClientLogins logins, RepositoryAccess access, InstantSource clock, Timeouts timeouts) {
+    public AccessGrants(
+            ClientAccess registries,
+            ClientLogins logins,
+            RepositoryAccess access,
+            InstantSource clock,
+            Timeouts timeouts) {
         this.silent = new SilentOrigins(timeouts);
         this.registries = registries;
         this.access = access;
@@ -129,12 +134,16 @@ public final class AccessGrants {
                 Wait.REGISTRY_SILENCE,
                 () -> ask(repository, ContentKind.MANIFEST, name.reference(), authorization, false),
                 _ -> {});
-        return answer.isPresent() ? answer.get() : ask(repository, ContentKind.MANIFEST, name.reference(), authorization);
+        return answer.isPresent()
+                ? answer.get()
+                : ask(repository, ContentKind.MANIFEST, name.reference(), authorization);
     }
 
     /** Whether the registry has recently granted this digest, and accepted these credentials. */
     public boolean isGranted(ImageName name, Optional<String> authorization) {
-        return authorization.filter(presented -> accepted.contains(Credential.of(name.source(), presented))).isPresent()
+        return authorization
+                        .filter(presented -> accepted.contains(Credential.of(name.source(), presented)))
+                        .isPresent()
                 && Digest.tryParse(name.reference())
                         .filter(digest -> contents.containsKey(new Place(name.repository(), digest)))
                         .isPresent();

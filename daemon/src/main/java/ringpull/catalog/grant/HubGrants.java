@@ -95,7 +95,9 @@ public final class HubGrants {
         Optional<Answer> earlier = earlier(read);
         HubPath path = read.path();
         // A granted file at a commit needs no request.
-        if (earlier.isEmpty() || (path.isFixed() && given(path, read.authorization().orElseThrow()).isPresent())) {
+        if (earlier.isEmpty()
+                || (path.isFixed()
+                        && given(path, read.authorization().orElseThrow()).isPresent())) {
             return askNow(read);
         }
         return silent.unlessSilent(

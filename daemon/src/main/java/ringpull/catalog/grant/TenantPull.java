@@ -225,7 +225,8 @@ public final class TenantPull implements AutoCloseable {
         Tags.TagOutcome now = services.tags.resolve(name, new Tags.Asker(Wait.ORIGIN_FAULT_BRIEF, false));
         if (now.isOutage()
                 || (now instanceof Tags.TagOutcome.Unresolved failed && failed.cause() == Tags.Cause.LIMIT)) {
-            return (ImageName.isTag(name.reference()) ? orPinned(last) : last).filter(served -> !hasMovedSince(served, now));
+            return (ImageName.isTag(name.reference()) ? orPinned(last) : last)
+                    .filter(served -> !hasMovedSince(served, now));
         }
         return last.filter(served -> now instanceof Tags.TagOutcome.Resolved current
                 && current.digest().equals(served.digest()));
@@ -235,7 +236,9 @@ public final class TenantPull implements AutoCloseable {
     private static boolean hasMovedSince(Attestations.Served served, Tags.TagOutcome now) {
         return now instanceof Tags.TagOutcome.Resolved recorded
                 && !recorded.digest().equals(served.digest())
-                && recorded.earlier().filter(earlier -> earlier.age().compareTo(served.age()) < 0).isPresent();
+                && recorded.earlier()
+                        .filter(earlier -> earlier.age().compareTo(served.age()) < 0)
+                        .isPresent();
     }
 
     /** A pin chooses only the version. The tag and each blob must still have been served anonymously. */

@@ -193,8 +193,7 @@ public final class SharedHub implements Hub {
         return switch (outcome) {
             case TagOutcome.Unresolved(Reason reason, String why, Duration retryAfter, Tags.Cause cause) -> {
                 boolean isOutage = cause == Tags.Cause.OUTAGE || cause == Tags.Cause.LIMIT;
-                HubFailed failure = new HubFailed(
-                        reason, why, retryAfter, isOutage);
+                HubFailed failure = new HubFailed(reason, why, retryAfter, isOutage);
                 // The answer for a commit cannot change, so any fault may use its record.
                 if (!isOutage && (!path.isFixed() || failure.isPermanent())) {
                     throw failure;

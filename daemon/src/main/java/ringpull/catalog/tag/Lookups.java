@@ -6,7 +6,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -21,13 +20,11 @@ import ringpull.core.blob.ContentKind;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.ImageName;
 import ringpull.core.blob.Reason;
-import ringpull.core.blob.Source;
 import ringpull.core.limits.Caches;
 import ringpull.core.limits.ResponseWatch;
 import ringpull.core.limits.SilentOrigins;
 import ringpull.core.limits.Tasks;
 import ringpull.core.limits.Timeouts;
-import ringpull.core.limits.Wait;
 import ringpull.origin.Origin;
 import ringpull.origin.OriginException;
 import ringpull.store.TagRecords;
@@ -43,7 +40,6 @@ final class Lookups implements AutoCloseable {
     /** How long an answer serves callers that accept a recent one. */
     private static final Duration RECENT = Duration.ofSeconds(1);
 
-    
     private static final int NAMES_MAX = 4_096;
 
     private final Origin origin;
@@ -57,8 +53,8 @@ final class Lookups implements AutoCloseable {
 
     final SilentOrigins silent;
 
-/** The callers that are waiting for an answer. */
-final AtomicInteger waiting = new AtomicInteger();
+    /** The callers that are waiting for an answer. */
+    final AtomicInteger waiting = new AtomicInteger();
 
     Lookups(Origin origin, RecordedTags records, LongSupplier nanoTime, Timeouts timeouts) {
         this.origin = origin;

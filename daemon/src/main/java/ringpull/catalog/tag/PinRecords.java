@@ -133,7 +133,9 @@ public final class PinRecords implements TagRecords.OfPins, Pins.Listener {
         NamedContent content = pin.content();
         List<Version> versions = isReleased ? List.of() : versions(pin);
         boolean isComplete = versions.isEmpty() || content.parts().stream().noneMatch(store.names()::isMissing);
-        if (!isReleased && content.kind() == NamedContent.Kind.IMAGE && content.privateDigests().isEmpty()) {
+        if (!isReleased
+                && content.kind() == NamedContent.Kind.IMAGE
+                && content.privateDigests().isEmpty()) {
             recordRoot(content);
         }
         String id = pin.owner() + " " + pin.key();

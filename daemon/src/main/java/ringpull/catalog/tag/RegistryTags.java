@@ -51,7 +51,11 @@ public final class RegistryTags implements Tags {
         prepare(name, asker);
         TagOutcome outcome;
         lookups.waiting.incrementAndGet();
-try (Check check = new Check(name, asker)) { outcome = check.run(); } finally { lookups.waiting.decrementAndGet(); }
+        try (Check check = new Check(name, asker)) {
+            outcome = check.run();
+        } finally {
+            lookups.waiting.decrementAndGet();
+        }
         return noted(name, outcome);
     }
 
@@ -200,7 +204,7 @@ try (Check check = new Check(name, asker)) { outcome = check.run(); } finally { 
             String advice = failure.retryAfter().isPositive()
                     ? ""
                     : ". If this node has no route to it, it needs a gateway: a ring with a secret or certificates, and"
- + " on a node with a route, a [[registry]] table for "
+                            + " on a node with a route, a [[registry]] table for "
                             + name.source().wireHost();
             return new TagOutcome.Unresolved(failure.reason(), failure.detail(), failure.retryAfter(), Cause.OTHER)
                     .because("this is no outage, because the registry answers " + member.get() + advice);
@@ -216,7 +220,8 @@ try (Check check = new Check(name, asker)) { outcome = check.run(); } finally { 
         /** Their answer matters only if there is a record, so a failing registry gets no further request for a new name. */
         private Future<Optional<String>> askMembers() throws InterruptedException {
             if (witness == null) {
-                witness = hasRecord() ? Tasks.start("witness", this::askWitnesses)
+                witness = hasRecord()
+                        ? Tasks.start("witness", this::askWitnesses)
                         : CompletableFuture.completedFuture(Optional.empty());
             }
             return witness;

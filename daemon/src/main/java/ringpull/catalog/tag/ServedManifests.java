@@ -2,7 +2,6 @@ package ringpull.catalog.tag;
 
 import java.io.IOException;
 import java.nio.ByteBuffer;
-import java.time.Instant;
 import ringpull.core.blob.BlobFile;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.ImageName;

@@ -6,7 +6,6 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 import ringpull.catalog.tag.Tags.Cause;
@@ -32,7 +31,6 @@ public final class SharedTags implements AutoCloseable {
     private final RecordedTags records;
     private final Verdicts verdicts;
     private final Timeouts timeouts;
-    
 
     /** Whether the last lookup has met an outage. The next one then does not wait for its home to fail first. */
     private volatile boolean isFailing;

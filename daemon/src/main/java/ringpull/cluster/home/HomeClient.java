@@ -184,7 +184,7 @@ public final class HomeClient implements HomeAnswers, AutoCloseable {
                 new Asking(
                         answer.getSince(),
                         Optional.of(VerdictCodec.age(answer.getAgeMillis())).filter(_ -> answer.getHasResponded()));
-            
+
             case ABSENT -> NoDigest.ABSENT;
             case DENIED -> new Denied(VerdictCodec.credential(answer.getCredential()));
             case BUSY, PAUSED, UNRECOGNIZED -> NoDigest.UNKNOWN;

@@ -2,7 +2,6 @@ package ringpull.core.limits;
 
 import java.time.Duration;
 import java.util.Optional;
-import java.util.concurrent.Callable;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 
@@ -41,8 +40,6 @@ public final class ResponseWatch {
     public void run(Runnable task) {
         ScopedValue.where(CURRENT, this).run(task);
     }
-
-
 
     /** Returns true for the one attempt that a pause does not hold back. */
     public boolean claimUnpausedAttempt() {

@@ -56,17 +56,19 @@ public final class SilentOrigins {
             throws InterruptedException {
         ResponseWatch watch = new ResponseWatch(timeouts.clock(), true);
         CompletableFuture<T> result = new CompletableFuture<>();
-        Thread.ofVirtual().name("lookup").start(ClientShare.inherit(() -> watch.run(() -> {
-            try {
-                T value = call.call();
-                if (!watch.hasFailed() && watch.lastResponse().isPresent()) {
-                    answered(place);
-                }
-                result.complete(value);
-            } catch (Throwable e) {
-                result.completeExceptionally(e);
-            }
-        })));
+        Thread.ofVirtual()
+                .name("lookup")
+                .start(ClientShare.inherit(() -> watch.run(() -> {
+                    try {
+                        T value = call.call();
+                        if (!watch.hasFailed() && watch.lastResponse().isPresent()) {
+                            answered(place);
+                        }
+                        result.complete(value);
+                    } catch (Throwable e) {
+                        result.completeExceptionally(e);
+                    }
+                })));
         Optional<T> answer = Optional.empty();
         try {
             while (answer.isEmpty() && !isStillSilent(place, watch)) {

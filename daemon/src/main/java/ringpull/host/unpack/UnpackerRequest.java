@@ -51,8 +51,6 @@ sealed interface UnpackerRequest {
 
     record Layer(int index, Descriptor blob) implements UnpackerRequest {}
 
-
-
     record Skipped(int index, Digest layer) implements UnpackerRequest {}
 
     record ListedMissing(int index) implements UnpackerRequest {}

@@ -21,7 +21,7 @@ public class HttpEndpoint {
 
     private final HttpUrl base;
     private final HttpPool pool;
-    
+
     private volatile Instant slowUntil = Instant.MIN;
 
     /** Selects the timeout: content may take long to start, other responses may not. */
@@ -34,7 +34,6 @@ public class HttpEndpoint {
     public HttpEndpoint(HttpUrl base, HttpPool pool) {
         this.base = base;
         this.pool = pool;
-        
     }
 
     /** Scheme, host and port. */

@@ -10,7 +10,6 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Function;
-import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import ringpull.core.blob.ByteRange;
 import ringpull.core.blob.ContentKind;
@@ -121,7 +120,9 @@ public final class HubOrigin implements Origin {
 
     private static Failover<HttpEndpoint> endpoints(List<URI> urls, HttpPool pool, HttpEnvironment httpEnvironment) {
         return new Failover<>(
-                urls.stream().map(url -> new HttpEndpoint(HttpUrl.of(url), pool)).toList(),
+                urls.stream()
+                        .map(url -> new HttpEndpoint(HttpUrl.of(url), pool))
+                        .toList(),
                 httpEnvironment);
     }
 

@@ -185,7 +185,6 @@ public final class OciOrigin
         }
     }
 
-
     @Override
     public Digest findPublic(Subject subject) throws OriginException, InterruptedException {
         Repository repository = subject.repository();

@@ -300,7 +300,6 @@ final class Registries {
                     route.settings,
                     pool,
                     login,
-                    
                     path -> site.grantors().hasRefused(new Repository(registry, path)),
                     httpEnvironment.clock()));
         }

@@ -128,14 +128,15 @@ final class RegistryClient {
     private static TagAnswer named(HttpContent.Get manifest, String reference, RegistryEndpoint endpoint)
             throws OriginException, InterruptedException {
         Optional<Digest> wanted = Digest.tryParse(reference);
-        Optional<TagAnswer> head =
-                head(manifest, wanted).filter(found -> wanted.orElse(found.digest()).equals(found.digest()));
+        Optional<TagAnswer> head = head(manifest, wanted)
+                .filter(found -> wanted.orElse(found.digest()).equals(found.digest()));
         TagAnswer answer;
         if (head.isPresent() || wanted.isEmpty()) {
             answer = head.isPresent() ? head.get() : hashed(read(manifest));
         } else {
             ManifestAnswer read = read(manifest);
-            answer = new TagAnswer(wanted.get(), read.mediaType.orElse(""), verified(wanted.get(), read.bytes, endpoint).length);
+            answer = new TagAnswer(
+                    wanted.get(), read.mediaType.orElse(""), verified(wanted.get(), read.bytes, endpoint).length);
         }
         if (head.isEmpty() && wanted.isEmpty() && RegistryErrors.isPage(answer.mediaType())) {
             throw new OriginException.Malformed(endpoint.site() + " sent a web page instead of a manifest");
@@ -356,7 +357,8 @@ final class RegistryClient {
      * Empty if the response lacks headers or is a refusal: many gateways support only GET, and reject HEAD with various
      * statuses. Only a challenge to log in is final, as it is for containerd.
      */
-    private static Optional<TagAnswer> head(HttpContent.Get manifest, Optional<Digest> wanted) throws OriginException, InterruptedException {
+    private static Optional<TagAnswer> head(HttpContent.Get manifest, Optional<Digest> wanted)
+            throws OriginException, InterruptedException {
         EndpointAnswer reached;
         try {
             reached = manifest.send("HEAD", MANIFEST_HEADERS, Purpose.ANSWER);
@@ -372,10 +374,11 @@ final class RegistryClient {
                 throw reached.failure();
             }
             Optional<String> mediaType = answer.mediaType();
-// The header is optional. The type of a manifest shows that this is no proxy's page.
-Optional<Digest> digest = answer.header("Docker-Content-Digest").flatMap(Digest::tryParse)
-.or(() -> mediaType.filter(ManifestType::isExact).flatMap(_ -> wanted));
-Optional<Long> length = answer.length();
+            // The header is optional. The type of a manifest shows that this is no proxy's page.
+            Optional<Digest> digest = answer.header("Docker-Content-Digest")
+                    .flatMap(Digest::tryParse)
+                    .or(() -> mediaType.filter(ManifestType::isExact).flatMap(_ -> wanted));
+            Optional<Long> length = answer.length();
             boolean complete = answer.status() == 200
                     && digest.isPresent()
                     && length.isPresent()

@@ -59,12 +59,8 @@ final class RegistryEndpoint extends HttpEndpoint {
 
     /** @param wasRefused whether the registry's last answer for a repository's path was a refusal */
     RegistryEndpoint(
-            Settings settings,
-            HttpPool pool,
-            RegistryLogin login,
-            
-            Predicate<String> wasRefused,
-            InstantSource clock) {
+            Settings settings, HttpPool pool, RegistryLogin login, Predicate<String> wasRefused, InstantSource clock) {
+
         super(settings.api(), pool);
         this.wasRefused = wasRefused;
         String path = settings.api().path();

@@ -9,7 +9,6 @@ import java.io.InputStream;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.Callable;
-import java.util.concurrent.Future;
 import ringpull.api.mirror.exchange.Abort;
 import ringpull.api.mirror.exchange.BlobHeaders;
 import ringpull.api.mirror.exchange.Exchange;
@@ -30,7 +29,6 @@ import ringpull.core.blob.Reason;
 import ringpull.core.blob.Source;
 import ringpull.core.config.Config;
 import ringpull.core.limits.FoldedLog;
-import ringpull.core.limits.ResponseWatch;
 import ringpull.core.limits.Tasks;
 import ringpull.core.limits.Timeouts;
 import ringpull.core.limits.Wait;
@@ -50,7 +48,6 @@ import ringpull.origin.hub.XetFilter;
 record HubExchange(
         HubRequest request, Optional<XetExchange> xet, Exchange exchange, HubContext hub, Optional<Signed> signed) {
     private static final FoldedLog log = FoldedLog.of(HubExchange.class);
-    
 
     /** Checks the hub's answer for a file that a signature policy enforces. Blocks. */
     interface Signed {
@@ -129,7 +126,8 @@ record HubExchange(
         Timeouts timeouts = exchange.context().timeouts();
         if (request.client().keepAlive() != Loader.KeepAlive.HEADERS) {
             long nanos = hub.grants().hasEarlier(request.read())
-                    ? Math.max(exchange.leftNanos(), timeouts.nanos(Wait.HUB_SILENCE) + timeouts.nanos(Wait.HOME_RECALL))
+                    ? Math.max(
+                            exchange.leftNanos(), timeouts.nanos(Wait.HUB_SILENCE) + timeouts.nanos(Wait.HOME_RECALL))
                     : exchange.leftNanos();
             return inTime(() -> hub.grants().ask(request.read()), nanos, Optional.empty());
         }
@@ -137,7 +135,9 @@ record HubExchange(
         try (KeepAliveThread keepAlive = new KeepAliveThread()) {
             keepAlive.start(System.nanoTime(), timeouts.of(Wait.LAZY_CLIENT), exchange.reply()::sendStatusSlowly);
             return inTime(
-                    () -> hub.grants().askWithRetries(request.read()), timeouts.nanos(Wait.LOADER_STALL), Optional.empty());
+                    () -> hub.grants().askWithRetries(request.read()),
+                    timeouts.nanos(Wait.LOADER_STALL),
+                    Optional.empty());
         }
     }
 
@@ -151,7 +151,6 @@ record HubExchange(
     private Answer checked(Answer answer) throws InterruptedException {
         return signed.isPresent() ? signed.get().check(answer) : answer;
     }
-
 
     void relay(HubReply reply) throws Refusal, Abort, IOException, InterruptedException {
         try (reply) {

@@ -57,9 +57,7 @@ final class NameCheck {
         }
         return switch (resolve()) {
             case TagOutcome.Resolved manifest -> new Result.Open(manifest);
-            case TagOutcome.Unresolved denied
-            when denied.reason() == Reason.DENIED ->
-                askForClient();
+            case TagOutcome.Unresolved denied when denied.reason() == Reason.DENIED -> askForClient();
             case TagOutcome.Unresolved limit
             when limit.cause() == Tags.Cause.LIMIT && tags.hasRecord(name) -> afterLimit(limit);
             case TagOutcome.Unresolved failure -> throw refusal(failure);
