@@ -155,21 +155,4 @@ class PinnedCommandsTest {
         assertThat(daemon.store.blobs().toList()).isEmpty();
     }
 
-    @Test
-    void addKeepsEmptyFoldersAndIgnoresPartFiles() throws Exception {
-        Path folder = Files.createDirectories(temp.resolve("model/empty")).resolveSibling("");
-        Files.write(folder.resolve("a.bin"), blob(1));
-        Files.write(folder.resolve(".ringpull-" + UUID.randomUUID() + ".part"), blob(2));
-
-        Ran ran = ringpull("add", folder.toString(), "--no-pin", "--json");
-
-        assertThat(ran.exitCode()).as(ran.err()).isZero();
-        assertThat(ran.err()).contains("ignored");
-        assertThat(daemon.store.find(Digest.of(blob(2)))).isEmpty();
-        assertThat(daemon.store.fileOf(Digest.parse(ran.json().path("root").asText())))
-                .content()
-                .contains("\"a.bin\"", "\"empty\"")
-                .doesNotContain(".part");
-        assertNoPins();
-    }
 }

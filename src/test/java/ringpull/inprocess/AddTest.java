@@ -8,6 +8,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Objects;
+import java.util.UUID;
 import org.junit.jupiter.api.Test;
 import ringpull.cli.Ran;
 import ringpull.core.blob.Digest;
@@ -41,6 +42,23 @@ class AddTest extends LocalRingFixture {
         assertThat(all.resolve("link")).hasBinaryContent(weights);
         assertThat(all.resolve("empty")).isEmptyFile();
         assertThat(temp.resolve(one.hex())).hasBinaryContent(weights);
+    }
+
+    @Test
+    void emptyFoldersAreKeptAndPartFilesIgnored() throws Exception {
+        Path folder = Files.createDirectories(temp.resolve("model/empty")).resolveSibling("");
+        Files.writeString(folder.resolve("a.bin"), "whole");
+        Files.writeString(folder.resolve(".ringpull-" + UUID.randomUUID() + ".part"), "incomplete");
+        LocalNode node = ring.grow(1).getFirst();
+        Path copy = temp.resolve("copy");
+
+        Ran added = node.ringpull("add", folder.toString(), "--json");
+        node.ringpull("pull", added.json().path("root").asText(), "--to", copy.toString());
+
+        assertThat(added.err()).contains("ignored");
+        assertThat(added.json().path("files")).hasSize(1);
+        assertThat(copy.resolve("a.bin")).hasContent("whole");
+        assertThat(copy.resolve("empty")).isEmptyDirectory();
     }
 
     @Test
