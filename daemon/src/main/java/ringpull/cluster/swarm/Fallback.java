@@ -167,6 +167,7 @@ final class Fallback {
 
     /** Returns to the holders if the origin, which has replaced them, keeps failing. */
     void originPaused(long nanos) {
+        speed.originPaused(nanos);
         if (nanos > context.timeouts().nanos(Wait.ORIGIN_PAUSE) * 3 / 2) {
             var _ = returnToHolders();
         }

@@ -42,6 +42,7 @@ final class SpeedCheck {
     private SwarmEvent.@Nullable Totals checked;
     private long checkedAtNanos;
     private long hadTurnAtNanos;
+    private long pausedUntilNanos;
     private long blobBytes;
     private double bytesPerSecond;
     private double nodeRate;
@@ -62,6 +63,12 @@ final class SpeedCheck {
         startedAtNanos = context.nowNanos();
         checkedAtNanos = startedAtNanos;
         hadTurnAtNanos = startedAtNanos;
+        pausedUntilNanos = startedAtNanos;
+    }
+
+    /** A paused origin explains a slow swarm. If the pause ends early, each waiting puller would otherwise send it a probe. */
+    void originPaused(long nanos) {
+        pausedUntilNanos = Math.max(pausedUntilNanos, context.nowNanos() + nanos);
     }
 
     /**
@@ -106,7 +113,7 @@ final class SpeedCheck {
                 && sizeBytes - totals.bytes() <= (long) unseenChunks * Chunk.SIZE_BYTES
                 && nodeRate >= BUSY_BYTES_PER_SECOND
                 && checkedAtNanos - startedAtNanos < context.timeouts().nanos(Wait.SLOW_SWARM);
-        if (isRestUnderWay || (bytesPerSecond >= enough && !mayGain)) {
+        if (isRestUnderWay || checkedAtNanos < pausedUntilNanos || (bytesPerSecond >= enough && !mayGain)) {
             seemsSlow = false;
             return false;
         }
