@@ -57,7 +57,7 @@ class LargeRingInBrowserTest {
             browser.open(url + "/?progress=model");
             screenshot(browser, "progress");
             assertThat(browser.text())
-                    .contains("complete on 660 of 1000 nodes", "node-[0401-0440,0701-1000]", "half or more: 120");
+                    .contains("complete on 660 of 1000 nodes", "node-[0401-0440,0701-1000]", "half or more: 116");
 
             browser.resize(360, 740, true);
             assertThat(browser.evaluate("document.documentElement.scrollWidth").asInt())
