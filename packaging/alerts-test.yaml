@@ -108,6 +108,7 @@ tests:
       - {series: 'ringpull_members_live{job="split",namespace="one",instance="e"}', values: "1x90"}
       - {series: 'ringpull_build_info{job="ring",namespace="one",version="1"}', values: "1x90"}
       - {series: 'ringpull_build_info{job="ring",namespace="two",version="2"}', values: "1x90"}
+      - {series: 'ringpull_problems{job="broken",kind="store"}', values: "1x90"}
       - {series: 'ringpull_problems{job="closed",kind="transport"}', values: "1x90"}
       - {series: 'ringpull_origin_received_bytes_total{job="closed",reason="unreachable_holder"}', values: "0+1000x90"}
       - {series: 'ringpull_origin_received_bytes_total{job="once",reason="unreachable_holder"}', values: "0x70 1000x20"}
@@ -116,5 +117,6 @@ tests:
         eval_time: 90m
         exp_samples:
           - {labels: '{alertname="RingpullNodesAlone", job="split"}', value: 1}
+          - {labels: '{alertname="RingpullStoreProblem", job="broken"}', value: 1}
           - {labels: '{alertname="RingpullTransportProblem", job="closed"}', value: 1}
           - {labels: '{alertname="RingpullHoldersUnreachable", job="closed"}', value: 1}

@@ -1,5 +1,5 @@
 # Alert rules for Prometheus: add this file to rule_files. The chart installs them as a PrometheusRule. docs/reference/status-and-alerts.md#alerts
-# lists them with their remedies. A ring is the nodes with the same labels job and namespace.
+# says how. A ring is the nodes with the same labels job and namespace.
 groups:
   - name: ringpull
     rules:
@@ -51,6 +51,13 @@ groups:
         annotations:
           summary: "The disk of {{ $labels.instance }} returned corrupt data"
           description: "Corrupt chunks are downloaded again. Run ringpull verify --all on this node, and check its disk."
+      - alert: RingpullStoreProblem
+        expr: ringpull_problems{kind="store"} > 0
+        for: 30m
+        labels: {severity: warning}
+        annotations:
+          summary: "The store of {{ $labels.instance }} has failed, or has another problem"
+          description: "Run ringpull status on this node; see docs/reference/troubleshooting.md#disk."
       - alert: RingpullPinsFillStore
         expr: ringpull_store_pinned_bytes > 0 and ringpull_store_pinned_bytes >= 0.9 * ringpull_store_limit_bytes
         for: 15m
