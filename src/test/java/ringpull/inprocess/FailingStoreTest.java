@@ -7,6 +7,7 @@ import com.google.common.io.RecursiveDeleteOption;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.URI;
+import java.net.http.HttpResponse;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -93,7 +94,7 @@ class FailingStoreTest extends MountFixture {
     /** The peer starts first, so that this process maps no native library from a disk that fails. */
     private void start() throws Exception {
         peer = grow(1).getFirst();
-        node = ring.join(withHub(ring.config("node"), ""));
+        node = ring.join(withHub(ring.config("node"), "published = ['acme/*']"));
         node.ringpull(
                 "add",
                 "--pin",
@@ -200,6 +201,23 @@ class FailingStoreTest extends MountFixture {
                 .openStream()) {
             return new String(in.readAllBytes(), StandardCharsets.UTF_8);
         }
+    }
+
+    @Test
+    void aPublishedModelComesFromItsHolders() throws Exception {
+        startOnFuse();
+        Path model = Files.createDirectories(temp.resolve("published"));
+        Files.write(model.resolve("shard.safetensors"), SHARD);
+        peer.ringpull("add", model.toString(), "--name", "acme/policy");
+        node.awaitHolder(peer.name(), Digest.of(SHARD));
+
+        fail(new Fault("create", EROFS, 0));
+        HttpResponse<byte[]> loaded = node.send("GET", "/acme/policy/resolve/main/shard.safetensors");
+        node.ringpull("pull", "ring://acme/policy", "--to", temp + "/copy");
+
+        assertThat(loaded.statusCode()).isEqualTo(200);
+        assertThat(Digest.of(loaded.body())).isEqualTo(Digest.of(SHARD));
+        assertThat(temp.resolve("copy/shard.safetensors")).hasBinaryContent(SHARD);
     }
 
     @Test

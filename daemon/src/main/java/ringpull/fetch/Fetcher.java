@@ -182,6 +182,12 @@ public final class Fetcher implements Blobs, AutoCloseable {
         if (request.source().isPresent() && cause.isPresent()) {
             return pastTheStore(request, cause.get());
         }
+        if (request.kind() == ContentKind.MANIFEST && cause.isPresent()) {
+            Delivery held = peek(request);
+            return held instanceof Delivery.PassThrough(OriginStream stream)
+                    ? new Delivery.PassThrough(new UnstoredStream(stream, cause.get()))
+                    : held;
+        }
         return download(request, true);
     }
 

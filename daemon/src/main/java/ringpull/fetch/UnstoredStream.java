@@ -4,7 +4,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import ringpull.origin.OriginStream;
 
-/** A whole blob from its origin, which bypasses the store. */
+/** A whole blob that bypasses the store. */
 record UnstoredStream(OriginStream stream, StoreBypass.Cause cause) implements OriginStream {
     @Override
     public long sizeBytes() {

@@ -101,7 +101,7 @@ final class FileInParts implements UrlFiles.Progress {
                 "",
                 peerBytes,
                 originBytes,
-                "not cached: it does not fit into the store");
+                "not cached: the store cannot take it");
     }
 
     private PartProgress send(RemoteFile part) throws OriginException, IOException, InterruptedException {

@@ -298,7 +298,7 @@ public final class ContentPulls {
                     String.join(", ", sources),
                     peerBytes.get(),
                     sizeBytes - peerBytes.get(),
-                    "not cached: it does not fit into the store");
+                    "not cached: the store cannot take it");
         } catch (IOException e) {
             Reason reason = e.getCause() instanceof OriginException cause ? cause.reason() : Reason.UNREACHABLE;
             end = PartProgress.failed(file, reason, String.valueOf(e.getMessage()));
