@@ -132,7 +132,7 @@ class MixedRingFaultsTest extends ClusterFixture {
             for (NodeProcess node : ring) {
                 assertThat(get(node, "manifests/v1").statusCode()).isEqualTo(200);
             }
-            assertThat(pullAtOnce(ring, missing)).containsOnly(404, 424);
+            assertThat(pullAtOnce(ring, missing)).containsOnly(424);
             assertThat(refusals).hasPositiveValue();
             assertThat(pullAtOnce(ring, held)).containsOnly(200);
 
