@@ -180,9 +180,9 @@ class HubClientTest extends ClusterFixture {
     }
 
     @Test
-    void aPauseIsOneForAllNodes() throws Exception {
+    void aLimitThatTwoNodesAndTwoFilesMeetPausesAll() throws Exception {
         ring(2);
-        hub.refuse(429, 1, 200);
+        hub.refuse(429, Integer.MAX_VALUE, 200);
 
         for (int node = 0; node < 2; node++) {
             String waits = python(node, """
@@ -195,6 +195,6 @@ class HubClientTest extends ClusterFixture {
 
         assertThat(hub.requests())
                 .filteredOn(request -> request.contains(ModelHub.MODEL))
-                .hasSize(1);
+                .hasSizeBetween(2, 4);
     }
 }
