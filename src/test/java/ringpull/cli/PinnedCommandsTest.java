@@ -9,7 +9,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.InstantSource;
 import java.util.Map;
-import java.util.UUID;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -154,5 +153,4 @@ class PinnedCommandsTest {
         assertThat(ran.err()).contains("1.2 MiB", QUOTA_BYTES + " bytes");
         assertThat(daemon.store.blobs().toList()).isEmpty();
     }
-
 }
