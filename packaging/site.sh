@@ -107,10 +107,10 @@ in_machine ringpull setup containerd > "$work/setup.log" || { cat "$work/setup.l
 in_machine sh -ec 'mkdir /etc/containerd/certs.d/quay.example; echo "server = \"https://quay.example\"" > /etc/containerd/certs.d/quay.example/hosts.toml'
 reports client 'setup containerd --force quay.example'
 logged_once '_default/hosts.toml was deleted' || fail "the log repeats a problem"
-# The daemon cannot read this directory, which is no reason for an alarm. Root can.
+# The daemon cannot read this directory, whose settings may name a cache. Root can.
 in_machine chmod 700 /etc/containerd/certs.d/quay.example
 in_machine touch /etc/containerd/certs.d
-[[ $(in_machine curl -sf 127.0.0.1:7748/readyz) = ready ]] || fail "an unreadable directory causes an alarm"
+eventually "the daemon misses an unreadable directory" logged_once 'cannot read the settings in /etc/containerd/certs.d/quay.example'
 [[ $(in_machine ringpull status || true) == *quay.example* ]] || fail "root's status misses a bypass"
 in_machine rm -r /etc/containerd/certs.d/quay.example
 
