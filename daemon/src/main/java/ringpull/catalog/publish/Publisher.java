@@ -183,10 +183,10 @@ public final class Publisher {
 
     /** The deltas that a version already has, if the command is repeated or the version is another name's current one. */
     private List<PublishedVersion.Delta> knownDeltas(PublishedVersion previous, Digest root) throws IOException {
-        Stream<PublishedVersion> others = parts.names()
-                .holdings()
-                .select(NamePattern.parse(root.toString()))
-                .map(entry -> entry.content().name())
+        parts.names().record();
+        Stream<PublishedVersion> others = store.names().headers().stream()
+                .filter(header -> header.version().equals(root.toString()))
+                .map(NamedContent::name)
                 .filter(name -> Reference.parse(name) instanceof Reference.Published)
                 .map(records::find);
         return Stream.concat(Stream.of(previous), others)
