@@ -10,6 +10,7 @@ import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
+import java.nio.file.attribute.FileTime;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Map;
@@ -139,6 +140,27 @@ class MountTest extends MountFixture {
         mount(node, 2, NAME, "other", "--user=no such user");
         mount(node, 2, NAME, "other", "--user=4294967295");
         assertThat(mount(node, 0, NAME, "large", "--user=3000000001").out()).contains("readable only by 3000000001");
+    }
+
+    @Test
+    void aPackedTreeHasItsTimesAndLinksAndItsVersionsShareTheirFiles() throws Exception {
+        LocalNode node = grow(1).getFirst();
+        Path tree = SmallFileTree.packed(temp.resolve("tree"));
+        node.ringpull("add", tree.toString(), "--name", "env");
+        mount(node, 0, "ring://env", "one");
+        assertThat(SmallFileTree.describe(temp.resolve("one"))).isEqualTo(SmallFileTree.describe(tree));
+
+        Files.setLastModifiedTime(tree.resolve("lib/p3/m3.py"), FileTime.fromMillis(5_000));
+        node.ringpull("add", tree.toString(), "--name", "env");
+        mount(node, 0, "ring://env", "two");
+
+        assertThat(SmallFileTree.describe(temp.resolve("two"))).isEqualTo(SmallFileTree.describe(tree));
+        assertThat(Files.getLastModifiedTime(temp.resolve("one/lib/p3/m3.py"))).isEqualTo(SmallFileTree.TIME);
+        assertThat(inode(temp.resolve("two/lib/p20/m0.py"))).isEqualTo(inode(temp.resolve("one/lib/p20/m0.py")));
+        assertThat(canRead(BOB, temp.resolve("two/lib64/p20/m0.py"))).isTrue();
+        unmount(node, 0, "one");
+        unmount(node, 0, "two");
+        assertThat(leftOver(node)).isEmpty();
     }
 
     @Test

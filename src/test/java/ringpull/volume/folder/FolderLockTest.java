@@ -111,7 +111,7 @@ class FolderLockTest {
 
     private void enter() throws IOException {
         try (TargetFolder target = TargetFolder.open(folder)) {
-            target.enter(List.of()).close();
+            target.enter(RelativePath.TOP).close();
         }
     }
 }

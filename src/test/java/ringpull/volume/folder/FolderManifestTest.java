@@ -6,6 +6,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.time.Instant;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Objects;
@@ -15,14 +17,18 @@ import org.junit.jupiter.params.provider.CsvSource;
 import ringpull.core.blob.Digest;
 import ringpull.core.manifest.MalformedManifest;
 import ringpull.core.manifest.ManifestJson;
+import ringpull.host.os.FileStatus;
+import ringpull.host.os.Inode;
 
 class FolderManifestTest {
+    private static final Inode EMPTY = new Inode(0, new FileStatus(0, 0, 0644, 0, Instant.EPOCH, Instant.EPOCH, false));
+
     private final Map<Digest, byte[]> blobs = new HashMap<>();
 
     private Digest list(int files, String prefix) throws IOException {
-        FolderManifest manifest = new FolderManifest();
+        FolderManifest manifest = new FolderManifest(false);
         for (int i = 0; i < files; i++) {
-            manifest.add(prefix + (10_000 + i), Digest.of(new byte[0]), 0, false);
+            manifest.add(new FolderFiles.File(Path.of(""), prefix + (10_000 + i), EMPTY), Digest.of(new byte[0]));
         }
         return manifest.store(blob -> {
             blobs.put(Digest.of(blob), blob);

@@ -289,7 +289,7 @@ class LayerWriterTest {
     }
 
     @Test
-    void theFilesOfALargeArchiveAreNotSyncedOneByOne() throws Exception {
+    void eachFileOfAnArchiveIsSyncedAndItsReaderWaitsForNone() throws Exception {
         for (int i = 0; i < 50; i++) {
             Files.write(temp.resolve("made/" + i), BYTES);
         }
@@ -308,9 +308,9 @@ class LayerWriterTest {
 
         assertThat(written()).hasSize(50);
         assertThat(RecordingFile.readAllEvents(temp.resolve("syncs.jfr")))
-                .filteredOn(sync -> sync.getThread().getJavaThreadId()
-                        == Thread.currentThread().threadId())
-                .hasSize(ArchiveExtraction.SINGLE_SYNCS_MAX);
+                .hasSizeGreaterThanOrEqualTo(50)
+                .noneMatch(sync -> sync.getThread().getJavaThreadId()
+                        == Thread.currentThread().threadId());
     }
 
     @Test
@@ -323,7 +323,7 @@ class LayerWriterTest {
     @Test
     void anIncompleteFileHasNoNameOrIsALockedPartFile() throws Exception {
         try (TargetFolder top = TargetFolder.open(target);
-                Descriptor folder = top.enter(List.of());
+                Descriptor folder = top.enter(RelativePath.TOP);
                 UnnamedFile unnamed = UnnamedFile.in(folder, 0600)) {
             unnamed.write(new ByteArrayInputStream(BYTES), BYTES.length, _ -> {});
             assertThat(written()).isEmpty();

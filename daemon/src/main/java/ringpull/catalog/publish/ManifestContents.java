@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Stream;
 import ringpull.core.blob.BlobFile;
 import ringpull.core.blob.Digest;
 import ringpull.core.manifest.ContentPart;
@@ -31,6 +32,18 @@ public record ManifestContents(List<ContentPart> parts, Map<String, ContentPart>
     /** Reads a manifest; empty if it is not available. */
     public interface Manifests {
         Optional<byte[]> read(Digest digest) throws IOException;
+    }
+
+    /** The blobs with the small files of a packed tree. Those files are not in {@link #files}. */
+    public List<ContentPart> packs() {
+        return parts.stream()
+                .filter(part -> part.mediaType().equals(ManifestJson.PACK_TYPE))
+                .toList();
+    }
+
+    /** The files and the packs. */
+    List<ContentPart> payload() {
+        return Stream.concat(files.values().stream(), packs().stream()).toList();
     }
 
     /** Those of all parts; empty like {@link #of}. */

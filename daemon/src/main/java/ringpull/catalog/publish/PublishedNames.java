@@ -350,7 +350,7 @@ public final class PublishedNames implements Tags, AutoCloseable {
         }
         boolean isHere = version.getStamp() > 0
                 && ManifestContents.of(parts.store, Digest.parse(version.getRoot()))
-                        .filter(listing -> listing.files().values().stream()
+                        .filter(listing -> listing.payload().stream()
                                 .allMatch(part -> part.sizeBytes() == 0 || isStored(part.digest())))
                         .isPresent();
         return NewestReply.newBuilder()

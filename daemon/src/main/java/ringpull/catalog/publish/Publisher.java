@@ -3,6 +3,7 @@ package ringpull.catalog.publish;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -50,7 +51,7 @@ public final class Publisher {
         void await(Collection<Digest> blobs) throws InterruptedException;
     }
 
-    private record Base(String version, Map<String, ContentPart> files) {}
+    private record Base(String version, Map<String, ContentPart> files, List<ContentPart> packs) {}
 
     Publisher(
             PublishedNames.Parts parts,
@@ -168,12 +169,13 @@ public final class Publisher {
         }
         log.info("published {} as {}, with {} deltas", root, name, version.getDeltasCount());
         Set<Digest> counted = new HashSet<>();
-        base.ifPresent(found -> found.files.values().forEach(file -> counted.add(file.digest())));
+        base.ifPresent(found -> Stream.concat(found.files.values().stream(), found.packs.stream())
+                .forEach(file -> counted.add(file.digest())));
         version.getDeltasList().stream()
                 .filter(delta -> counted.contains(Digest.parse(delta.getBaseDigest())))
                 .forEach(delta -> reply.putDeltaBytes(delta.getFileDigest(), delta.getDeltaBytes()));
         return reply.setBase(base.map(Base::version).orElse(""))
-                .setMovedBytes(listing.files().values().stream()
+                .setMovedBytes(listing.payload().stream()
                         .filter(file -> counted.add(file.digest()))
                         .mapToLong(file ->
                                 reply.getDeltaBytesOrDefault(file.digest().toString(), file.sizeBytes()))
@@ -204,7 +206,7 @@ public final class Publisher {
         if (listing.isEmpty()) {
             reply.addNotes("this version has no deltas, because the previous one is not on this node");
         }
-        return listing.map(found -> new Base(previous.getRoot(), found.files()));
+        return listing.map(found -> new Base(previous.getRoot(), found.files(), found.packs()));
     }
 
     /** The base was checked before the files were added, but may have been evicted for them. */
@@ -225,13 +227,17 @@ public final class Publisher {
             Holdings.Entry entry = versions.next();
             NamedContent content = entry.content();
             Map<String, ContentPart> files = new HashMap<>();
+            List<ContentPart> packs = new ArrayList<>();
             if (content.kind() == NamedContent.Kind.MODEL || content.kind() == NamedContent.Kind.URL) {
                 content.parts().stream()
                         .filter(part -> !part.equals(WholeModels.MARK))
                         .forEach(part -> files.put(part.path(), ContentPart.file(part.digest(), part.sizeBytes())));
             } else {
                 ManifestContents.of(store, Digest.parse(content.version()))
-                        .ifPresent(listing -> files.putAll(listing.files()));
+                        .ifPresent(listing -> {
+                    files.putAll(listing.files());
+                    packs.addAll(listing.packs());
+                });
             }
             if (entry.blobs().stream()
                     .anyMatch(blob ->
@@ -241,8 +247,8 @@ public final class Publisher {
                                 + " is private, and every client can read a delta: publish without --base")
                         .asRuntimeException();
             }
-            if (entry.isComplete() && !files.isEmpty()) {
-                return new Base(content.version(), files);
+            if (entry.isComplete() && !(files.isEmpty() && packs.isEmpty())) {
+                return new Base(content.version(), files, packs);
             }
         }
         throw Status.NOT_FOUND
@@ -264,7 +270,7 @@ public final class Publisher {
 
     private ManifestContents listing(Digest root) throws IOException {
         return ManifestContents.of(store, root)
-                .filter(listing -> !listing.files().isEmpty())
+                .filter(listing -> !listing.payload().isEmpty())
                 .orElseThrow(() -> new IllegalArgumentException(root + " is not a list of files on this node"));
     }
 

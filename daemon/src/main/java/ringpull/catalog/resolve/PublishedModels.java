@@ -183,6 +183,9 @@ public final class PublishedModels {
         } catch (IOException e) {
             throw new IllegalStateException("reading from memory failed", e);
         }
+        if (!contents.packs().isEmpty()) {
+            throw notAModel(name, "it has more than 5,000 small files, which are packed");
+        }
         CommitFiles.Builder files = new CommitFiles.Builder();
         for (Map.Entry<String, ContentPart> file : contents.files().entrySet()) {
             if (!contents.archives().contains(file.getKey())) {

@@ -19,6 +19,7 @@ import ringpull.api.client.CommandFailed;
 import ringpull.api.client.ControlClient;
 import ringpull.api.client.ExitCode;
 import ringpull.cli.common.ControlCommand;
+import ringpull.cli.common.FilterOptions;
 import ringpull.cli.common.Json;
 import ringpull.cli.common.NameArgument;
 import ringpull.cli.common.Text;
@@ -45,6 +46,10 @@ import ringpull.volume.folder.ShardCheck;
             "The command fails if a file changes, appears or vanishes while it runs. It warns of truncated safetensors"
                 + " files, and of shards that an index lists and the folder lacks. Executable files stay executable.",
             "",
+            "A tree with more than 5,000 files of up to 256 KiB is packed: those files share a few blobs, and cannot be"
+                    + " fetched by their own digests. It keeps its modification times, and the relative links that stay"
+                    + " inside it. Only its own digest is printed, and only nodes of 0.9.0 or later can pull it.",
+            "",
             "The files must fit into the store together, and may be 250,000 at most. Without --name, they stay"
                     + " pinned on this node until ringpull rm or unpin, and ringpull ls shows them under their path.",
             "",
@@ -65,7 +70,7 @@ import ringpull.volume.folder.ShardCheck;
 public final class AddCommand extends ControlCommand {
     private final boolean terminal;
 
-    @Parameters(paramLabel = "FILE|DIR", description = "What to add. Symbolic links are followed.")
+    @Parameters(paramLabel = "FILE|DIR", description = "What to add. Symbolic links are followed, except within a packed tree.")
     private Path path = Path.of("");
 
     @Option(

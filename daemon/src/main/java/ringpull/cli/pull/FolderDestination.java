@@ -24,9 +24,6 @@ import ringpull.volume.pull.ShareLister;
 
 /** Writes files into the folder of {@code --to} as they arrive. */
 final class FolderDestination implements Destination {
-    /** A direct copy of more files reports only those that fail. */
-    private static final int REPORTED_FILES_MAX = 1_000;
-
     private final ControlCommand command;
     private final boolean terminal;
     private final FolderWriter to;
@@ -97,7 +94,7 @@ final class FolderDestination implements Destination {
             pull.finish(Optional::empty);
             return;
         }
-        results.showIn(pull::show);
+        results.showIn(pull::show, pull::expect);
         Optional<List<PlacedLayer>> layers = to.write(pull.daemon, pull.target, pull.report, sent, pull.events);
         if (layers.isEmpty()) {
             pull.repeat();
@@ -160,13 +157,8 @@ final class FolderDestination implements Destination {
         PullView view = new PullView(command.out(), terminal, System::nanoTime);
         Placed placed;
         try {
-            results.showIn(file -> {
-                boolean isReported =
-                        shared.size() <= REPORTED_FILES_MAX || file.getState() == ImagePullEvent.State.FAILED;
-                if (isReported && !command.json()) {
-                    view.show(file);
-                }
-            });
+            view.expectWritten(shared.size());
+            results.showIn(command.json() ? _ -> {} : view::showWritten, _ -> {});
             placed = results.placed("", true, to.copyDirectly(shared, store));
         } finally {
             view.end();

@@ -7,6 +7,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Locale;
 import java.util.function.Consumer;
+import java.util.function.IntConsumer;
 import java.util.stream.Collectors;
 import ringpull.cli.common.Json;
 import ringpull.core.manifest.ContentPart;
@@ -22,15 +23,25 @@ final class PlacedView implements ArtifactCopy.Progress {
     private final Path folder;
     private final PrintWriter err;
     private Consumer<ImagePullEvent.Blob> view = _ -> {};
+    private IntConsumer total = _ -> {};
 
     PlacedView(Path folder, PrintWriter err) {
         this.folder = folder;
         this.err = err;
     }
 
-    /** @param next receives the writing of the next name's layers, as pull events */
-    void showIn(Consumer<ImagePullEvent.Blob> next) {
+    /**
+     * @param next receives the writing of the next name's layers, as pull events
+     * @param layers receives their number first
+     */
+    void showIn(Consumer<ImagePullEvent.Blob> next, IntConsumer layers) {
         view = next;
+        total = layers;
+    }
+
+    @Override
+    public void begins(int layers) {
+        total.accept(layers);
     }
 
     @Override

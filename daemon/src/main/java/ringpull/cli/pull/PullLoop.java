@@ -4,6 +4,7 @@ import java.util.Collections;
 import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.function.Predicate;
 import ringpull.api.client.CommandFailed;
 import ringpull.api.client.ControlClient;
@@ -31,6 +32,7 @@ final class PullLoop {
     private final long beganNanos = System.nanoTime();
     private PullSummary.Bytes listedBytes = PullSummary.Bytes.NONE;
     private int listedFiles;
+    private Optional<FileCount> many = Optional.empty();
 
     interface Options {
         ResolveRequest of(PullTarget target) throws CommandFailed;
@@ -53,6 +55,9 @@ final class PullLoop {
     void run(ControlClient daemon, List<PullTarget> all, boolean mayExceedSpace) throws CommandFailed {
         List<PullTarget> targets =
                 all.stream().filter(Predicate.not(ended::containsKey)).toList();
+        many = targets.size() > PullView.LINES_MAX
+                ? Optional.of(new FileCount(targets.size(), "files", System::nanoTime))
+                : Optional.empty();
         try (FilesAhead ahead = FilesAhead.of(daemon, targets, mayExceedSpace, ResolveRequest.getDefaultInstance())) {
             for (PullTarget target : targets) {
                 ahead.advance();
@@ -71,6 +76,12 @@ final class PullLoop {
     void count(PullSummary.Bytes file) {
         listedFiles++;
         listedBytes = listedBytes.plus(file);
+        many.flatMap(FileCount::add).ifPresent(command.out()::println);
+    }
+
+    /** Whether it is a file of a bucket or a share that has too many for a line each. */
+    boolean isOneOfMany(PullTarget target) {
+        return many.isPresent() && target.listedBytes().isPresent();
     }
 
     void printTotal() {

@@ -39,6 +39,9 @@ public final class PullView {
     /** Placeholder for a digest that is not known yet. The download of such a file stops when the command ends. */
     private static final String UNKNOWN = "";
 
+    /** Of more files or blobs than this, only those that fail get a line. */
+    static final int LINES_MAX = 1_000;
+
     private final PrintWriter out;
     private final boolean terminal;
     private final LongSupplier nanoTime;
@@ -52,6 +55,14 @@ public final class PullView {
     private final Set<String> reported = new HashSet<>();
     private int barsOnScreen;
     private boolean ended;
+    private int lines;
+
+    /** Present if there are too many files for a line each. */
+    private Optional<FileCount> count = Optional.empty();
+
+    /** Whether the count is that of written files, and not of downloads. */
+    private boolean countsFiles;
+
     private OptionalLong queuedLineAt = OptionalLong.empty();
 
     public PullView(PrintWriter out, boolean terminal, LongSupplier nanoTime) {
@@ -80,6 +91,9 @@ public final class PullView {
 
     /** Learns the paths of the blobs, and reports the files that cannot be downloaded. */
     public synchronized void list(Contents contents) {
+        if (contents.getFilesCount() > LINES_MAX) {
+            count = Optional.of(new FileCount(0, "downloads", nanoTime));
+        }
         for (Contents.File file : contents.getFilesList()) {
             if (!file.getReason().isEmpty()) {
                 redraw(() -> line(endLine(file.getPath(), file.getSizeBytes(), "failed", file.getNote())));
@@ -89,7 +103,24 @@ public final class PullView {
         }
     }
 
+    /** Precedes the results of {@link #showWritten}. */
+    synchronized void expectWritten(int files) {
+        if (files > LINES_MAX) {
+            count = Optional.of(new FileCount(files, "files", nanoTime));
+            countsFiles = true;
+        }
+    }
+
+    /** Like {@link #show}, for a file of {@code --to}. */
+    synchronized void showWritten(ImagePullEvent.Blob file) {
+        show(file, true);
+    }
+
     public synchronized void show(ImagePullEvent.Blob blob) {
+        show(blob, false);
+    }
+
+    private void show(ImagePullEvent.Blob blob, boolean isWritten) {
         if (ended) {
             return;
         }
@@ -111,7 +142,16 @@ public final class PullView {
                 running.remove(blob.getDigest());
                 rates.remove(blob.getDigest());
                 lineAt.remove(blob.getDigest());
-                redraw(() -> endLines(blob).forEach(this::line));
+                if (count.isEmpty() && !isWritten && ++lines > LINES_MAX) {
+                    count = Optional.of(new FileCount(0, "more downloads", nanoTime));
+                }
+                if (count.isEmpty()
+                        || blob.getState() == ImagePullEvent.State.FAILED
+                        || blob.getState() == ImagePullEvent.State.SKIPPED) {
+                    redraw(() -> endLines(blob).forEach(this::line));
+                } else if (isWritten == countsFiles) {
+                    count.get().add().ifPresent(text -> redraw(() -> line(text)));
+                }
             }
         }
     }

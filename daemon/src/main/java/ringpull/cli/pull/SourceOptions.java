@@ -11,6 +11,7 @@ import ringpull.api.client.CommandFailed;
 import ringpull.api.client.ExitCode;
 import ringpull.cli.common.BucketOption;
 import ringpull.cli.common.ControlCommand;
+import ringpull.cli.common.FilterOptions;
 import ringpull.core.blob.Reference;
 import ringpull.core.files.PathFilter;
 import ringpull.v1.ResolveRequest;
@@ -28,19 +29,8 @@ final class SourceOptions {
                             + " all. Default: the daemon's platform.")
     private String platform = "";
 
-    @Option(
-            names = "--include",
-            paramLabel = "PATTERN",
-            description =
-                    "Of a model or a folder, take only the files whose paths match, such as '*.safetensors'. * also"
-                            + " matches /. May be repeated.")
-    private List<String> include = new ArrayList<>();
-
-    @Option(
-            names = "--exclude",
-            paramLabel = "PATTERN",
-            description = "Leave out the files whose paths match, such as 'original/'. May be repeated.")
-    private List<String> exclude = new ArrayList<>();
+    @Mixin
+    private FilterOptions selection = new FilterOptions();
 
     @Mixin
     private BucketOption buckets = new BucketOption();
@@ -63,11 +53,7 @@ final class SourceOptions {
     }
 
     PathFilter filter() throws CommandFailed {
-        try {
-            return new PathFilter(include, exclude);
-        } catch (IllegalArgumentException e) {
-            throw new CommandFailed(ExitCode.WRONG_USAGE, String.valueOf(e.getMessage()));
-        }
+        return selection.filter();
     }
 
     /** Throws if the patterns would be ignored, or if one of them was taken for a name. */

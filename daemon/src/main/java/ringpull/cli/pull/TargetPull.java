@@ -50,7 +50,7 @@ final class TargetPull implements AutoCloseable {
         view = new PullView(command.out(), loop.terminal, System::nanoTime);
         boolean isQuiet = loop.destination.isQuiet();
         Predicate<ImagePullEvent.State> isVisible =
-                state -> !command.json() && !(isQuiet && state == ImagePullEvent.State.HERE);
+                state -> !command.json() && isShown(state) && !(isQuiet && state == ImagePullEvent.State.HERE);
         Consumer<ImagePullEvent> shown = view.listener(command.err(), isVisible);
         events = loop.versions.noting(target.reference().text(), event -> {
             shown.accept(forPeople(event));
@@ -103,9 +103,21 @@ final class TargetPull implements AutoCloseable {
     /** Shows the progress of writing. */
     void show(ImagePullEvent.Blob blob) {
         // Without a daemon, every remaining file fails, and is written later.
-        if (!command.json() && (blob.getState() != ImagePullEvent.State.FAILED || !daemon.hasStopped())) {
-            view.show(blob);
+        if (!command.json()
+                && isShown(blob.getState())
+                && (blob.getState() != ImagePullEvent.State.FAILED || !daemon.hasStopped())) {
+            view.showWritten(blob);
         }
+    }
+
+    /** Announces the number of files that are written. */
+    void expect(int files) {
+        view.expectWritten(files);
+    }
+
+    /** One of many files has a line only if it fails. */
+    private boolean isShown(ImagePullEvent.State state) {
+        return !loop.isOneOfMany(target) || (state != ImagePullEvent.State.DONE && state != ImagePullEvent.State.HERE);
     }
 
     /** Ends this attempt without a result, and passes the target's newest version to the destination. */
@@ -125,7 +137,9 @@ final class TargetPull implements AutoCloseable {
         }
         PullSummary summary = new PullSummary(target, report, (System.nanoTime() - beganNanos) / 1e9);
         if (!command.json()) {
-            command.out().println(wrapped(summary.version()));
+            if (!loop.isOneOfMany(target)) {
+                command.out().println(wrapped(summary.version()));
+            }
             if (target.listedBytes().isEmpty()) {
                 command.out().println(wrapped(summary.sums()));
             } else if (report.failed() == 0) {

@@ -32,10 +32,16 @@ public final class ManifestJson {
     public static final int FILES_MAX = 250_000;
 
     /**
-     * A list of added files that exceeds the limits of a manifest is an index of pages with this type. A page has {@code ringpull.files} in place of a
-     * config and layers. Releases before 0.4.0 reject it for that, and would otherwise take one page for the whole.
+     * A list of added files that exceeds the limits of a manifest is an index of pages with this type. A page has {@code ringpull.files}
+     * in place of a config and layers, so that no other reader takes one page for the whole.
      */
     public static final String PAGE_TYPE = "application/vnd.ringpull.files.page.v1+json";
+
+    /** The pages of a packed list, which also has packs, times and links. A reader that lacks those must refuse it. */
+    public static final String PACKED_PAGE_TYPE = "application/vnd.ringpull.files.page.v2+json";
+
+    /** A blob that consists of small files, one after the other. */
+    public static final String PACK_TYPE = "application/vnd.ringpull.pack.v1";
 
     public static final int PAGES_MAX = 32;
 
@@ -73,7 +79,7 @@ public final class ManifestJson {
         record Index(List<Child> manifests) implements Parsed {
             /** Whether the children are the pages of one list, and not alternatives. */
             public boolean isPaged() {
-                return manifests.stream().anyMatch(child -> child.mediaType.equals(PAGE_TYPE));
+                return manifests.stream().anyMatch(child -> isPage(child.mediaType));
             }
         }
 
@@ -170,13 +176,17 @@ public final class ManifestJson {
             }
             return new Parsed.Manifest(part(digest, document.config, ContentPart.Role.CONFIG, platform), layers);
         }
-        if (PAGE_TYPE.equals(document.mediaType) && document.layers == null && document.blobs == null) {
+        if (isPage(document.mediaType) && document.layers == null && document.blobs == null) {
             return new Parsed.Artifact(layers(digest, orEmpty(document.files), platform));
         }
         if (document.blobs != null || ManifestType.isArtifact(document.mediaType)) {
             return new Parsed.Artifact(layers(digest, orEmpty(document.blobs), platform));
         }
         throw new MalformedManifest(digest, "it has neither manifests nor a config nor blobs");
+    }
+
+    private static boolean isPage(@Nullable String mediaType) {
+        return PAGE_TYPE.equals(mediaType) || PACKED_PAGE_TYPE.equals(mediaType);
     }
 
     private static List<@Nullable Descriptor> orEmpty(@Nullable List<@Nullable Descriptor> list) {

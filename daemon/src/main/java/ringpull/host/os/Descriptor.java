@@ -51,6 +51,9 @@ public final class Descriptor implements AutoCloseable {
     /** A multiple of the page size on all processors, and so of the alignment that direct reads need. */
     private static final int ALIGNMENT_BYTES = 64 << 10;
 
+    /** The JDK's encoding of paths, which depends on the locale. */
+    private static final Charset PATH_CHARSET = Charset.forName(System.getProperty("sun.jnu.encoding", "UTF-8"));
+
     private final int number;
     private boolean closed;
     private boolean mayReadDirectly = true;
@@ -122,9 +125,8 @@ public final class Descriptor implements AutoCloseable {
         return opened(LIBC.memfd_create(name, MFD_CLOEXEC | MFD_ALLOW_SEALING), "cannot create a file in memory");
     }
 
-    /** Encodes a path as the JDK does, which depends on the locale. */
     static byte[] encoded(Path path) {
-        return (path + "\0").getBytes(Charset.forName(System.getProperty("sun.jnu.encoding", "UTF-8")));
+        return (path + "\0").getBytes(PATH_CHARSET);
     }
 
     /** Adds O_CLOEXEC. Returns the descriptor's number, or -1. */
@@ -160,7 +162,7 @@ public final class Descriptor implements AutoCloseable {
         return FileChannel.open(path(), StandardOpenOption.READ, StandardOpenOption.WRITE);
     }
 
-    Descriptor duplicate() throws IOException {
+    public Descriptor duplicate() throws IOException {
         return opened(LIBC.fcntl(number, F_DUPFD_CLOEXEC, 0), "cannot duplicate a file descriptor");
     }
 
@@ -209,6 +211,11 @@ public final class Descriptor implements AutoCloseable {
                 throw Errno.failure("cannot sync");
             }
         }
+    }
+
+    /** Starts to write the file to the disk, so that a later {@link #sync} waits less. That sync reports the errors. */
+    public void startSync() {
+        LIBC.sync_file_range(number, 0, 0, Libc.SYNC_FILE_RANGE_WRITE);
     }
 
     /** Returns whether its file system has extended attributes for users. */

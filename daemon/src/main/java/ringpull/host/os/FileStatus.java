@@ -20,15 +20,17 @@ public record FileStatus(
 
     // Linux constants. The structure is the same on all processors.
     private static final int AT_EMPTY_PATH = 0x1000;
-    private static final int AT_STATX_FORCE_SYNC = 0x2000;
+    static final int AT_STATX_FORCE_SYNC = 0x2000;
     private static final int AT_STATX_DONT_SYNC = 0x4000;
     private static final int STATX_ATTR_ENCRYPTED = 0x800;
-    private static final int STATX_BYTES = 256;
+    static final int STATX_BYTES = 256;
+    private static final int S_IFDIR = 0040000;
     private static final int S_IFREG = 0100000;
+    private static final int S_IFLNK = 0120000;
     private static final int S_IXUSR = 0100;
 
     /** STATX_TYPE, STATX_MODE, STATX_UID, STATX_MTIME, STATX_CTIME, STATX_INO and STATX_SIZE. */
-    private static final int FIELDS = 0x1 | 0x2 | 0x8 | 0x40 | 0x80 | 0x100 | 0x200;
+    static final int FIELDS = 0x1 | 0x2 | 0x8 | 0x40 | 0x80 | 0x100 | 0x200;
 
     /** Asks the file's server, and so bypasses the attribute cache of NFS. */
     public static FileStatus of(Descriptor file) throws IOException {
@@ -37,6 +39,10 @@ public record FileStatus(
             throw new IOException(
                     "its file system does not report the inode number, the owner, the size and the times");
         }
+        return parse(status);
+    }
+
+    static FileStatus parse(ByteBuffer status) {
         return new FileStatus(
                 status.getLong(32),
                 status.getInt(20),
@@ -53,7 +59,7 @@ public record FileStatus(
         return status.getInt(136) + ":" + status.getInt(140);
     }
 
-    private static ByteBuffer statx(Descriptor file, int sync, int fields) throws IOException {
+    static ByteBuffer statx(Descriptor file, int sync, int fields) throws IOException {
         byte[] status = new byte[STATX_BYTES];
         if (Libc.LIBC.statx(file.number(), new byte[1], AT_EMPTY_PATH | sync, fields, status) != 0) {
             throw Errno.failure("cannot read its attributes");
@@ -76,6 +82,14 @@ public record FileStatus(
 
     public boolean isRegular() {
         return (mode & Libc.S_IFMT) == S_IFREG;
+    }
+
+    public boolean isFolder() {
+        return (mode & Libc.S_IFMT) == S_IFDIR;
+    }
+
+    public boolean isLink() {
+        return (mode & Libc.S_IFMT) == S_IFLNK;
     }
 
     public boolean isExecutable() {

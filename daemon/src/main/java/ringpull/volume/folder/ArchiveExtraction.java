@@ -7,6 +7,7 @@ import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
@@ -14,6 +15,7 @@ import ringpull.core.blob.DigestMismatch;
 import ringpull.core.tar.TarEntry;
 import ringpull.core.tar.TarReader;
 import ringpull.host.os.Descriptor;
+import ringpull.host.os.Inode;
 import ringpull.volume.folder.PlacedLayer.State;
 
 /** Unpacks one archive into a folder. Existing files are never changed. */
@@ -29,20 +31,17 @@ final class ArchiveExtraction {
     /** The space that is assumed for a folder, a link or an empty file. */
     private static final int ENTRY_BYTES = 4096;
 
-    /**
-     * The first files are synced one by one, and all others with one sync of the file system. That sync also waits for the data of
-     * other programs, so it would slow down the many models that have one archive per file.
-     */
-    static final int SINGLE_SYNCS_MAX = 8;
-
     private final TargetFolder target;
     private final RelativePath top;
     private final RelativePath prefix;
-    private final List<String> created = new ArrayList<>();
+    
+    /** The threads that write files add to this. */
+    private final List<RelativePath> created = Collections.synchronizedList(new ArrayList<>());
+
     private final List<String> skipped = new ArrayList<>();
 
     private long pathChars;
-    private int files;
+    
     private int written;
     private int same;
     private int left;
@@ -63,15 +62,14 @@ final class ArchiveExtraction {
      *
      * @throws IllegalArgumentException if an entry is outside the top folder
      */
-    void run(VerifiedInput packed) throws IOException, DigestMismatch {
+    void run(VerifiedInput packed) throws IOException, DigestMismatch, InterruptedException {
         boolean isComplete = false;
-        try (InputStream plain = Compression.decompress(packed)) {
-            enter(top.names()).close();
-            run(TarReader.lenient(plain));
+        try (InputStream plain = Compression.decompress(packed);
+                ArchiveFiles files = new ArchiveFiles(target, created::add)) {
+            enter(top).close();
+            run(TarReader.lenient(plain), files);
+            files.flush();
             packed.finish();
-            if (files > SINGLE_SYNCS_MAX) {
-                target.syncFileSystem();
-            }
             isComplete = conflict.isEmpty();
         } finally {
             if (!isComplete) {
@@ -83,30 +81,34 @@ final class ArchiveExtraction {
     /** Removes everything that it has created. */
     void undo() {
         created.reversed().forEach(this::remove);
+        target.forgetFolders();
         left += written;
         written = 0;
     }
 
-    private void remove(String name) {
-        RelativePath path = RelativePath.parse(name);
-        try (Descriptor folder = target.enter(path.folders())) {
+    private void remove(RelativePath path) {
+        try (Descriptor folder = target.enter(path.parent())) {
             Files.delete(folder.path().resolve(path.name()));
         } catch (IOException e) {
             // Another program has changed the folder. The first error is the one to report.
         }
     }
 
-    private Descriptor enter(List<String> names) throws IOException {
-        return target.enter(names, this::remember);
+    private Descriptor enter(RelativePath folder) throws IOException {
+        return target.enter(folder, this::remember);
     }
 
     private void remember(RelativePath path) {
-        created.add(path.toString());
-        target.spend(ENTRY_BYTES);
-        pathChars += created.getLast().length();
+        created.add(path);
+        count(path);
     }
 
-    private void run(TarReader archive) throws IOException {
+    private void count(RelativePath path) {
+        target.spend(ENTRY_BYTES);
+        pathChars += path.text().length();
+    }
+
+    private void run(TarReader archive, ArchiveFiles files) throws IOException, InterruptedException {
         int entries = 0;
         for (Optional<TarEntry> entry = archive.next(); entry.isPresent(); entry = archive.next()) {
             entries++;
@@ -114,21 +116,25 @@ final class ArchiveExtraction {
                 throw new IOException("the archive exceeds the limit of " + ENTRIES_MAX + " entries, or of "
                         + (PATH_CHARS_MAX >> 20) + " MiB for their paths");
             }
-            put(entry.get(), archive.content());
+            put(entry.get(), archive.content(), files);
         }
     }
 
-    private void put(TarEntry entry, InputStream content) throws IOException {
+    private void put(TarEntry entry, InputStream content, ArchiveFiles files) throws IOException, InterruptedException {
         RelativePath path = parse(entry.name());
         boolean isTop = path.equals(top) && entry.type() == TarEntry.Type.FOLDER;
         if (!isTop && !path.isBelow(top)) {
             throw new IllegalArgumentException("the archive has a file outside of " + top + ": " + path);
         }
+        files.await(path);
         switch (entry.type()) {
             case FOLDER -> folder(path);
-            case FILE -> file(entry, path, content);
+            case FILE -> file(entry, path, content, files);
             case SYMBOLIC_LINK -> symbolicLink(path, entry.link());
-            case HARD_LINK -> hardLink(path, parse(entry.link()));
+            case HARD_LINK -> {
+                files.await(parse(entry.link()));
+                hardLink(path, parse(entry.link()));
+            }
             default -> skip(path, "is a device or a pipe");
         }
     }
@@ -145,15 +151,25 @@ final class ArchiveExtraction {
 
     void folder(RelativePath path) throws IOException {
         int before = created.size();
-        try (Descriptor folder = enter(path.names())) {
+        try (Descriptor folder = enter(path)) {
             if (created.size() > before) {
                 FreeSpace.check(folder, ENTRY_BYTES);
             }
         }
     }
 
-    private void file(TarEntry entry, RelativePath path, InputStream content) throws IOException {
-        place(path, (folder, _) -> write(entry, folder, path.name(), content), there -> hasContent(there, content));
+    private void file(TarEntry entry, RelativePath path, InputStream content, ArchiveFiles files)
+            throws IOException, InterruptedException {
+        try (Descriptor folder = enter(path.parent())) {
+            if (isWanted(path, folder.path().resolve(path.name()), there -> hasContent(there, content))) {
+                if (entry.sizeBytes() == 0) {
+                    FreeSpace.check(folder, ENTRY_BYTES);
+                }
+                count(path);
+                written++;
+                files.add(path, entry.mode(), entry.sizeBytes(), content, _ -> {});
+            }
+        }
     }
 
     /**
@@ -170,14 +186,14 @@ final class ArchiveExtraction {
     }
 
     void symbolicLink(RelativePath path, String link) throws IOException {
-        if (!staysInside(link, path.folders().size() - top.names().size())) {
+        if (!staysInside(link, path.parent().names().size() - top.names().size())) {
             skip(path, "is a link that may lead out of the folder");
             return;
         }
         Path to = Path.of(link);
         place(
                 path,
-                (_, there) -> Files.createSymbolicLink(there, to),
+                there -> Files.createSymbolicLink(there, to),
                 there -> Files.isSymbolicLink(there)
                         && Files.readSymbolicLink(there).equals(to));
     }
@@ -187,20 +203,20 @@ final class ArchiveExtraction {
             skip(path, "is a link that leads out of the folder");
             return;
         }
-        try (Descriptor folder = enter(link.folders())) {
+        try (Descriptor folder = enter(link.parent())) {
             Path to = folder.path().resolve(link.name());
             if (!Files.isRegularFile(to, LinkOption.NOFOLLOW_LINKS)) {
                 skip(path, "is a hard link to a missing file");
                 return;
             }
-            place(path, (_, there) -> Files.createLink(there, to), there -> isSameFile(there, to));
+            place(path, there -> Files.createLink(there, to), there -> isSameFile(there, to));
         }
     }
 
     /** Gives a complete file its name. Returns false if that name exists. */
     boolean rename(Path part, RelativePath path) throws IOException {
         int before = written;
-        place(path, (_, there) -> Files.move(part, there), there -> isSameFile(there, part));
+        place(path, there -> Files.move(part, there), there -> isSameFile(there, part));
         return written > before;
     }
 
@@ -209,7 +225,7 @@ final class ArchiveExtraction {
     }
 
     private interface Maker {
-        void make(Descriptor folder, Path there) throws IOException;
+        void make(Path there) throws IOException;
     }
 
     private interface Comparison {
@@ -217,41 +233,32 @@ final class ArchiveExtraction {
     }
 
     private void place(RelativePath path, Maker maker, Comparison comparison) throws IOException {
-        try (Descriptor folder = enter(path.folders())) {
+        try (Descriptor folder = enter(path.parent())) {
             Path there = folder.path().resolve(path.name());
-            if (!Files.exists(there, LinkOption.NOFOLLOW_LINKS)) {
-                if (conflict.isPresent()) {
-                    left++;
-                    return;
-                }
+            if (isWanted(path, there, comparison)) {
                 FreeSpace.check(folder, ENTRY_BYTES);
-                maker.make(folder, there);
+                maker.make(there);
                 remember(path);
                 written++;
-            } else if (comparison.isSame(there)) {
-                same++;
-                // A killed command may have left it without a sync.
-                if (Files.isRegularFile(there, LinkOption.NOFOLLOW_LINKS) && ++files <= SINGLE_SYNCS_MAX) {
-                    TargetFolder.sync(there);
-                }
-            } else {
-                differs(path);
             }
         }
     }
 
-    private void write(TarEntry entry, Descriptor folder, String name, InputStream content) throws IOException {
-        target.spend(entry.sizeBytes());
-        try (UnnamedFile file = UnnamedFile.in(folder, (entry.mode() & 0777) | 0600)) {
-            file.write(content, entry.sizeBytes(), _ -> {});
-            files++;
-            if (files > SINGLE_SYNCS_MAX) {
-                file.placeUnsynced(name);
-            } else {
-                file.place(name);
-            }
+    /** Whether an entry is to be created. One that exists is compared. */
+    private boolean isWanted(RelativePath path, Path there, Comparison comparison) throws IOException {
+        if (Inode.at(there).isEmpty()) {
+            left += conflict.isPresent() ? 1 : 0;
+            return conflict.isEmpty();
         }
+        if (comparison.isSame(there)) {
+            same++;
+            target.syncLater(path); // another program may have left it without a sync
+        } else {
+            differs(path);
+        }
+        return false;
     }
+
 
     /** Whether a path is a regular file with exactly the bytes of a stream. */
     static boolean hasContent(Path there, InputStream content) throws IOException {

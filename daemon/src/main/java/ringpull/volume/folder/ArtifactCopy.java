@@ -25,6 +25,7 @@ import ringpull.core.blob.Digest;
 import ringpull.core.files.FileProblem;
 import ringpull.core.manifest.ContentPart;
 import ringpull.volume.folder.ArtifactLayers.Entry;
+import ringpull.volume.folder.LayerWriter.Found;
 
 /**
  * Writes the files of artifacts into a folder, as their layers arrive. Where the file system can, the files share their blocks with the
@@ -79,6 +80,9 @@ public final class ArtifactCopy implements AutoCloseable {
     public interface Progress {
         /** Reports the bytes written so far, from any thread. */
         void writes(ContentPart layer, long bytes);
+
+        /** Precedes the results of a list. */
+        default void begins(int layers) {}
 
         void ended(PlacedLayer layer);
 
@@ -259,7 +263,7 @@ public final class ArtifactCopy implements AutoCloseable {
             throws IOException, InterruptedException {
         List<PlacedLayer> placed = new ArrayList<>();
         try (TargetFolder.Turn _ = lock(UUID.randomUUID().toString());
-                WriteQueue queue = new WriteQueue(written -> placed.add(report(written)))) {
+                WriteQueue<LayerWriter.Written> queue = queue(files.size(), placed)) {
             Map<Boolean, List<Map.Entry<Entry, ArtifactSource.Content>>> byExistence = files.stream()
                     .collect(Collectors.partitioningBy(
                             file -> exists(target.path(), file.getKey().layer().name())));
@@ -278,7 +282,7 @@ public final class ArtifactCopy implements AutoCloseable {
                 boolean isFirstName =
                         layer.original().identity().map(originals::add).orElse(true);
                 if (isAnyOrder && isFirstName && writer.needs(layer)) {
-                    queue.add(layer, writer.prepare(layer, _ -> file.getValue(), progressOf(layer)));
+                    writer.enqueue(layer, _ -> file.getValue(), progressOf(layer), queue);
                 } else {
                     queue.flush();
                     placed.add(write(layer, _ -> file.getValue()));
@@ -296,6 +300,7 @@ public final class ArtifactCopy implements AutoCloseable {
     /** Of the commands that write the same layers, one does so. The others wait, and then compare the files at the same time. */
     private <T> T inTurn(List<Entry> entries, Step<T> step) throws IOException, InterruptedException {
         writer.digests().clear();
+        target.forgetFolders();
         if (needsAny(entries)) {
             String key = entries.stream()
                     .map(entry -> entry.layer().part().digest() + entry.layer().name())
@@ -324,68 +329,94 @@ public final class ArtifactCopy implements AutoCloseable {
         }
     }
 
+    /** See {@link LayerWriter#compare}. It hashes and syncs the existing files that are not recorded. */
+    List<Found> compare(List<Entry> entries) throws IOException {
+        return Parallel.map(entries, WriteQueue.THREADS, entry -> writer.compare(entry.layer()));
+    }
+
     private List<PlacedLayer> write(List<Entry> entries, ArtifactSource source)
             throws IOException, InterruptedException {
-        // On the store's file system the files may take no space, and the store frees space as they arrive.
-        if (!target.sharesFileSystem(store)) {
-            try {
-                target.checkSpace(entries.stream()
-                        .filter(entry -> entry.layer().form() == ArtifactLayer.Form.FILE && writer.needs(entry.layer()))
-                        .mapToLong(entry -> entry.layer().part().sizeBytes())
-                        .sum());
-            } catch (FreeSpace.Exhausted e) {
-                throw new IOException(e.getMessage() + ELSEWHERE, e);
+        List<Found> found = compare(entries);
+        List<Entry> needed = new ArrayList<>();
+        long missingBytes = 0;
+        conflict = "";
+        for (int i = 0; i < entries.size(); i++) {
+            ArtifactLayer layer = entries.get(i).layer();
+            if (found.get(i) == Found.OTHER) {
+                noteConflict(layer.name());
+            }
+            if (isNeeded(layer, found.get(i))) {
+                needed.add(entries.get(i));
+            }
+            if (found.get(i) == Found.NOTHING && layer.form() == ArtifactLayer.Form.FILE) {
+                missingBytes += layer.part().sizeBytes();
             }
         }
-        Set<Entry> missing = Sets.newIdentityHashSet();
-        entries.stream().filter(entry -> writer.needs(entry.layer())).forEach(missing::add);
-        conflict = "";
-        entries.parallelStream() // it hashes the existing files that are not recorded
-                .map(Entry::layer)
-                .filter(writer::conflicts)
-                .findFirst()
-                .ifPresent(layer -> noteConflict(layer.name()));
-        List<Entry> needed = entries.stream()
-                .filter(entry -> missing.contains(entry) || writer.replaces(entry.layer()))
-                .toList();
+        checkSpace(missingBytes);
         source.expect(
                 needed.stream().flatMap(entry -> entry.contents().stream()).toList());
-        boolean fitsInParallel = fitsInParallel(needed);
-        List<PlacedLayer> placed = new ArrayList<>();
+        progress.begins(entries.size());
         isFull = false;
-        boolean isAnyOrder = (entries.size() >= QUEUED_FILES_MIN
+        boolean isAnyOrder = !needed.isEmpty()
+                && (entries.size() >= QUEUED_FILES_MIN
                         || !entries.stream().map(Entry::layer).allMatch(WriteQueue::isSmall))
                 && areIndependent(entries);
-        try (WriteQueue queue = new WriteQueue(written -> placed.add(report(written)))) {
-            for (Entry entry : entries) {
+        boolean fitsInParallel = isAnyOrder && fitsInParallel(needed);
+        PackReader packs = new PackReader(source);
+        List<PlacedLayer> placed = new ArrayList<>();
+        try (WriteQueue<LayerWriter.Written> queue = queue(needed.size(), placed)) {
+            for (int i = 0; i < entries.size(); i++) {
+                Entry entry = entries.get(i);
+                if (found.get(i) == Found.SAME) {
+                    queue.report(writer.same(entry.layer()));
+                    continue;
+                }
                 target.checkLock();
+                boolean isFile = entry.layer().form() == ArtifactLayer.Form.FILE;
                 boolean isQueued = isAnyOrder
+                        && isFile
                         && (fitsInParallel || WriteQueue.isSmall(entry.layer()))
-                        && entry.layer().form() == ArtifactLayer.Form.FILE
-                        && (missing.contains(entry) || writer.replaces(entry.layer()));
-                if (isQueued && queue.largeFiles() > 0 && !source.hasSpaceFor(entry.content())) {
+                        && isNeeded(entry.layer(), found.get(i));
+                if (isQueued && queue.largeFiles() > 0 && !packs.hasSpaceFor(entry)) {
                     queue.flush();
                 }
                 ArtifactLayer layer = unlessConflict(entry.layer());
-                LayerWriter.Download download = blob -> source.get(entry.content(blob));
                 if (isQueued && !isFull && layer.form() == ArtifactLayer.Form.FILE) {
-                    queue.add(layer, writer.prepare(layer, download, progressOf(layer)));
-                } else if (isAnyOrder
-                        && queue.largeFiles() > 0
-                        && layer.form() == ArtifactLayer.Form.FILE
-                        && !isQueued) {
-                    LayerWriter.Written existing = writer.write(layer, download, progressOf(layer));
-                    queue.add(layer, () -> existing);
+                    writer.enqueue(layer, packs.download(entry), progressOf(layer), queue);
+                } else if (isAnyOrder && !isFull && isFile && !isQueued && (fitsInParallel || WriteQueue.isSmall(layer))) {
+                    queue.report(writer.write(layer, packs.download(entry), progressOf(layer)));
                 } else {
                     queue.flush();
                     placed.add(write(
                             isFull ? ArtifactLayer.skipped(layer.part(), layer.name(), "the disk is full") : layer,
-                            download));
+                            packs.download(entry)));
                 }
             }
             queue.flush();
         }
         return placed;
+    }
+
+    private boolean isNeeded(ArtifactLayer layer, Found found) {
+        return found == Found.NOTHING || (found == Found.UNDECIDED && writer.replaces(layer));
+    }
+
+    private void checkSpace(long bytes) throws IOException {
+        try {
+            // On the store's file system the files may take no space, and the store frees space as they arrive.
+            if (!target.sharesFileSystem(store)) {
+                target.checkSpace(bytes);
+            }
+        } catch (FreeSpace.Exhausted e) {
+            throw new IOException(e.getMessage() + ELSEWHERE, e);
+        }
+    }
+
+    /** Groups are only as large as still keeps all threads busy. */
+    private WriteQueue<LayerWriter.Written> queue(int files, List<PlacedLayer> placed) {
+        return new WriteQueue<>(
+                Math.clamp(files / QUEUED_FILES_MIN, 1, WriteQueue.GROUP_FILES_MAX),
+                written -> placed.add(report(written)));
     }
 
     private void noteConflict(String path) {
@@ -407,8 +438,7 @@ public final class ArtifactCopy implements AutoCloseable {
         try {
             for (Entry entry : entries) {
                 RelativePath path = RelativePath.parse(entry.layer().name());
-                if (entry.layer().form() == ArtifactLayer.Form.FILE
-                        && (path.names().isEmpty() || !files.add(path))) {
+                if (entry.layer().isSingle() && (path.isTop() || !files.add(path))) {
                     return false;
                 }
                 if (folders.add(path.parent())) {

@@ -1,16 +1,21 @@
 package ringpull.volume.folder;
 
 import com.fasterxml.jackson.core.JsonProcessingException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import ringpull.core.blob.Digest;
 import ringpull.core.manifest.ContentPart;
+import ringpull.core.manifest.ManifestJson;
 import ringpull.core.text.Mapper;
 
 /**
@@ -19,18 +24,34 @@ import ringpull.core.text.Mapper;
  * @param name of the file, of the folder that the archive fills, or of the folder that is taken from the image; may be empty
  * @param mode the permissions of the file, before the umask
  * @param reason why it is skipped; otherwise empty
- * @param blobs the part itself, or the layers of the image from the lowest up
+ * @param blobs the part itself, its pack, or the layers of the image from the lowest up
+ * @param packOffset present for a file in a pack
+ * @param link the target of a symbolic link; otherwise empty
  */
 record ArtifactLayer(
-        ContentPart part, Form form, String name, int mode, String reason, List<ContentPart> blobs, Original original) {
+        ContentPart part,
+        Form form,
+        String name,
+        int mode,
+        String reason,
+        List<ContentPart> blobs,
+        Original original,
+        OptionalInt packOffset,
+        String link) {
     /** Used by ORAS and most other tools. */
     static final String TITLE = "org.opencontainers.image.title";
 
     /** ORAS sets this on a packed folder. */
     static final String UNPACK = "io.deis.oras.content.unpack";
 
-    /** Set by {@code ringpull add}. Release 0.2.0 ignores it; for ModelPack's mode, its mounts would change the stored blob's. */
+    /** Set by {@code ringpull add}. */
     static final String EXECUTABLE = "ringpull.executable";
+
+    /** In a packed list: the mtime of a large file, in seconds since 1970. */
+    static final String MODIFIED = "ringpull.modified";
+
+    /** In a packed list: the target of a symbolic link, whose blob is empty. */
+    static final String LINK = "ringpull.link";
 
     /** ModelPack's annotation, under its current and its earlier name. Docker Model Runner and KitOps use it too. */
     private static final List<String> FILE_PATHS = List.of("org.cncf.model.filepath", "org.cnai.model.filepath");
@@ -79,6 +100,9 @@ record ArtifactLayer(
         RELATIVE_ARCHIVE,
         /** All layers of an image for containers. Its part has the manifest's digest, and the size of the layers. */
         IMAGE,
+
+        /** A symbolic link that stays inside the folder. */
+        LINK,
         SKIPPED
     }
 
@@ -87,7 +111,52 @@ record ArtifactLayer(
     }
 
     ArtifactLayer(ContentPart part, Form form, String name, int mode, String reason) {
-        this(part, form, name, mode, reason, List.of(part), Original.UNLISTED);
+        this(part, form, name, mode, reason, List.of(part), Original.UNLISTED, OptionalInt.empty(), "");
+    }
+
+    /** @param offset of the file in the pack */
+    static ArtifactLayer packed(
+            ContentPart file, String name, boolean isExecutable, Instant modified, ContentPart pack, int offset) {
+        return new ArtifactLayer(
+                file,
+                Form.FILE,
+                name,
+                isExecutable ? PERMISSIONS : FILE_MODE,
+                "",
+                List.of(pack),
+                Original.modifiedAt(modified),
+                OptionalInt.of(offset),
+                "");
+    }
+
+    /** The target comes from the list, so it is checked here. */
+    private static ArtifactLayer link(ContentPart part, String name, String target) {
+        boolean isInside = RelativePath.ofEntry(name)
+                .filter(path -> path.canLinkTo(target))
+                .isPresent();
+        return isInside
+                ? new ArtifactLayer(
+                        part, Form.LINK, name, FILE_MODE, "", List.of(part), Original.UNLISTED, OptionalInt.empty(), target)
+                : skipped(part, name, "it is a link that may lead out of the folder");
+    }
+
+    /** The same file, as a copy of a listed one. */
+    ArtifactLayer copyOf(Original listed) {
+        return new ArtifactLayer(part, form, name, mode, reason, blobs, listed, packOffset, link);
+    }
+
+    /** Whether it is one file or link at its name, which can be compared without a download. */
+    boolean isSingle() {
+        return form == Form.FILE || form == Form.LINK;
+    }
+
+    /** Tells it from others at the same path. */
+    Digest identity() {
+        return form == Form.LINK ? identityOfLink(Path.of(link)) : part.digest();
+    }
+
+    static Digest identityOfLink(Path target) {
+        return Digest.of(("symbolic link to " + target).getBytes(StandardCharsets.UTF_8));
     }
 
     /** Whether these are the config and the layers of an image for containers. */
@@ -104,11 +173,13 @@ record ArtifactLayer(
         return new ArtifactLayer(
                 ContentPart.file(manifest, sizeBytes),
                 Form.IMAGE,
-                String.join("/", folder.names()),
+                folder.text(),
                 FILE_MODE,
                 "",
                 layers,
-                Original.UNLISTED);
+                Original.UNLISTED,
+                OptionalInt.empty(),
+                "");
     }
 
     /** Whether it is skipped because nothing names its files. */
@@ -123,7 +194,7 @@ record ArtifactLayer(
     /** The same file, once its digest is known. */
     ArtifactLayer withDigest(Digest digest) {
         ContentPart known = ContentPart.file(digest, part.sizeBytes());
-        return new ArtifactLayer(known, form, name, mode, reason, List.of(known), original);
+        return new ArtifactLayer(known, form, name, mode, reason, List.of(known), original, packOffset, link);
     }
 
     boolean isExecutable() {
@@ -153,7 +224,11 @@ record ArtifactLayer(
             String name = name(annotations.get(i))
                     .orElseGet(
                             () -> defaultName(type, seen.merge(type, 1, Integer::sum), totals.getOrDefault(type, 1)));
-            layers.add(of(parts.get(i), name, annotations.get(i)));
+            if (type.equals(ManifestJson.PACK_TYPE)) {
+                layers.addAll(Pack.files(parts.get(i), annotations.get(i).getOrDefault(Pack.FILES, "")));
+            } else {
+                layers.add(of(parts.get(i), name, annotations.get(i)));
+            }
         }
         return layers;
     }
@@ -183,8 +258,15 @@ record ArtifactLayer(
         if ("true".equals(annotations.get(UNPACK))) {
             return new ArtifactLayer(part, Form.ARCHIVE, name);
         }
+        String target = annotations.get(LINK);
+        if (target != null) {
+            return link(part, name, target);
+        }
         Form form = COMPRESSED.matcher(part.mediaType()).matches() ? Form.COMPRESSED_FILE : Form.FILE;
-        return new ArtifactLayer(part, form, name, mode(annotations), "");
+        ArtifactLayer file = new ArtifactLayer(part, form, name, mode(annotations), "");
+        return Pack.time(annotations.getOrDefault(MODIFIED, ""))
+                .map(time -> file.copyOf(Original.modifiedAt(time)))
+                .orElse(file);
     }
 
     /** As for an entry of an archive: no setuid bit, and the owner can always read and write. */
@@ -192,10 +274,9 @@ record ArtifactLayer(
         int mode = "true".equals(annotations.get(EXECUTABLE)) ? PERMISSIONS : 0;
         for (String key : METADATA) {
             try {
-                mode |= Mapper.JSON
-                        .readTree(annotations.getOrDefault(key, "{}"))
-                        .path("mode")
-                        .asInt();
+                if (annotations.containsKey(key)) {
+                    mode |= Mapper.JSON.readTree(annotations.get(key)).path("mode").asInt();
+                }
             } catch (JsonProcessingException e) {
                 // The annotation is optional.
             }

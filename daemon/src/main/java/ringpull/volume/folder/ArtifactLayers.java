@@ -24,6 +24,8 @@ public final class ArtifactLayers {
     /** KitOps has the same limit. */
     private static final int BASES_MAX = 10;
 
+    private static final int ENTRIES_MAX = ManifestJson.PAGES_MAX * ManifestJson.LAYERS_MAX;
+
     private final ArtifactSource source;
     private final String folder;
     private final List<Entry> entries = new ArrayList<>();
@@ -47,16 +49,7 @@ public final class ArtifactLayers {
 
         /** The same file, as a copy of a listed one. */
         public Entry copyOf(Original original) {
-            return new Entry(
-                    repository,
-                    new ArtifactLayer(
-                            layer.part(),
-                            layer.form(),
-                            layer.name(),
-                            layer.mode(),
-                            layer.reason(),
-                            layer.blobs(),
-                            original));
+            return new Entry(repository, layer.copyOf(original));
         }
 
         /** In the order in which they are read. */
@@ -148,10 +141,13 @@ public final class ArtifactLayers {
         }
     }
 
-    private void add(Artifact artifact, List<ArtifactLayer> layers, boolean isBase) {
+    private void add(Artifact artifact, List<ArtifactLayer> layers, boolean isBase) throws IOException {
+        if (entries.size() + layers.size() > ENTRIES_MAX) {
+            throw new IOException("the list exceeds the limit of " + ENTRIES_MAX + " files");
+        }
         layers.stream()
                 .filter(layer -> !isBase || Kitfile.isModel(layer.part()))
-                .filter(layer -> !Bookkeeping.contains(layer.name())) // release 0.2.0 adds them with a pulled folder
+                .filter(layer -> !Bookkeeping.contains(layer.name())) // a stored list may have them
                 .forEach(layer -> entries.add(new Entry(artifact.repository(), layer)));
     }
 

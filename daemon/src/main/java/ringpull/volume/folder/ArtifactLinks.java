@@ -14,6 +14,7 @@ import java.util.Optional;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongConsumer;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import ringpull.core.manifest.ContentPart;
 import ringpull.core.text.Quantities;
@@ -34,7 +35,7 @@ public final class ArtifactLinks implements AutoCloseable {
 
     private static final long EXPANSION_MAX = 100;
 
-    /** These are executable only by accident, as after {@code chmod -R 777}, and are too large to copy. */
+    /** These are too large to copy. No program needs their mtime, and they are executable only by accident, as after {@code chmod -R 777}. */
     private static final Pattern WEIGHTS =
             Pattern.compile(".*\\.(safetensors|gguf|onnx|pt|pth|ckpt|distcp)|.*model[^/]*\\.bin");
 
@@ -115,7 +116,7 @@ public final class ArtifactLinks implements AutoCloseable {
                 if (layer.form() == ArtifactLayer.Form.SKIPPED) {
                     throw new IOException(layer.reason());
                 }
-                if (RelativePath.parse(layer.name()).names().isEmpty() && layer.form() == ArtifactLayer.Form.FILE) {
+                if (RelativePath.parse(layer.name()).isTop() && layer.form() == ArtifactLayer.Form.FILE) {
                     throw new IOException("the file name refers to the folder itself");
                 }
             } catch (IOException | IllegalArgumentException e) {
@@ -130,7 +131,7 @@ public final class ArtifactLinks implements AutoCloseable {
         entries.stream()
                 .map(Entry::layer)
                 .filter(layer -> layer.form() == ArtifactLayer.Form.IMAGE
-                        && RelativePath.parse(layer.name()).names().isEmpty())
+                        && RelativePath.parse(layer.name()).isTop())
                 .flatMap(layer -> layer.blobs().stream())
                 .forEach(blob -> sizes.put(blob.digest().toString(), blob.sizeBytes()));
         return sizes;
@@ -156,29 +157,64 @@ public final class ArtifactLinks implements AutoCloseable {
         return sizeBytes;
     }
 
-    /** Adds the files of a layer that has passed {@link #check}. */
-    public void add(Entry entry) throws IOException, InterruptedException {
-        ArtifactLayer layer = entry.layer();
-        try {
-            if (layer.form() == ArtifactLayer.Form.FILE && !needsOwnMode(layer) && linkStored(layer)) {
-                return;
+    /** Adds the files of layers that have passed {@link #check}. The files of a pack are unpacked together. */
+    public void add(List<Entry> entries) throws IOException, InterruptedException {
+        for (int start = 0, end = 1; start < entries.size(); start = end++) {
+            while (end < entries.size()
+                    && isInSamePack(entries.get(start).layer(), entries.get(end).layer())) {
+                end++;
             }
-            List<ContentPart> blobs = layer.blobs();
-            StringBuilder way = new StringBuilder(layer.form() + " " + layer.mode() + " " + layer.name());
-            if (layer.form() == ArtifactLayer.Form.IMAGE) {
-                for (ContentPart blob : blobs) {
-                    originals
-                            .stored(blob)
-                            .ifPresent(Descriptor::close); // fails unless this mount was granted the layer
-                    way.append("\n" + blob.digest() + " " + blob.sizeBytes());
-                }
+            try {
+                addTogether(entries.subList(start, end));
+            } catch (IOException | IllegalArgumentException e) {
+                throw failure(entries.get(start).layer(), e);
             }
-            try (Descriptor unpacked =
-                    originals.unpacked(blobs.getLast(), way.toString(), folder -> unpack(entry, folder))) {
-                linkAll(unpacked, RelativePath.TOP);
+        }
+    }
+
+    private static boolean isInSamePack(ArtifactLayer first, ArtifactLayer other) {
+        return first.packOffset().isPresent()
+                && other.packOffset().isPresent()
+                && first.blobs().equals(other.blobs());
+    }
+
+    private void addTogether(List<Entry> entries) throws IOException, InterruptedException {
+        ArtifactLayer layer = entries.getFirst().layer();
+        if (layer.form() == ArtifactLayer.Form.LINK) {
+            addLink(layer.name(), Path.of(layer.link()));
+            return;
+        }
+        if (layer.form() == ArtifactLayer.Form.FILE && !needsCopy(layer) && linkStored(layer)) {
+            return;
+        }
+        List<ContentPart> blobs = layer.blobs();
+        StringBuilder way = new StringBuilder(
+                entries.stream().map(entry -> describe(entry.layer())).collect(Collectors.joining("\n")));
+        if (layer.form() == ArtifactLayer.Form.IMAGE) {
+            for (ContentPart blob : blobs) {
+                originals.stored(blob).ifPresent(Descriptor::close); // fails unless this mount was granted the layer
+                way.append("\n" + blob.digest() + " " + blob.sizeBytes());
             }
-        } catch (IOException | IllegalArgumentException e) {
-            throw failure(layer, e);
+        }
+        try (Descriptor unpacked =
+                originals.unpacked(blobs.getLast(), way.toString(), folder -> unpack(entries, folder))) {
+            linkAll(unpacked, RelativePath.TOP);
+        }
+    }
+
+    /** Has all that decides what is written from a blob. */
+    private static String describe(ArtifactLayer layer) {
+        String time = layer.original()
+                .modified()
+                .map(modified -> modified.getEpochSecond() + " " + layer.part().digest() + " ")
+                .orElse("");
+        return time + layer.form() + " " + layer.mode() + " " + layer.name();
+    }
+
+    private void addLink(String name, Path link) throws IOException {
+        RelativePath path = LinksAndFolders.parse(name);
+        try (Descriptor folder = enter(path.parent())) {
+            copySymbolicLink(link, folder, path);
         }
     }
 
@@ -188,16 +224,15 @@ public final class ArtifactLinks implements AutoCloseable {
             enter(LinksAndFolders.parse(name)).close();
         }
         for (Map.Entry<String, Path> link : entries.links()) {
-            RelativePath path = LinksAndFolders.parse(link.getKey());
-            try (Descriptor folder = enter(path.parent())) {
-                copySymbolicLink(link.getValue(), folder, path);
-            }
+            addLink(link.getKey(), link.getValue());
         }
     }
 
-    /** A link has the mode of the stored blob, which other mounts share, so an executable is copied. */
-    private static boolean needsOwnMode(ArtifactLayer layer) {
-        return layer.isExecutable() && !WEIGHTS.matcher(layer.name()).matches();
+    /** A link has the mode and the mtime of the stored blob, which other mounts share. So a file that needs its own is copied. */
+    private static boolean needsCopy(ArtifactLayer layer) {
+        return layer.packOffset().isPresent()
+                || ((layer.isExecutable() || layer.original().modified().isPresent())
+                        && !WEIGHTS.matcher(layer.name()).matches());
     }
 
     private boolean linkStored(ArtifactLayer layer) throws IOException {
@@ -213,8 +248,9 @@ public final class ArtifactLinks implements AutoCloseable {
         return stored.isPresent();
     }
 
-    private void unpack(Entry entry, Descriptor folder) throws IOException, InterruptedException {
-        unpackableBytes += EXPANSION_MAX * entry.layer().part().sizeBytes();
+    private void unpack(List<Entry> entries, Descriptor folder) throws IOException, InterruptedException {
+        entries.forEach(
+                entry -> unpackableBytes += EXPANSION_MAX * entry.layer().part().sizeBytes());
         long limitBytes = unpackableBytes;
         Reservation reservation = new Reservation();
         try (TargetFolder into = TargetFolder.open(folder.path())) {
@@ -223,24 +259,51 @@ public final class ArtifactLinks implements AutoCloseable {
                     "its files exceed " + Quantities.bytes(limitBytes) + ": a mount may unpack " + EXPANSION_MAX
                             + " times the size of its layers, plus 64 MiB. Use pull --to instead",
                     reservation);
-            AtomicLong written = new AtomicLong();
-            boolean isImage = entry.layer().form() == ArtifactLayer.Form.IMAGE; // its progress is in packed bytes
-            PlacedLayer placed = new LayerWriter(into)
-                    .write(
-                            entry.layer(),
-                            blob -> source.get(entry.content(blob)),
-                            bytes -> into.spend(isImage ? 0 : bytes - written.getAndSet(bytes)))
-                    .layer();
+            List<PlacedLayer> placed =
+                    entries.getFirst().layer().packOffset().isPresent() ? writePack(entries, into) : List.of(write(entries.getFirst(), into));
             unpackableBytes -= into.spentBytes();
             if (reservation.failure != null) {
                 throw reservation.failure;
             }
             originals.reserve(0);
-            if (placed.state().isFailure()) {
-                throw new IOException("it cannot be unpacked: " + placed.note());
+            for (PlacedLayer result : placed) {
+                if (result.state().isFailure()) {
+                    throw new IOException("it cannot be unpacked: " + result.note());
+                }
             }
             into.sync();
         }
+    }
+
+    private PlacedLayer write(Entry entry, TargetFolder into) throws InterruptedException {
+        AtomicLong written = new AtomicLong();
+        boolean isImage = entry.layer().form() == ArtifactLayer.Form.IMAGE; // its progress is in packed bytes
+        return new LayerWriter(into)
+                .write(
+                        entry.layer(),
+                        blob -> source.get(entry.content(blob)),
+                        bytes -> into.spend(isImage ? 0 : bytes - written.getAndSet(bytes)))
+                .layer();
+    }
+
+    private List<PlacedLayer> writePack(List<Entry> entries, TargetFolder into) throws InterruptedException {
+        List<PlacedLayer> placed = new ArrayList<>();
+        LayerWriter writer = new LayerWriter(into);
+        PackReader packs = new PackReader(source);
+        try (WriteQueue<LayerWriter.Written> queue = new WriteQueue<>(
+                Math.clamp(entries.size() / WriteQueue.THREADS, 1, WriteQueue.GROUP_FILES_MAX),
+                written -> placed.add(written.layer()))) {
+            into.spend(entries.stream()
+                    .mapToLong(entry -> entry.layer().part().sizeBytes())
+                    .sum());
+            for (Entry entry : entries) {
+                writer.enqueue(entry.layer(), packs.download(entry), _ -> {}, queue);
+            }
+            queue.flush();
+        } catch (IllegalArgumentException e) {
+            placed.add(PlacedLayer.of(entries.getFirst().layer().part(), "", PlacedLayer.State.FAILED, String.valueOf(e.getMessage())));
+        }
+        return placed;
     }
 
     private void linkAll(Descriptor from, RelativePath path) throws IOException {
@@ -300,13 +363,13 @@ public final class ArtifactLinks implements AutoCloseable {
     /** New folders are open to all, whatever the umask is. */
     private Descriptor enter(RelativePath path) throws IOException {
         List<RelativePath> created = new ArrayList<>();
-        target.enter(path.names(), created::add).close();
+        target.enter(path, created::add).close();
         for (RelativePath each : created) {
-            try (Descriptor folder = target.enter(each.names())) {
+            try (Descriptor folder = target.enter(each)) {
                 Files.setAttribute(folder.path(), "unix:mode", FOLDER_MODE);
             }
         }
-        return target.enter(path.names());
+        return target.enter(path);
     }
 
     @Override

@@ -34,7 +34,7 @@ public final class Bookkeeping {
 
     /** Whether a path is one of these directories, or leads through one. */
     static boolean contains(String path) {
-        return Stream.of(path.split("/", -1)).anyMatch(Bookkeeping::isName);
+        return path.contains(".ringpull-") && Stream.of(path.split("/", -1)).anyMatch(Bookkeeping::isName);
     }
 
     static boolean isLock(String fileName) {

@@ -11,6 +11,7 @@ import java.util.regex.Pattern;
 import ringpull.core.blob.Digest;
 import ringpull.host.os.Descriptor;
 import ringpull.host.os.FileStatus;
+import ringpull.host.os.Inode;
 
 /**
  * Remembers which version of its source each file is a copy of, so that later pulls need not read it. A version is a digest, or a text from
@@ -26,8 +27,10 @@ final class CopyRecord implements AutoCloseable {
     /** The largest listing fits. */
     private static final int ENTRIES_MAX = 300_000;
 
-    /** The ctime, the digest, and the {@link #key}. */
-    private static final Pattern ENTRY = Pattern.compile("(\\S+) ([0-9a-f]{64}) ([0-9a-f]{32})");
+    /** An entry has the ctime, the digest's digits and the {@link #key}, with spaces between them. */
+    private static final int DIGITS = 2 * Digest.SIZE_BYTES;
+
+    private static final int KEY_CHARS = 32;
 
     private final TargetFolder home;
     private final RecordDirectory directory;
@@ -63,9 +66,9 @@ final class CopyRecord implements AutoCloseable {
     }
 
     /** Opens the file, so it fails unless this user may read it. */
-    static FileStatus status(Path file) throws IOException {
+    static Inode inode(Path file) throws IOException {
         try (Descriptor open = Descriptor.openItself(file)) {
-            return FileStatus.of(open);
+            return Inode.of(open);
         }
     }
 
@@ -82,31 +85,41 @@ final class CopyRecord implements AutoCloseable {
     private static String key(FileStatus file, String version, String digits) {
         return Digest.of((identity(file) + " " + digits + " " + version).getBytes(StandardCharsets.UTF_8))
                 .hex()
-                .substring(0, 32);
+                .substring(0, KEY_CHARS);
     }
 
-    private Optional<Matcher> valid(FileStatus file) {
-        return entries.get(file.inode())
-                .map(ENTRY::matcher)
-                .filter(entry ->
-                        entry.matches() && entry.group(1).equals(file.changed().toString()));
+    /** The digits and the key of a file's entry, if that has its ctime. */
+    private Optional<String> valid(FileStatus file) {
+        Optional<String> found;
+        synchronized (this) {
+            found = entries.get(file.inode());
+        }
+        return found.flatMap(entry -> {
+            String start = file.changed() + " ";
+            return entry.startsWith(start) && entry.length() == start.length() + DIGITS + 1 + KEY_CHARS
+                    ? Optional.of(entry.substring(start.length()))
+                    : Optional.empty();
+        });
     }
 
     /** The digest of a file, if it is an unchanged copy of this version. */
-    synchronized Optional<Digest> find(Path path, FileStatus file, String version) {
-        return valid(file)
-                .filter(entry ->
-                        entry.group(3).equals(key(file, version, entry.group(2))) && home.sharesFileSystem(path))
-                .map(entry -> Digest.parse("sha256:" + entry.group(2)));
+    Optional<Digest> find(Inode file, String version) {
+        return valid(file.status())
+                .filter(entry -> home.sharesFileSystem(file)
+                        && entry.endsWith(key(file.status(), version, entry.substring(0, DIGITS))))
+                .flatMap(entry -> Digest.tryParse("sha256:" + entry.substring(0, DIGITS)));
     }
 
     /** Records a file whose content is durable. */
-    synchronized void add(FileStatus file, String version, Digest digest) {
-        put(file, digest.hex(), key(file, version, digest.hex()));
+    void add(FileStatus file, String version, Digest digest) {
+        put(file, digest.hex() + " " + key(file, version, digest.hex()));
     }
 
-    private void put(FileStatus file, String digits, String key) {
-        entries.put(file.inode(), file.changed() + " " + digits + " " + key);
+    private void put(FileStatus file, String digitsAndKey) {
+        String entry = file.changed() + " " + digitsAndKey;
+        synchronized (this) {
+            entries.put(file.inode(), entry);
+        }
     }
 
     /** Adds or removes a name of a file. */
@@ -136,13 +149,10 @@ final class CopyRecord implements AutoCloseable {
     }
 
     private synchronized void follow(Descriptor file, FileStatus before) {
-        Optional<Matcher> entry = valid(before);
+        Optional<String> entry = valid(before);
         try {
             if (entry.isPresent() && (int) Files.getAttribute(file.path(), "unix:nlink") > 0) {
-                put(
-                        FileStatus.of(file),
-                        entry.get().group(2),
-                        entry.get().group(3)); // the key covers the size and the mtime
+                put(FileStatus.of(file), entry.get()); // the key covers the size and the mtime
                 return;
             }
         } catch (IOException e) {
@@ -152,7 +162,8 @@ final class CopyRecord implements AutoCloseable {
     }
 
     @Override
-    public void close() {
+    public synchronized void close() {
+        entries.close();
         directory.close();
     }
 }

@@ -16,42 +16,41 @@ import ringpull.core.blob.DigestMismatch;
 import ringpull.core.manifest.ContentPart;
 import ringpull.host.os.Descriptor;
 import ringpull.host.os.FileStatus;
+import ringpull.host.os.Inode;
 
 /** Knows the digests of existing files. It hashes a file only if neither this command nor the {@link CopyRecord} knows it. Thread-safe. */
 final class FileDigests {
-    /** Changes when the file is modified or replaced. */
-    private static final String IDENTITY = "unix:dev,ino,size,lastModifiedTime,ctime";
-
     /** Two writes that are further apart have different times on every file system. */
     private static final Duration TICK_MAX = Duration.ofSeconds(2);
 
     private final Optional<CopyRecord> record;
-    private final Map<Map<String, Object>, Known> known = new ConcurrentHashMap<>();
+    private final Map<Inode, Known> known = new ConcurrentHashMap<>();
 
     /** @param status the file's before it was read; empty if the digest must not be recorded */
-    private record Known(Digest digest, Optional<FileStatus> status) {}
+    private record Known(Digest digest, Optional<FileStatus> status, boolean isRecorded) {}
 
     FileDigests(Optional<CopyRecord> record) {
         this.record = record;
     }
 
-    private static Map<String, Object> identity(Path file) throws IOException {
-        return Files.readAttributes(file, IDENTITY, LinkOption.NOFOLLOW_LINKS);
+    private static Optional<Inode> regular(Path file) {
+        return Inode.at(file).filter(inode -> inode.status().isRegular());
     }
 
     /** Whether a path is a regular file with this digest. */
     boolean has(Path file, Digest digest) throws IOException {
-        if (!Files.isRegularFile(file, LinkOption.NOFOLLOW_LINKS)) {
-            return false;
-        }
-        Map<String, Object> identity = identity(file);
-        Known found = known.get(identity);
+        Optional<Inode> inode = regular(file);
+        return inode.isPresent() && identify(file, inode.get(), digest).digest.equals(digest);
+    }
+
+    private Known identify(Path file, Inode inode, Digest expected) throws IOException {
+        Known found = known.get(inode);
         if (found == null) {
-            Optional<Digest> recorded = recorded(file, digest.toString());
-            found = recorded.isPresent() ? new Known(recorded.get(), Optional.of(CopyRecord.status(file))) : hash(file);
-            known.put(identity, found);
+            Optional<Known> recorded = find(file, expected.toString());
+            found = recorded.isPresent() ? recorded.get() : hash(file);
+            known.put(inode, found);
         }
-        return found.digest.equals(digest);
+        return found;
     }
 
     private Known hash(Path file) throws IOException {
@@ -59,7 +58,7 @@ final class FileDigests {
         try (Descriptor open = Descriptor.openItself(file);
                 VerifiedInput in = new VerifiedInput(Files.newInputStream(open.path()), ContentPart.UNKNOWN_DIGEST)) {
             Optional<FileStatus> status = beforeRead(open);
-            return new Known(in.finish(), status);
+            return new Known(in.finish(), status, false);
         } catch (DigestMismatch e) {
             throw new IllegalStateException("no digest was expected", e);
         }
@@ -77,17 +76,41 @@ final class FileDigests {
 
     /** Whether a path is a regular file with the bytes of a blob. */
     boolean matches(Path file, ContentPart blob) throws IOException {
-        return Files.isRegularFile(file, LinkOption.NOFOLLOW_LINKS)
-                && Files.size(file) == blob.sizeBytes()
-                && has(file, blob.digest());
+        return matching(file, blob).isPresent();
+    }
+
+    private Optional<Inode> matching(Path file, ContentPart blob) throws IOException {
+        Optional<Inode> inode = regular(file).filter(found -> found.status().sizeBytes() == blob.sizeBytes());
+        return inode.isPresent()
+                        && identify(file, inode.get(), blob.digest()).digest.equals(blob.digest())
+                ? inode
+                : Optional.empty();
+    }
+
+    /** If a file {@link #matches} a layer, makes it durable, records it, and gives it the layer's mtime. */
+    boolean keepIfSame(Path file, ArtifactLayer layer) throws IOException {
+        Optional<Inode> inode = matching(file, layer.part());
+        if (inode.isPresent()) {
+            keep(file, inode.get(), layer);
+            if (!layer.original().hasTime(inode.get().status().modified())) {
+                adoptTime(file, layer, layer.part().digest());
+            }
+        }
+        return inode.isPresent();
     }
 
     /** The digest of a file that is recorded as a copy of this version, and that this user may read. */
     Optional<Digest> recorded(Path file, String version) {
+        return regular(file).flatMap(_ -> find(file, version)).map(Known::digest);
+    }
+
+    private Optional<Known> find(Path file, String version) {
+        if (record.isEmpty()) {
+            return Optional.empty();
+        }
         try {
-            return record.isPresent() && Files.isRegularFile(file, LinkOption.NOFOLLOW_LINKS)
-                    ? record.get().find(file, CopyRecord.status(file), version)
-                    : Optional.empty();
+            Inode inode = CopyRecord.inode(file);
+            return record.get().find(inode, version).map(digest -> new Known(digest, Optional.of(inode.status()), true));
         } catch (IOException e) {
             return Optional.empty();
         }
@@ -99,8 +122,15 @@ final class FileDigests {
 
     /** Syncs a file that {@link #matches} a layer, because its writer may not have done so, and records it. */
     void keep(Path file, ArtifactLayer layer) throws IOException {
+        keep(file, CopyRecord.inode(file), layer);
+    }
+
+    private void keep(Path file, Inode inode, ArtifactLayer layer) throws IOException {
+        Known found = known.get(inode);
+        if (found != null && found.isRecorded && layer.original().version().isEmpty()) {
+            return;
+        }
         TargetFolder.sync(file);
-        Known found = known.get(identity(file));
         if (found != null && found.digest.equals(layer.part().digest())) {
             found.status.ifPresent(status -> add(status, layer, found.digest));
         }
@@ -113,13 +143,14 @@ final class FileDigests {
             return;
         }
         try (Descriptor open = Descriptor.openItself(file)) {
-            FileStatus before = FileStatus.of(open);
-            if (!layer.original().hasTimeOf(open.path())) {
-                boolean isRecorded = record.flatMap(copies -> copies.find(file, before, version(layer, digest)))
+            Inode before = Inode.of(open);
+            if (!layer.original().hasTime(before.status().modified())) {
+                boolean isRecorded = record.flatMap(copies -> copies.find(before, version(layer, digest)))
                         .equals(Optional.of(digest));
-                boolean isUnchanged = FileStatus.of(open).equals(before);
+                boolean isUnchanged = Inode.of(open).equals(before);
                 Files.setLastModifiedTime(open.path(), FileTime.from(wanted));
                 FileStatus after = FileStatus.of(open);
+                open.sync();
                 if (isRecorded && isUnchanged && after.modified().getEpochSecond() == wanted.getEpochSecond()) {
                     add(after, layer, digest);
                 }

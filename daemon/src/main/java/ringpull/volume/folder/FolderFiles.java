@@ -2,21 +2,28 @@ package ringpull.volume.folder;
 
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.DirectoryIteratorException;
+import java.nio.file.DirectoryStream;
+import java.nio.file.FileSystemLoopException;
 import java.nio.file.FileVisitOption;
 import java.nio.file.FileVisitResult;
 import java.nio.file.Files;
+import java.nio.file.LinkOption;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.SimpleFileVisitor;
 import java.nio.file.attribute.BasicFileAttributes;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.EnumSet;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
+import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
@@ -26,20 +33,27 @@ import ringpull.core.files.PartFiles;
 import ringpull.core.files.PathFilter;
 import ringpull.core.manifest.ContentPart;
 import ringpull.core.manifest.ManifestJson;
+import ringpull.host.os.Inode;
 
-/** The files that {@code ringpull add} takes from a path. Symbolic links count as their targets, as in the cache of Hugging Face. */
+/**
+ * The files that {@code ringpull add} takes from a path. 
+ *
+ * <p>Symbolic links count as their targets, as in the cache of Hugging Face. If that gives more than {@link Pack#TREE_FILES} small files,
+ * the tree is packed, and then keeps the links that stay inside it. So a copy of either kind is added as the same kind again.
+ */
 public final class FolderFiles {
-    private static final String STAMP = "unix:dev,ino,size,lastModifiedTime,ctime,mode";
-    private static final int OWNER_EXECUTES = 0100;
-
     private final Path source;
     private final PathFilter filter;
     private final List<File> files = new ArrayList<>();
     private final List<String> emptyFolders = new ArrayList<>();
-    private final List<Path> partFiles = new ArrayList<>();
-    private final Set<Object> inodes = new HashSet<>();
+    private final SortedMap<String, String> links = new TreeMap<>();
 
-    private long distinctBytes;
+    /** Present if links are kept. */
+    private final Optional<InnerLinks> inner;
+
+    private boolean isPacked;
+    private final List<Path> partFiles = new ArrayList<>();
+    
 
     /**
      * A file as it was when the folder was listed.
@@ -47,15 +61,28 @@ public final class FolderFiles {
      * @param name relative to the folder
      * @param stamp changes when the file is written or replaced, even if its size and modification time are restored
      */
-    public record File(Path path, String name, long sizeBytes, boolean isExecutable, Digest stamp) {
+    public record File(Path path, String name, Inode stamp) {
+        public long sizeBytes() {
+            return stamp.status().sizeBytes();
+        }
+
+        public boolean isExecutable() {
+            return stamp.status().isExecutable();
+        }
+
+        long modifiedSeconds() {
+            return stamp.status().modified().getEpochSecond();
+        }
+
+        boolean isSmall() {
+            return sizeBytes() <= Pack.FILE_BYTES_MAX;
+        }
+
         /** @param now its path, or that of an open descriptor */
         public void checkUnchanged(Path now) throws IOException {
-            try {
-                if (!stamp.equals(hash(Files.readAttributes(now, STAMP)))) {
-                    throw new Changed(path, "changed");
-                }
-            } catch (NoSuchFileException e) {
-                throw new Changed(path, "vanished");
+            Optional<Inode> found = Inode.behind(now);
+            if (!found.equals(Optional.of(stamp))) {
+                throw new Changed(path, found.isEmpty() ? "vanished" : "changed");
             }
         }
     }
@@ -68,7 +95,10 @@ public final class FolderFiles {
         }
     }
 
-    private FolderFiles(Path source, PathFilter filter) {
+    private FolderFiles(Path source, PathFilter filter, boolean keepsLinks) throws IOException {
+        inner = keepsLinks && Files.isDirectory(source)
+                ? Optional.of(new InnerLinks(source.toRealPath(), filter))
+                : Optional.empty();
         this.filter = filter;
         this.source = source;
     }
@@ -78,7 +108,13 @@ public final class FolderFiles {
      * @throws IOException if there are no files, if one cannot be added, or if a limit is exceeded
      */
     public static FolderFiles of(Path path, PathFilter filter) throws IOException {
-        FolderFiles found = list(path, filter);
+        FolderFiles found = list(path, filter, true);
+        found.isPacked = found.hasManySmallFiles();
+        if (!found.isPacked && !found.links.isEmpty()) {
+            FolderFiles followed = list(path, filter, false);
+            found.isPacked = followed.hasManySmallFiles();
+            found = found.isPacked ? found : followed;
+        }
         if (found.files.isEmpty() && !filter.selectsAll()) {
             throw new IOException("the patterns select no file of " + path
                     + ". A pattern must match a whole path below the folder, such as 'optimizer.*'");
@@ -90,13 +126,17 @@ public final class FolderFiles {
         return found;
     }
 
-    private static FolderFiles list(Path path, PathFilter filter) throws IOException {
-        FolderFiles found = new FolderFiles(path, filter);
+    private boolean hasManySmallFiles() {
+        return files.stream().filter(File::isSmall).count() > Pack.TREE_FILES;
+    }
+
+    private static FolderFiles list(Path path, PathFilter filter, boolean keepsLinks) throws IOException {
+        FolderFiles found = new FolderFiles(path, filter, keepsLinks);
         if (Files.isDirectory(path)) {
-            found.walk(path);
+            found.walk(path, "", new HashSet<>());
         } else {
             String name = String.valueOf(path.toAbsolutePath().normalize().getFileName());
-            found.add(path, name, Files.readAttributes(path, BasicFileAttributes.class));
+            found.add(path, name, Inode.behind(path));
         }
         found.files.sort(Comparator.comparing(File::path));
         found.emptyFolders.sort(Comparator.naturalOrder());
@@ -108,7 +148,7 @@ public final class FolderFiles {
         for (File file : files) {
             file.checkUnchanged(file.path);
         }
-        FolderFiles now = list(source, filter);
+        FolderFiles now = list(source, filter, inner.isPresent());
         Map<String, Object> before = entries();
         for (Map.Entry<String, Object> entry : now.entries().entrySet()) {
             Object old = before.remove(entry.getKey());
@@ -125,6 +165,7 @@ public final class FolderFiles {
         Map<String, Object> entries = new LinkedHashMap<>();
         files.forEach(file -> entries.put(file.name, file.stamp));
         emptyFolders.forEach(name -> entries.put(name, "folder"));
+        links.forEach((name, target) -> entries.put(name, Path.of(target)));
         return entries;
     }
 
@@ -132,72 +173,75 @@ public final class FolderFiles {
         return Files.isDirectory(source) ? source.resolve(name) : source;
     }
 
-    private void walk(Path top) throws IOException {
-        Files.walkFileTree(top, EnumSet.of(FileVisitOption.FOLLOW_LINKS), Integer.MAX_VALUE, new SimpleFileVisitor<>() {
-            private boolean isEmpty;
-
-            @Override
-            public FileVisitResult preVisitDirectory(Path folder, BasicFileAttributes attributes) {
-                if (!folder.equals(top) && Bookkeeping.isName(String.valueOf(folder.getFileName()))) {
-                    return FileVisitResult.SKIP_SUBTREE;
-                }
-                if (isLeftOut(folder)) {
-                    isEmpty = false;
-                    return FileVisitResult.SKIP_SUBTREE;
-                }
-                isEmpty = true;
-                return FileVisitResult.CONTINUE;
-            }
-
-            private boolean isLeftOut(Path folder) {
-                return !folder.equals(top)
-                        && !filter.maySelectBelow(top.relativize(folder).toString());
-            }
-
-            @Override
-            public FileVisitResult visitFileFailed(Path file, IOException failure) throws IOException {
-                boolean isWanted = (file.equals(top) || Files.isDirectory(file))
-                        ? !isLeftOut(file)
-                        : filter.selects(top.relativize(file).toString());
-                if (isWanted) {
-                    throw failure;
-                }
-                isEmpty = false;
-                return FileVisitResult.CONTINUE;
-            }
-
-            @Override
-            public FileVisitResult visitFile(Path file, BasicFileAttributes attributes) throws IOException {
-                add(file, top.relativize(file).toString(), attributes);
-                isEmpty &= PartFiles.isPart(file);
-                return checkCount(top);
-            }
-
-            @Override
-            public FileVisitResult postVisitDirectory(Path folder, @Nullable IOException failure) throws IOException {
-                if (failure != null) {
-                    throw failure;
-                }
-                if (isEmpty
-                        && !folder.equals(top)
-                        && filter.selectsEmpty(top.relativize(folder).toString())) {
-                    emptyFolders.add(checked(top.relativize(folder).toString(), folder));
-                }
-                isEmpty = false;
-                return checkCount(top);
-            }
-        });
+    /** @param above the folders on the way */
+    private void walk(Path folder, String name, Set<Object> above) throws IOException {
+        Object key = Files.readAttributes(folder, BasicFileAttributes.class).fileKey();
+        if (!above.add(key)) {
+            throw new FileSystemLoopException(folder.toString());
+        }
+        List<Path> entries = new ArrayList<>();
+        try (DirectoryStream<Path> stream = Files.newDirectoryStream(folder)) {
+            stream.forEach(entries::add);
+        } catch (DirectoryIteratorException e) {
+            throw e.getCause();
+        }
+        boolean isEmpty = true;
+        for (Path entry : entries) {
+            isEmpty &= !visit(entry, (name.isEmpty() ? "" : name + "/") + entry.getFileName(), above);
+            checkCount();
+        }
+        if (isEmpty && !name.isEmpty() && filter.selectsEmpty(name)) {
+            emptyFolders.add(checked(name, folder));
+        }
+        above.remove(key);
     }
 
-    private FileVisitResult checkCount(Path top) throws IOException {
-        if (files.size() + emptyFolders.size() > ManifestJson.FILES_MAX) {
-            throw new IOException(top + " exceeds the limit of " + ManifestJson.FILES_MAX
+    /** Returns false for what {@code pull --to} has left in a folder, which is then still empty. */
+    private boolean visit(Path entry, String name, Set<Object> above) throws IOException {
+        Optional<Inode> found = Inode.at(entry);
+        boolean isLink = found.filter(inode -> inode.status().isLink()).isPresent();
+        found = isLink ? Inode.behind(entry) : found;
+        boolean isFolder = found.filter(inode -> inode.status().isFolder()).isPresent();
+        if (isFolder ? Bookkeeping.isName(String.valueOf(entry.getFileName())) : PartFiles.isPart(entry)) {
+            if (!isFolder && filter.selects(name)) {
+                partFiles.add(entry);
+            }
+            return false;
+        }
+        if (!(isFolder ? filter.maySelectBelow(name) : filter.selects(name)) || (isLink && keep(entry, name))) {
+            return true;
+        }
+        if (isFolder) {
+            walk(entry, name, above);
+        } else {
+            add(entry, name, found);
+        }
+        return true;
+    }
+
+    /** Lists a link as such, if it would work in a copy, and its writer would accept it. */
+    private boolean keep(Path link, String name) throws IOException {
+        if (inner.isEmpty()) {
+            return false;
+        }
+        Path target = Files.readSymbolicLink(link);
+        boolean isKept = new RelativePath(checked(name, link)).canLinkTo(target.toString())
+                && target.toString().indexOf('\uFFFD') < 0
+                && inner.get().worksInCopy(Path.of(name));
+        if (isKept) {
+            links.put(name, Path.of(target.toString()).toString());
+        }
+        return isKept;
+    }
+
+    private void checkCount() throws IOException {
+        if (files.size() + emptyFolders.size() + links.size() > ManifestJson.FILES_MAX) {
+            throw new IOException(source + " exceeds the limit of " + ManifestJson.FILES_MAX
                     + " files and empty folders: add its subfolders one by one");
         }
-        return FileVisitResult.CONTINUE;
     }
 
-    private void add(Path file, String name, BasicFileAttributes attributes) throws IOException {
+    private void add(Path file, String name, Optional<Inode> listed) throws IOException {
         if (!filter.selects(name)) {
             return;
         }
@@ -205,26 +249,18 @@ public final class FolderFiles {
             partFiles.add(file);
             return;
         }
-        if (!attributes.isRegularFile()) {
+        if (listed.filter(inode -> inode.status().isRegular()).isEmpty()) {
+            var _ = Files.readAttributes(file, BasicFileAttributes.class, LinkOption.NOFOLLOW_LINKS); // names the cause
             throw new IOException(file + " is not a regular file, or is a broken link");
         }
-        if (attributes.size() > Chunk.BLOB_BYTES_MAX) {
-            throw new IOException(file + " has " + attributes.size() + " bytes, and the limit for one file is "
-                    + Chunk.BLOB_BYTES_MAX);
-        }
+        String valid = checked(name, file);
         Files.newByteChannel(file).close(); // makes NFS refresh its cached attributes
-        Map<String, Object> stamp = Files.readAttributes(file, STAMP);
-        boolean isExecutable = stamp.get("mode") instanceof Integer mode && (mode & OWNER_EXECUTES) != 0;
-        long sizeBytes = stamp.get("size") instanceof Long size ? size : attributes.size();
-        files.add(new File(file, checked(name, file), sizeBytes, isExecutable, hash(stamp)));
-        if (inodes.add(attributes.fileKey())) {
-            distinctBytes += attributes.size();
+        File found = new File(file, valid, Inode.behind(file).orElseThrow(() -> new Changed(file, "vanished")));
+        if (found.sizeBytes() > Chunk.BLOB_BYTES_MAX) {
+            throw new IOException(
+                    file + " has " + found.sizeBytes() + " bytes, and the limit for one file is " + Chunk.BLOB_BYTES_MAX);
         }
-    }
-
-    /** The attributes themselves would take ten times the memory. */
-    private static Digest hash(Map<String, Object> attributes) {
-        return Digest.of(new TreeMap<>(attributes).toString().getBytes(StandardCharsets.UTF_8));
+        files.add(found);
     }
 
     private static String checked(String name, Path file) throws IOException {
@@ -247,26 +283,52 @@ public final class FolderFiles {
         return List.copyOf(emptyFolders);
     }
 
+    /** The targets of the links that are kept, by their paths. */
+    SortedMap<String, String> links() {
+        return Collections.unmodifiableSortedMap(links);
+    }
+
+    public boolean isPacked() {
+        return isPacked;
+    }
+
+    public List<Pack> packs() {
+        return isPacked ? Pack.of(files.stream().filter(File::isSmall).toList()) : List.of();
+    }
+
+    /** The files that are blobs of their own. */
+    public List<File> singleFiles() {
+        return files.stream().filter(file -> !isPacked || !file.isSmall()).toList();
+    }
+
     /** The incomplete files of {@code pull --to}, which are left out. */
     public List<Path> partFiles() {
         return List.copyOf(partFiles);
     }
 
     /**
-     * The space that the files, their manifest and its config need in the store. Links to the same file count once.
+     * The space that the files, their manifest and its config need in the store. Links to the same file count once, unless it is packed.
      *
      * @throws IOException if the manifest would exceed its size limit
      */
     public long storeBytes() throws IOException {
-        FolderManifest manifest = new FolderManifest();
-        files.forEach(
-                file -> manifest.add(file.name(), ContentPart.UNKNOWN_DIGEST, file.sizeBytes(), file.isExecutable()));
-        emptyFolders.forEach(manifest::addFolder);
+        FolderManifest manifest = new FolderManifest(isPacked);
+        List<Pack> packs = packs();
+        singleFiles().forEach(file -> manifest.add(file, ContentPart.UNKNOWN_DIGEST));
+        packs.forEach(pack -> manifest.add(
+                pack, ContentPart.UNKNOWN_DIGEST, Collections.nCopies(pack.files().size(), ContentPart.UNKNOWN_DIGEST)));
+        manifest.addLinksAndFolders(this);
         AtomicLong listBytes = new AtomicLong();
         var _ = manifest.store(blob -> {
             listBytes.addAndGet(blob.length);
             return ContentPart.UNKNOWN_DIGEST;
         });
-        return distinctBytes + listBytes.get();
+        return listBytes.get()
+                + packs.stream().mapToLong(Pack::sizeBytes).sum()
+                + singleFiles().stream()
+                        .map(File::stamp)
+                        .distinct()
+                        .mapToLong(inode -> inode.status().sizeBytes())
+                        .sum();
     }
 }

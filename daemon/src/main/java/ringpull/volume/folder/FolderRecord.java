@@ -3,8 +3,11 @@ package ringpull.volume.folder;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.google.common.base.Splitter;
+import com.google.common.collect.Iterables;
+import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.DirectoryNotEmptyException;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
@@ -26,6 +29,9 @@ import ringpull.host.os.Descriptor;
  * so all nodes that mount it agree. Each entry is the name of an empty directory: that works on every file system, is never half
  * written, and adds no file that a loader or a checksum list would pick up.
  *
+ * <p>A directory for each file would cost a packed tree as much as its files. Its entries are the lines of the file {@value #LIST}
+ * there, which is replaced in one step.
+ *
  * <p>Release 0.2.0 kept the version in an extended attribute. It is read, and removed at the next write.
  */
 public final class FolderRecord {
@@ -39,6 +45,9 @@ public final class FolderRecord {
     private static final int NAME_CHARS_MAX = 200;
 
     private static final String CONTINUED = "+";
+    private static final String LIST = "files";
+    private static final long LIST_BYTES_MAX = 400L << 20;
+
     private static final int DEPTH_MAX = 30;
     private static final int ATTRIBUTE_BYTES_MAX = 128;
 
@@ -118,7 +127,7 @@ public final class FolderRecord {
 
     Set<Written> files() throws IOException {
         Set<Written> files = new HashSet<>();
-        for (String entry : entries()) {
+        for (String entry : Iterables.concat(entries(), listed())) {
             Matcher parts = FILE.matcher(entry);
             try {
                 if (parts.matches()) {
@@ -133,9 +142,8 @@ public final class FolderRecord {
     }
 
     /** Called before the first change, with the files that are there and those that will be written. Durable when it returns. */
-    void begin(Set<Written> files) throws IOException {
-        Set<String> entries = entries(files);
-        add(entries);
+    void begin(Set<Written> files, boolean isPacked) throws IOException {
+        Set<String> entries = put(files, isPacked || list().isPresent());
         target.sync(); // once the record has a version, the files of release 0.2.0 are not looked up again
         entries.add(INCOMPLETE);
         replace(entries);
@@ -143,13 +151,54 @@ public final class FolderRecord {
     }
 
     /** Called after the last change. The files, and then the version, are durable when it returns. */
-    void complete(Set<Written> files, Digest root) throws IOException {
+    void complete(Set<Written> files, Digest root, boolean isPacked) throws IOException {
+        Set<String> entries = put(files, isPacked);
         target.sync();
-        Set<String> entries = entries(files);
+        Optional<Path> outdated = isPacked ? Optional.empty() : list();
+        if (outdated.isPresent()) {
+            Files.delete(outdated.get());
+        }
         entries.add(VERSION + root.hex());
         replace(entries);
         removeAttribute();
         target.sync();
+    }
+
+    /** Records the files, and returns the directories that this needs. */
+    private Set<String> put(Set<Written> files, boolean asList) throws IOException {
+        Set<String> entries = entries(files);
+        if (!asList) {
+            add(entries);
+            return entries;
+        }
+        if (!entries.equals(listed())) {
+            byte[] lines = String.join("\n", entries).getBytes(UTF_8);
+            target.sync(); // a file must be gone before its entry is
+            try (NewFile file = NewFile.in(target, state(), 0644, Original.UNLISTED)) {
+                file.content().write(new ByteArrayInputStream(lines), lines.length, _ -> {});
+                file.content().openToAll();
+                target.checkLock();
+                file.content().replace(LIST);
+            }
+        }
+        return new HashSet<>();
+    }
+
+    private RelativePath state() {
+        return new RelativePath(Bookkeeping.state(name));
+    }
+
+    private Optional<Path> list() {
+        return target.find(state().resolve(new RelativePath(LIST)))
+                .filter(file -> Files.isRegularFile(file, LinkOption.NOFOLLOW_LINKS));
+    }
+
+    private Set<String> listed() throws IOException {
+        Optional<Path> list = list();
+        if (list.isPresent() && Files.size(list.get()) > LIST_BYTES_MAX) {
+            throw new IOException(target.displayPath().resolve(state() + "/" + LIST) + " is too large: remove it");
+        }
+        return list.isEmpty() ? Set.of() : new HashSet<>(Files.readAllLines(list.get(), StandardCharsets.ISO_8859_1));
     }
 
     private static Set<String> entries(Set<Written> files) {
@@ -186,7 +235,7 @@ public final class FolderRecord {
         for (String entry : entries) {
             if (!present.contains(entry)) {
                 RelativePath path = pathOf(entry);
-                try (Descriptor above = target.enter(path.folders())) {
+                try (Descriptor above = target.enter(path.parent())) {
                     Files.createDirectory(above.path().resolve(path.name()));
                 }
             }
@@ -195,6 +244,7 @@ public final class FolderRecord {
 
     private void replace(Set<String> entries) throws IOException {
         add(entries);
+        target.syncLater(state());
         for (String entry : entries()) {
             if (!entries.contains(entry)) {
                 remove(pathOf(entry));
@@ -205,8 +255,11 @@ public final class FolderRecord {
 
     private void remove(RelativePath entry) throws IOException {
         for (RelativePath path = entry; path.names().size() > 1; path = path.parent()) {
-            try (Descriptor above = target.enter(path.folders())) {
+            try (Descriptor above = target.enter(path.parent())) {
                 Files.deleteIfExists(above.path().resolve(path.name()));
+                if (!path.equals(entry)) {
+                    target.forgetFolders();
+                }
             } catch (DirectoryNotEmptyException e) {
                 return; // Another entry begins in the same way.
             }

@@ -24,6 +24,8 @@ import ringpull.core.blob.Digest;
 import ringpull.core.blob.Source;
 import ringpull.core.files.FileProblem;
 import ringpull.host.os.Descriptor;
+import ringpull.host.os.FileStatus;
+import ringpull.host.os.Inode;
 import ringpull.volume.folder.ArtifactLayer.Form;
 import ringpull.volume.folder.ArtifactLayers.Entry;
 import ringpull.volume.folder.FolderRecord.Written;
@@ -85,11 +87,9 @@ public final class FolderUpdate {
             throws IOException, InterruptedException {
         digests.clear();
         List<Entry> entries = ArtifactLayers.of(artifact, source);
-        entries.forEach(entry -> parse(entry.layer().name()).ifPresent(path -> wanted.put(path, entry.layer())));
-        wanted.forEach(
-                (path, layer) -> folders.addAll((layer.form() == Form.FILE ? path.parent() : path).withParents()));
+        target.forgetFolders();
         Optional<List<PlacedLayer>> placed = inTurn(artifact.root(), entries, source, caller);
-        target.enter(List.of()).close(); // removes the lock of a command that was killed at its very end
+        target.enter(RelativePath.TOP).close(); // removes the lock of a command that was killed at its very end
         target.sync(); // a lock that came back after a power cut would delay the next pull
         return placed;
     }
@@ -113,13 +113,6 @@ public final class FolderUpdate {
         }
     }
 
-    private static Optional<RelativePath> parse(String path) {
-        try {
-            return Optional.of(RelativePath.parse(path)).filter(parsed -> !parsed.equals(RelativePath.TOP));
-        } catch (IllegalArgumentException e) {
-            return Optional.empty(); // writing it reports that
-        }
-    }
 
     private boolean hasVersion(Digest root) {
         return FolderRecord.version(target.path(), name).equals(Optional.of(root.toString()))
@@ -128,15 +121,14 @@ public final class FolderUpdate {
 
     /** Empty unless the folder has every file. */
     private Optional<List<PlacedLayer>> verify(Digest root, List<Entry> entries) throws IOException {
+        List<LayerWriter.Found> found = copy.compare(entries);
         List<PlacedLayer> placed = new ArrayList<>();
-        for (Entry entry : entries) {
-            ArtifactLayer layer = entry.layer();
-            Optional<Path> there = parse(layer.name()).flatMap(target::find);
+        for (int i = 0; i < entries.size(); i++) {
+            ArtifactLayer layer = entries.get(i).layer();
             try {
-                if (there.isEmpty() || !isPresent(layer, there.get())) {
+                if (found.get(i) != LayerWriter.Found.SAME && !isPresent(layer)) {
                     return Optional.empty();
                 }
-                digests.keep(there.get(), layer);
             } catch (IOException e) {
                 if (hasVersion(root)) {
                     throw new IOException(layer.name() + " cannot be verified: " + FileProblem.describe(e), e);
@@ -145,18 +137,23 @@ public final class FolderUpdate {
             }
             placed.add(PlacedLayer.of(layer.part(), layer.name(), State.SAME, ""));
         }
-        Optional<Path> state = target.find(new RelativePath(List.of(Bookkeeping.state(name))));
-        if (state.isPresent()) {
-            TargetFolder.sync(state.get());
-        }
+        target.syncLater(new RelativePath(Bookkeeping.state(name)));
+        copy.progress().begins(placed.size());
         placed.forEach(copy.progress()::ended);
         return Optional.of(placed);
     }
 
-    private boolean isPresent(ArtifactLayer layer, Path there) throws IOException {
-        return layer.form() == Form.FILE
-                ? digests.matches(there, layer.part())
-                : layer.part().digest().equals(EMPTY) && Files.isDirectory(there, NOFOLLOW_LINKS);
+    private boolean isPresent(ArtifactLayer layer) throws IOException {
+        Optional<RelativePath> path = RelativePath.ofEntry(layer.name());
+        Optional<Path> there = path.flatMap(target::find);
+        if (there.isEmpty()) {
+            return false;
+        }
+        return switch (layer.form()) {
+            case FILE -> digests.keepIfSame(there.get(), layer);
+            case LINK -> hasContent(path.get(), layer.identity());
+            default -> layer.part().digest().equals(EMPTY) && target.isFolder(path.get());
+        };
     }
 
     private Optional<List<PlacedLayer>> update(Digest root, List<Entry> entries, ArtifactSource source, Caller caller)
@@ -164,6 +161,16 @@ public final class FolderUpdate {
         if (caller.isOutdated()) {
             return Optional.empty();
         }
+        for (Entry entry : entries) {
+            RelativePath.ofEntry(entry.name()).ifPresent(path -> {
+                wanted.put(path, entry.layer());
+                RelativePath folder = entry.layer().isSingle() ? path.parent() : path;
+                if (!folders.contains(folder)) {
+                    folders.addAll(folder.withParents());
+                }
+            });
+        }
+        boolean isPacked = entries.stream().anyMatch(entry -> entry.layer().packOffset().isPresent());
         Set<Written> earlier = record.files();
         if (FolderRecord.isOfEarlierRelease(target.path(), name)) {
             earlier.addAll(writtenByEarlierRelease(source, caller));
@@ -174,13 +181,13 @@ public final class FolderUpdate {
         if (!owned.isEmpty() && !FolderRecord.version(target.path(), name).equals(Optional.of(root.toString()))) {
             caller.beginsMix();
         }
-        record.begin(all);
+        record.begin(all, isPacked);
         removeOwned(this::hasOtherType);
         updateModes();
         List<PlacedLayer> placed = copy.write(entries, source, owned);
         if (placed.stream().noneMatch(layer -> layer.state().isFailure())) {
             removeOwned(path -> !wanted.containsKey(path));
-            record.complete(written, root);
+            record.complete(written, root, isPacked);
         }
         return Optional.of(placed);
     }
@@ -214,7 +221,7 @@ public final class FolderUpdate {
         try {
             for (Written file : earlier) {
                 current = file.path();
-                Optional<RelativePath> path = parse(file.path());
+                Optional<RelativePath> path = RelativePath.ofEntry(file.path());
                 if (path.isPresent() && hasContent(path.get(), file.digest())) {
                     owned.put(path.get(), file.digest());
                 }
@@ -223,7 +230,7 @@ public final class FolderUpdate {
                 current = path.toString();
                 obstacle(path).ifPresent(found -> obstacles.add(found.toString()));
                 if (target.find(path).isEmpty() || isOwned(path)) {
-                    written.add(new Written(current, layer(path).part().digest()));
+                    written.add(new Written(current, layer(path).identity()));
                 }
             }
         } catch (IOException e) {
@@ -245,45 +252,44 @@ public final class FolderUpdate {
     }
 
     private boolean hasContent(RelativePath path, Digest digest) throws IOException {
-        Optional<Path> there = target.find(path);
-        if (there.isEmpty()) {
+        Path there = target.locate(path).orElse(null);
+        FileStatus status =
+                there == null ? null : Inode.at(there).map(Inode::status).orElse(null);
+        if (there == null || status == null) {
             return false;
         }
-        return Files.isRegularFile(there.get(), NOFOLLOW_LINKS)
-                ? digests.has(there.get(), digest)
-                : digest.equals(EMPTY) && Files.isDirectory(there.get(), NOFOLLOW_LINKS);
+        if (status.isLink()) {
+            return ArtifactLayer.identityOfLink(Files.readSymbolicLink(there)).equals(digest);
+        }
+        return status.isFolder() ? digest.equals(EMPTY) : digests.has(there, digest);
     }
 
     /** The user's file, folder or link that keeps this path from being written. */
     private Optional<RelativePath> obstacle(RelativePath wantedPath) throws IOException {
         ArtifactLayer layer = layer(wantedPath);
-        for (RelativePath path : wantedPath.withParents()) {
-            Path there = target.path().resolve(path.toString());
-            boolean isFile = path.equals(wantedPath) && layer.form() == Form.FILE;
-            if (!Files.exists(there, NOFOLLOW_LINKS)) {
-                break;
-            }
-            if (isFile || !Files.isDirectory(there, NOFOLLOW_LINKS)) {
-                return isOwned(path) || (isFile && digests.matches(there, layer.part()))
-                        ? Optional.empty()
-                        : Optional.of(path);
-            }
+        RelativePath path = wantedPath;
+        while (!target.isFolder(path.parent())) {
+            path = path.parent();
         }
-        return Optional.empty();
+        boolean isItself = path.equals(wantedPath);
+        boolean isFree = target.find(path).isEmpty()
+                || (isItself && !layer.isSingle() && target.isFolder(path))
+                || isOwned(path)
+                || (isItself && layer.isSingle() && isPresent(layer));
+        return isFree ? Optional.empty() : Optional.of(path);
     }
 
     /** Whether this is an owned file, or a folder that has nothing else. */
     private boolean isOwned(RelativePath path) throws IOException {
-        Path there = target.path().resolve(path.toString());
-        if (!Files.isDirectory(there, NOFOLLOW_LINKS)) {
+        if (!target.isFolder(path)) {
             return owned.containsKey(path);
         }
         List<Path> children;
-        try (Stream<Path> list = Files.list(there)) {
+        try (Stream<Path> list = Files.list(target.path().resolve(path.toString()))) {
             children = list.toList();
         }
         for (Path child : children) {
-            Optional<RelativePath> below = parse(path + "/" + child.getFileName());
+            Optional<RelativePath> below = RelativePath.ofEntry(path + "/" + child.getFileName());
             if (below.isEmpty() || !isOwned(below.get())) {
                 return false;
             }
@@ -291,9 +297,18 @@ public final class FolderUpdate {
         return !children.isEmpty() || owned.containsKey(path);
     }
 
-    /** Whether the new version has a folder where this file is, or a file in place of this folder or of one above it. */
+    /**
+     * Whether the new version has a folder where this file or link is, a file or link in place of this folder or of one above it, or
+     * something else where one of the two has a link.
+     */
     private boolean hasOtherType(RelativePath old) {
-        boolean isFolder = Files.isDirectory(target.path().resolve(old.toString()), NOFOLLOW_LINKS);
+        boolean isFolder = target.isFolder(old);
+        ArtifactLayer next = wanted.get(old);
+        if (!isFolder && next != null && next.isSingle()) {
+            return !next.identity().equals(owned.get(old))
+                    && (next.form() == Form.LINK
+                            || Files.isSymbolicLink(target.path().resolve(old.toString())));
+        }
         return (!isFolder && folders.contains(old))
                 || (isFolder ? old : old.parent())
                         .withParents().stream().anyMatch(path -> wanted.containsKey(path) && !folders.contains(path));
@@ -314,13 +329,17 @@ public final class FolderUpdate {
     }
 
     private void remove(RelativePath path) throws IOException {
-        try (Descriptor above = target.enter(path.folders())) {
+        try (Descriptor above = target.enter(path.parent())) {
             Path there = above.path().resolve(path.name());
+            boolean isFolder = target.isFolder(path);
             digests.relink(there, () -> Files.delete(there));
+            if (isFolder) {
+                target.forgetFolders();
+            }
         } catch (DirectoryNotEmptyException e) {
             return;
         }
-        if (!path.folders().isEmpty() && !folders.contains(path.parent())) {
+        if (!path.parent().isTop() && !folders.contains(path.parent())) {
             remove(path.parent());
         }
     }
@@ -335,7 +354,7 @@ public final class FolderUpdate {
                     || !layer.part().digest().equals(file.getValue())) {
                 continue;
             }
-            try (Descriptor folder = target.enter(file.getKey().folders());
+            try (Descriptor folder = target.enter(file.getKey().parent());
                     Descriptor open = Descriptor.openItself(
                             folder.path().resolve(file.getKey().name()))) {
                 int mode = (int) Files.getAttribute(open.path(), "unix:mode") & 0777;

@@ -32,7 +32,7 @@ final class ImageUnpacking {
 
     private static final long INFLATION_MAX = 1_100;
     private static final long PROGRESS_STEP_BYTES = 1 << 20;
-    private static final int PERMISSIONS = 0777;
+    
 
     private final TargetFolder target;
     private final List<ContentPart> layers;
@@ -56,7 +56,7 @@ final class ImageUnpacking {
     private record Wanted(File file, String path) {}
 
     private interface EntryHandler {
-        void handle(TarEntry entry, InputStream content, Runnable onProgress) throws IOException;
+        void handle(TarEntry entry, InputStream content, Runnable onProgress) throws IOException, InterruptedException;
     }
 
     /** @param progress receives the number of the layers' bytes that were read */
@@ -72,12 +72,12 @@ final class ImageUnpacking {
     /** If this fails, or an existing file differs, everything that it has created is removed again. */
     ArchiveExtraction run() throws IOException, DigestMismatch, InterruptedException {
         boolean isComplete = false;
-        try (Descriptor folder = target.enter(List.of())) {
+        try (ArchiveFiles files = new ArchiveFiles(target, _ -> {})) {
             for (int index = layers.size() - 1; index >= 0; index--) {
-                readFirst(index, folder);
+                readFirst(index, files);
             }
-            readAgain(folder);
-            target.syncFileSystem();
+            readAgain(files);
+            files.flush();
             target.checkLock();
             ImageFolder.walk(tree, top, (path, node) -> {
                 if (node instanceof File file && !copies.containsKey(file)) {
@@ -99,13 +99,13 @@ final class ImageUnpacking {
         }
     }
 
-    private void readFirst(int index, Descriptor folder) throws IOException, DigestMismatch, InterruptedException {
+    private void readFirst(int index, ArchiveFiles files) throws IOException, DigestMismatch, InterruptedException {
         read(index, (entry, content, onProgress) -> {
             ImageTree.Found found = tree.add(entry, index);
             if (entry.type() == TarEntry.Type.FILE && found.node() instanceof File file && !tree.hides(found.names())) {
                 Optional<RelativePath> path = belowTop(found.names());
                 if (path.isPresent()) {
-                    copy(file, path.get(), folder, entry, content, onProgress);
+                    copy(file, path.get(), files, entry, content, onProgress);
                 }
             }
         });
@@ -123,7 +123,7 @@ final class ImageUnpacking {
         }
     }
 
-    private void readAgain(Descriptor folder) throws IOException, DigestMismatch, InterruptedException {
+    private void readAgain(ArchiveFiles files) throws IOException, DigestMismatch, InterruptedException {
         copies.entrySet().removeIf(copy -> copy.getValue().mode() != copy.getKey().mode); // a hard link has changed it
         Map<Integer, Map<Long, Wanted>> wanted = new TreeMap<>();
         ImageFolder.walk(tree, top, (path, node) -> {
@@ -136,7 +136,7 @@ final class ImageUnpacking {
             read(layer.getKey(), (entry, content, onProgress) -> {
                 Wanted next = layer.getValue().get(entry.offset());
                 if (next != null) {
-                    copy(next.file(), RelativePath.parse(next.path()), folder, entry, content, onProgress);
+                    copy(next.file(), RelativePath.parse(next.path()), files, entry, content, onProgress);
                 }
             });
         }
@@ -176,8 +176,8 @@ final class ImageUnpacking {
 
     /** An existing file is compared instead. */
     private void copy(
-            File file, RelativePath path, Descriptor folder, TarEntry entry, InputStream content, Runnable onProgress)
-            throws IOException {
+            File file, RelativePath path, ArchiveFiles files, TarEntry entry, InputStream content, Runnable onProgress)
+            throws IOException, InterruptedException {
         Optional<Path> there = target.find(path);
         if (there.isPresent()) {
             if (ArchiveExtraction.hasContent(there.get(), content)) {
@@ -185,13 +185,9 @@ final class ImageUnpacking {
             }
             return;
         }
-        target.spend(entry.sizeBytes());
-        try (UnnamedFile part = UnnamedFile.in(folder, (file.mode & PERMISSIONS) | 0600)) {
-            part.write(content, entry.sizeBytes(), _ -> onProgress.run());
-            parts.add(PartFiles.newName());
-            part.placeUnsynced(parts.getLast());
-            copies.put(file, new Copy(parts.getLast(), true, file.mode));
-        }
+        parts.add(PartFiles.newName());
+        files.add(new RelativePath(parts.getLast()), file.mode, entry.sizeBytes(), content, _ -> onProgress.run());
+        copies.put(file, new Copy(parts.getLast(), true, file.mode));
     }
 
     private void place(RelativePath path, Node node) throws IOException {

@@ -21,9 +21,11 @@ import ringpull.core.files.FileProblem;
 import ringpull.core.manifest.ContentPart;
 import ringpull.host.os.Descriptor;
 import ringpull.host.os.FileStatus;
+import ringpull.host.os.Inode;
 import ringpull.volume.folder.ArtifactLayer.Form;
 import ringpull.volume.folder.ArtifactSource.Content;
 import ringpull.volume.folder.PlacedLayer.State;
+import ringpull.volume.folder.WriteQueue.Filled;
 
 /** Writes single layers into a folder. No file gets its name before it is verified, and only those of an earlier version are replaced. Several threads may write plain files. */
 final class LayerWriter {
@@ -73,9 +75,11 @@ final class LayerWriter {
     boolean needs(ArtifactLayer layer) {
         try {
             RelativePath path = RelativePath.parse(layer.name());
-            return layer.form() == Form.FILE
-                    ? target.find(path).isEmpty() && findReusable(layer, path).isEmpty()
-                    : layer.form() != Form.SKIPPED;
+            return switch (layer.form()) {
+                case FILE -> target.find(path).isEmpty() && findReusable(layer, path).isEmpty();
+                case LINK -> target.find(path).isEmpty();
+                default -> layer.form() != Form.SKIPPED;
+            };
         } catch (IllegalArgumentException e) {
             return false;
         }
@@ -83,36 +87,64 @@ final class LayerWriter {
 
     /** Whether {@link #write} is expected to replace a file with this layer. */
     boolean replaces(ArtifactLayer layer) {
+        return !replaceable.isEmpty()
+                && RelativePath.ofEntry(layer.name())
+                        .map(replaceable::get)
+                        .filter(old -> !old.equals(layer.identity()))
+                        .isPresent();
+    }
+
+    /** What the folder has at a layer's path. */
+    enum Found {
+        /** {@link #write} would have nothing to do. */
+        SAME,
+
+        /** It is in the way. For archives and compressed files, only {@link #write} finds that out. */
+        OTHER,
+
+        /** See {@link #needs}. */
+        NOTHING,
+
+        /** {@link #write} replaces, links or compares it. */
+        UNDECIDED
+    }
+
+    /** Compares a layer with the folder. A file that is the same is then durable, and has the layer's mtime. Thread-safe. */
+    Found compare(ArtifactLayer layer) {
+        RelativePath path = RelativePath.ofEntry(layer.name()).orElse(null);
         try {
-            Digest old = replaceable.get(RelativePath.parse(layer.name()));
-            return old != null && !old.equals(layer.part().digest());
-        } catch (IllegalArgumentException e) {
-            return false;
+            Path there = path == null || !layer.isSingle()
+                    ? null
+                    : target.locate(path).orElse(null);
+            if (path != null && there != null) {
+                if (layer.form() == Form.LINK ? isLink(there, layer) : digests.keepIfSame(there, layer)) {
+                    target.syncLater(path.parent());
+                    return Found.SAME;
+                }
+                if (Inode.at(there).isPresent()) {
+                    return isReplaceable(path, there) ? Found.UNDECIDED : Found.OTHER;
+                }
+            }
+            return needs(layer) ? Found.NOTHING : Found.UNDECIDED;
+        } catch (IOException e) {
+            return Found.OTHER; // it cannot be compared
         }
     }
 
-    /** Whether an existing file is in the way of this layer. For packed layers, only {@link #write} finds that out. */
-    boolean conflicts(ArtifactLayer layer) {
-        try {
-            RelativePath path = RelativePath.parse(layer.name());
-            Optional<Path> there = target.find(path);
-            return there.isPresent()
-                    && layer.form() == Form.FILE
-                    && !path.names().isEmpty()
-                    && !digests.matches(there.get(), layer.part())
-                    && !isReplaceable(path, there.get());
-        } catch (IllegalArgumentException e) {
-            return false;
-        } catch (IOException e) {
-            return true; // it cannot be compared
-        }
+    /** The result for a layer that was found to be the same. */
+    Written same(ArtifactLayer layer) {
+        return Written.of(placed(layer, RelativePath.parse(layer.name()), layer.part().digest(), State.SAME));
+    }
+
+    private static boolean isLink(Path there, ArtifactLayer layer) throws IOException {
+        return Files.isSymbolicLink(there) && Files.readSymbolicLink(there).equals(Path.of(layer.link()));
     }
 
     /** An existing file with the content of a layer. */
-    private record Found(Path file, Digest digest) {}
+    private record Linkable(Path file, Digest digest) {}
 
     /** Finds a file to link: one of an earlier version, or another name of the same original. */
-    private Optional<Found> findReusable(ArtifactLayer layer, RelativePath path) {
+    private Optional<Linkable> findReusable(ArtifactLayer layer, RelativePath path) {
         return reusable.stream()
                 .flatMap(folder -> TargetFolder.find(folder, path).stream())
                 .flatMap(file -> linkable(layer, file, layer.part()).stream())
@@ -125,12 +157,12 @@ final class LayerWriter {
     }
 
     /** A link shares its mtime with a version that may be in use. Only for a large file is that better than a new copy. */
-    private Optional<Found> linkable(ArtifactLayer layer, Path file, ContentPart content) {
+    private Optional<Linkable> linkable(ArtifactLayer layer, Path file, ContentPart content) {
         try {
             return layer.hasExecutableBitOf((int) Files.getAttribute(file, "unix:mode", LinkOption.NOFOLLOW_LINKS))
                             && layer.original().allows(file, layer.mode())
-                            && (!WriteQueue.isSmall(layer) || layer.original().hasTimeOf(file))
-                    ? identify(layer, file, content).map(digest -> new Found(file, digest))
+                            && (!WriteQueue.isSmall(layer) || layer.original().hasTime(Files.getLastModifiedTime(file).toInstant()))
+                    ? identify(layer, file, content).map(digest -> new Linkable(file, digest))
                     : Optional.empty();
         } catch (IOException e) {
             return Optional.empty(); // It is missing or unreadable, so it is downloaded.
@@ -148,7 +180,7 @@ final class LayerWriter {
     }
 
     private Optional<Digest> reuse(ArtifactLayer layer, RelativePath path, Path there) {
-        Optional<Found> found = findReusable(layer, path);
+        Optional<Linkable> found = findReusable(layer, path);
         try {
             if (found.isPresent()) {
                 Path file = found.get().file;
@@ -156,7 +188,7 @@ final class LayerWriter {
                 target.checkLock();
                 digests.relink(file, () -> Files.createLink(there, file));
             }
-            return found.map(Found::digest);
+            return found.map(Linkable::digest);
         } catch (IOException e) {
             return Optional.empty(); // The file system has no hard links, or the file belongs to another user.
         }
@@ -193,72 +225,67 @@ final class LayerWriter {
         }
     }
 
-    private interface Step {
-        Written run() throws IOException, DigestMismatch, InterruptedException;
-    }
-
     /** @param progress receives the number of bytes written so far */
     Written write(ArtifactLayer layer, Download download, LongConsumer progress) throws InterruptedException {
-        ContentPart part = layer.part();
-        return attempt(layer, () -> switch (layer.form()) {
-            case SKIPPED -> Written.of(PlacedLayer.skipped(layer));
-            case FILE, COMPRESSED_FILE -> Written.of(file(layer, download, progress));
-            case ARCHIVE, RELATIVE_ARCHIVE -> archive(layer, download, progress);
-            case IMAGE ->
-                Written.of(part, RelativePath.TOP, new ImageUnpacking(target, layer, download, progress).run());
-        });
-    }
-
-    /**
-     * Waits for the download of a plain file, and returns the rest of its {@link #write}. The caller must run that, on any thread. A small
-     * file is read into memory now.
-     */
-    Callable<Written> prepare(ArtifactLayer layer, Download download, LongConsumer progress)
-            throws InterruptedException {
-        try {
-            boolean isSmall = WriteQueue.isSmall(layer);
-            Content content = isSmall ? read(layer, download) : download.get(layer.part());
-            if (content.isIndependent() || isSmall) {
-                return () -> writeAndClose(layer, content, isSmall ? _ -> {} : progress);
-            }
-            Written written = writeAndClose(layer, content, progress);
-            return () -> written;
-        } catch (IllegalArgumentException | IOException e) {
-            return () -> failed(layer, e);
+        try (Filled<Written> filled = fill(layer, download, progress)) {
+            return filled.finish();
         }
     }
+
+    /** Does all of {@link #write}, except that a new file does not get its name yet. */
+    private Filled<Written> fill(ArtifactLayer layer, Download download, LongConsumer progress)
+            throws InterruptedException {
+        try {
+            return switch (layer.form()) {
+                case SKIPPED -> done(PlacedLayer.skipped(layer));
+                case FILE, COMPRESSED_FILE -> file(layer, download, progress);
+                case LINK -> done(link(layer, download));
+                case ARCHIVE, RELATIVE_ARCHIVE -> done(archive(layer, download, progress));
+                case IMAGE ->
+                    done(Written.of(
+                            layer.part(), RelativePath.TOP, new ImageUnpacking(target, layer, download, progress).run()));
+            };
+        } catch (IllegalArgumentException | IOException | DigestMismatch e) {
+            return done(failed(layer, e));
+        }
+    }
+
+    private static Filled<Written> done(PlacedLayer placed) {
+        return done(Written.of(placed));
+    }
+
+    private static Filled<Written> done(Written written) {
+        return () -> written;
+    }
+
+    /** Waits for the download of a plain file, and leaves the rest of its {@link #write} to a queue. A small file is read into memory now. */
+    void enqueue(ArtifactLayer layer, Download download, LongConsumer progress, WriteQueue<Written> queue)
+            throws InterruptedException {
+        try {
+            if (WriteQueue.isSmall(layer)) {
+                try (Content content = download.get(layer.part())) {
+                    InMemory bytes = content instanceof InMemory read ? read : InMemory.read(content, layer.part());
+                    queue.addSmall(() -> fill(layer, _ -> bytes, _ -> {}));
+                }
+                return;
+            }
+            queue.startGroup(); // the download may take long
+            Content content = download.get(layer.part());
+            if (content.isIndependent()) {
+                queue.addLarge(() -> done(writeAndClose(layer, content, progress)));
+            } else {
+                queue.report(writeAndClose(layer, content, progress));
+            }
+        } catch (IllegalArgumentException | IOException e) {
+            queue.report(failed(layer, e));
+        }
+    }
+
 
     private Written writeAndClose(ArtifactLayer layer, Content content, LongConsumer progress)
             throws InterruptedException {
         try (content) {
             return write(layer, _ -> content, progress);
-        }
-    }
-
-    private static Content read(ArtifactLayer layer, Download download) throws IOException, InterruptedException {
-        try (Content content = download.get(layer.part());
-                InputStream in = content.open()) {
-            return new InMemory(
-                    content.stored(),
-                    ByteSource.wrap(in.readNBytes((int) layer.part().sizeBytes() + 1)));
-        }
-    }
-
-    private record InMemory(Optional<Path> stored, ByteSource bytes) implements Content {
-        @Override
-        public InputStream open() throws IOException {
-            return bytes.openStream();
-        }
-
-        @Override
-        public void close() {}
-    }
-
-    private Written attempt(ArtifactLayer layer, Step step) throws InterruptedException {
-        try {
-            return step.run();
-        } catch (IllegalArgumentException | IOException | DigestMismatch e) {
-            return failed(layer, e);
         }
     }
 
@@ -276,53 +303,55 @@ final class LayerWriter {
                 Optional.empty());
     }
 
-    private PlacedLayer file(ArtifactLayer layer, Download download, LongConsumer progress)
+    private PlacedLayer link(ArtifactLayer layer, Download download) throws IOException, InterruptedException {
+        RelativePath path = RelativePath.parse(layer.name());
+        download.get(layer.part()).close(); // with the empty blob, this node has the whole list
+        try (Descriptor folder = target.enter(path.parent())) {
+            Path there = folder.path().resolve(path.name());
+            State state = State.COPIED;
+            try {
+                target.checkLock();
+                Files.createSymbolicLink(there, Path.of(layer.link()));
+            } catch (FileAlreadyExistsException e) {
+                state = isLink(there, layer) ? State.SAME : State.DIFFERS;
+            }
+            return PlacedLayer.of(layer.part(), path.toString(), state, "a link to " + layer.link());
+        }
+    }
+
+    private Filled<Written> file(ArtifactLayer layer, Download download, LongConsumer progress)
             throws IOException, DigestMismatch, InterruptedException {
         ContentPart part = layer.part();
         RelativePath path = RelativePath.parse(layer.name());
-        if (path.names().isEmpty()) {
+        if (path.isTop()) {
             throw new IllegalArgumentException("the file name refers to the target folder itself");
         }
-        try (Descriptor folder = target.enter(path.folders())) {
+        try (Descriptor folder = target.enter(path.parent())) {
             Path there = folder.path().resolve(path.name());
-            boolean exists = Files.exists(there, LinkOption.NOFOLLOW_LINKS);
+            boolean exists = Inode.at(there).isPresent();
             if (exists && Files.isRegularFile(there, LinkOption.NOFOLLOW_LINKS) && !Files.isReadable(there)) {
                 throw new IOException("it exists, but you may not read it: ask its owner, " + Files.getOwner(there)
                         + ", to allow that with chmod, or choose another folder");
             }
+            boolean isKnown = layer.form() == Form.FILE && !part.digest().equals(ContentPart.UNKNOWN_DIGEST);
             if (layer.form() == Form.FILE) {
                 Optional<Digest> same = exists ? identify(layer, there, part) : reuse(layer, path, there);
                 if (same.isPresent()) {
-                    digests.keep(there, layer);
+                    if (exists) {
+                        digests.keep(there, layer);
+                    }
                     digests.adoptTime(there, layer, same.get());
-                    return placed(layer, path, same.get(), State.SAME);
-                }
-                if (exists && !part.digest().equals(ContentPart.UNKNOWN_DIGEST)) {
-                    return replace(layer, path, folder, download, progress);
+                    return done(placed(layer, path, same.get(), State.SAME));
                 }
             }
-            try (Content content = download.get(layer.part())) {
-                return exists
-                        ? compare(layer, path, there, content)
-                        : create(layer, path, folder, content, progress, UnnamedFile::place);
+            if (exists && isKnown && !isReplaceable(path, there)) {
+                return done(PlacedLayer.of(part, path.toString(), State.DIFFERS, ""));
             }
-        }
-    }
-
-    private PlacedLayer replace(
-            ArtifactLayer layer, RelativePath path, Descriptor folder, Download download, LongConsumer progress)
-            throws IOException, DigestMismatch, InterruptedException {
-        Path there = folder.path().resolve(path.name());
-        if (!isReplaceable(path, there)) {
-            return PlacedLayer.of(layer.part(), path.toString(), State.DIFFERS, "");
-        }
-        try (Content content = download.get(layer.part())) {
-            return create(layer, path, folder, content, progress, (file, name) -> {
-                if (!isReplaceable(path, there)) { // the download may have taken long
-                    throw new FileAlreadyExistsException(name);
-                }
-                digests.relink(there, () -> file.replace(name));
-            });
+            try (Content content = download.get(part)) {
+                return exists && !isKnown
+                        ? done(compare(layer, path, there, content))
+                        : create(layer, path, content, progress, exists);
+            }
         }
     }
 
@@ -356,72 +385,53 @@ final class LayerWriter {
         }
     }
 
-    private interface Naming {
-        void give(UnnamedFile file, String name) throws IOException;
-    }
-
-    private PlacedLayer create(
-            ArtifactLayer layer,
-            RelativePath path,
-            Descriptor folder,
-            Content content,
-            LongConsumer progress,
-            Naming naming)
+    private Filled<Written> create(
+            ArtifactLayer layer, RelativePath path, Content content, LongConsumer progress, boolean replaces)
             throws IOException, DigestMismatch, InterruptedException {
         ContentPart part = layer.part();
         boolean isPlain = layer.form() == Form.FILE;
-        try (UnnamedFile file = UnnamedFile.in(folder, layer.original().modeIn(folder, layer.mode()))) {
-            Optional<State> byKernel = isPlain ? fromStore(file, content, part, progress) : Optional.empty();
-            Digest digest = byKernel.isPresent() ? part.digest() : stream(file, content, layer, progress);
-            if (isPlain && !digest.equals(part.digest())) { // only now can an earlier version's file be recognized
-                Path there = folder.path().resolve(path.name());
-                if (reuse(layer.withDigest(digest), path, there).isPresent()) {
-                    digests.adoptTime(there, layer, digest);
-                    return placed(layer, path, digest, State.SAME);
-                }
+        NewFile file = NewFile.in(target, path.parent(), layer.mode(), layer.original());
+        try {
+            Path there = file.folder().path().resolve(path.name());
+            Optional<State> byKernel =
+                    isPlain ? LayerBytes.fromStore(file.content(), content, part, progress) : Optional.empty();
+            Digest digest =
+                    byKernel.isPresent() ? part.digest() : LayerBytes.stream(file.content(), content, layer, progress);
+            // Only now can an earlier version's file be recognized.
+            if (isPlain
+                    && !digest.equals(part.digest())
+                    && reuse(layer.withDigest(digest), path, there).isPresent()) {
+                digests.adoptTime(there, layer, digest);
+                file.close();
+                return done(placed(layer, path, digest, State.SAME));
             }
             Optional<Instant> modified = layer.original().modified();
-            Optional<FileStatus> complete =
-                    isPlain && (digests.records() || modified.isPresent()) ? file.backdate(modified) : Optional.empty();
-            target.checkLock();
-            naming.give(file, path.name());
-            if (complete.isPresent()) {
-                beforeRead(folder.path().resolve(path.name()))
-                        .filter(named -> CopyRecord.isUnwritten(complete.get(), named))
-                        .ifPresent(named -> digests.add(named, layer, digest));
-            }
-            return placed(layer, path, digest, byKernel.orElse(isPlain ? State.COPIED : State.UNPACKED));
-        }
-    }
-
-    /** Has the kernel clone or copy the store's file. The result is always verified, because the store's disk can return wrong bytes. */
-    private static Optional<State> fromStore(UnnamedFile file, Content content, ContentPart part, LongConsumer progress)
-            throws IOException, InterruptedException {
-        try (LentFile lent = file.takesKernelCopy() ? content.borrow().orElse(null) : null) {
-            if (lent == null) {
-                return content.stored().filter(file::share).isPresent() && isBlob(file.read(), part)
-                        ? Optional.of(State.SHARED)
-                        : Optional.empty();
-            }
-            boolean isShared = file.share(lent.file());
-            if (isShared ? file.matches(lent, progress) : file.copy(lent, progress)) {
-                return Optional.of(isShared ? State.SHARED : State.COPIED);
-            }
-        }
-        content.repair();
-        return Optional.empty();
-    }
-
-    private static Digest stream(UnnamedFile file, Content content, ArtifactLayer layer, LongConsumer progress)
-            throws IOException, DigestMismatch, InterruptedException {
-        boolean isPlain = layer.form() == Form.FILE;
-        try (VerifiedInput in = new VerifiedInput(content.open(), layer.part().digest());
-                InputStream plain = isPlain ? in : Compression.decompress(in)) {
-            file.write(plain, isPlain ? layer.part().sizeBytes() : UnnamedFile.UNKNOWN_SIZE, progress);
-            return in.finish();
-        } catch (DigestMismatch e) {
-            content.repair(); // for the next pull
+            Optional<FileStatus> complete = isPlain && (digests.records() || modified.isPresent())
+                    ? file.content().backdate(modified)
+                    : Optional.empty();
+            return file.then(
+                    () -> {
+                        name(file.content(), path, there, replaces);
+                        complete.flatMap(before -> beforeRead(there).filter(now -> CopyRecord.isUnwritten(before, now)))
+                                .ifPresent(named -> digests.add(named, layer, digest));
+                        return Written.of(
+                                placed(layer, path, digest, byKernel.orElse(isPlain ? State.COPIED : State.UNPACKED)));
+                    },
+                    e -> failed(layer, e));
+        } catch (IOException | DigestMismatch | InterruptedException | RuntimeException e) {
+            file.close();
             throw e;
+        }
+    }
+
+    private void name(UnnamedFile file, RelativePath path, Path there, boolean replaces) throws IOException {
+        target.checkLock();
+        if (!replaces) {
+            file.place(path.name());
+        } else if (isReplaceable(path, there)) { // the download may have taken long
+            digests.relink(there, () -> file.replace(path.name()));
+        } else {
+            throw new FileAlreadyExistsException(path.name());
         }
     }
 
@@ -433,15 +443,6 @@ final class LayerWriter {
                         new FirstCopy(
                                 path, ContentPart.file(digest, layer.part().sizeBytes()))));
         return new PlacedLayer(path.toString(), digest.toString(), layer.part().sizeBytes(), state, "", false);
-    }
-
-    private static boolean isBlob(InputStream file, ContentPart part) throws IOException {
-        try (VerifiedInput in = new VerifiedInput(file, part.digest())) {
-            in.finish();
-            return true;
-        } catch (DigestMismatch e) {
-            return false;
-        }
     }
 
     private Written archive(ArtifactLayer layer, Download download, LongConsumer progress)
@@ -457,7 +458,7 @@ final class LayerWriter {
                 unpacking.run(in);
             } else {
                 // Its files get their names one by one, so the whole archive must be verified first.
-                try (Descriptor folder = target.enter(RelativePath.TOP.names());
+                try (Descriptor folder = target.enter(RelativePath.TOP);
                         UnnamedFile copy = UnnamedFile.in(folder, PRIVATE_MODE)) {
                     copy.write(in, part.sizeBytes(), progress);
                     in.finish();

@@ -24,7 +24,7 @@ public record LinksAndFolders(List<Map.Entry<String, Path>> links, List<String> 
 
     private static boolean isValid(String folder) {
         try {
-            return !RelativePath.parse(folder).names().isEmpty();
+            return !RelativePath.parse(folder).isTop();
         } catch (IllegalArgumentException e) {
             return false;
         }
@@ -85,7 +85,7 @@ public record LinksAndFolders(List<Map.Entry<String, Path>> links, List<String> 
                 continue;
             }
             if (Files.isWritable(target.path())) {
-                target.enter(parse(name).names()).close();
+                target.enter(parse(name)).close();
             } else { // release 0.5.0 has written it for another user
                 copy.progress()
                         .note("the empty folder " + name
@@ -94,7 +94,7 @@ public record LinksAndFolders(List<Map.Entry<String, Path>> links, List<String> 
         }
         for (Map.Entry<String, Path> link : links) {
             RelativePath path = parse(link.getKey());
-            try (Descriptor folder = target.enter(path.folders())) {
+            try (Descriptor folder = target.enter(path.parent())) {
                 Files.createSymbolicLink(folder.path().resolve(path.name()), link.getValue());
             } catch (FileAlreadyExistsException e) {
                 checkLink(target.path(), link);

@@ -24,6 +24,11 @@ public record Original(
     private static final int GROUP_BITS = 070;
     private static final int INHERITS_GROUP = 02000;
 
+    /** Of a file in a packed list. */
+    static Original modifiedAt(Instant time) {
+        return new Original(Optional.empty(), Optional.empty(), OptionalInt.empty(), Optional.of(time));
+    }
+
     public Original withVersion(Optional<String> other) {
         return new Original(other, identity, group, modified);
     }
@@ -44,10 +49,8 @@ public record Original(
     }
 
     /** Compares whole seconds, because some file systems keep no more. */
-    boolean hasTimeOf(Path copy) throws IOException {
-        return modified.isEmpty()
-                || modified.get().getEpochSecond()
-                        == Files.getLastModifiedTime(copy).toInstant().getEpochSecond();
+    boolean hasTime(Instant ofCopy) {
+        return modified.isEmpty() || modified.get().getEpochSecond() == ofCopy.getEpochSecond();
     }
 
     private boolean hasGroup(Path path) throws IOException {

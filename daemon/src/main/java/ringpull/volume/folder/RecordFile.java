@@ -2,6 +2,7 @@ package ringpull.volume.folder;
 
 import java.io.BufferedReader;
 import java.io.IOException;
+import java.io.OutputStream;
 import java.io.Writer;
 import java.nio.channels.Channels;
 import java.nio.channels.FileChannel;
@@ -16,14 +17,15 @@ import java.util.Optional;
 import java.util.SequencedMap;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A bounded map from inodes to texts, in a file that several commands share. Each line has an inode and its text, or the inode alone to
  * remove it, and the last line for an inode counts. Commands append without a lock and without a sync. So lines can be lost or cut, and
  * the texts must prove themselves. No method fails. The caller synchronizes.
  */
-final class RecordFile {
-    private static final Pattern LINE = Pattern.compile("([0-9a-f]{1,16})(?: ([ -~]{1,200}))?");
+final class RecordFile implements AutoCloseable {
+    private static final int LINE_CHARS_MAX = 256;
 
     /** The file is rewritten when it has this many outdated lines more than current ones. */
     private static final int SLACK_LINES = 1_000;
@@ -34,6 +36,7 @@ final class RecordFile {
     private long readBytes;
     private long readInode;
     private int lines;
+    private @Nullable OutputStream appending;
 
     RecordFile(Path file, int entriesMax) {
         this.file = file;
@@ -42,6 +45,7 @@ final class RecordFile {
 
     /** Reads the lines that were added since the last call. */
     void load() {
+        close(); // another command may have replaced the file
         try (FileChannel channel = FileChannel.open(file)) {
             long inode = (long) Files.getAttribute(file, "unix:ino");
             if (inode != readInode || channel.size() < readBytes) {
@@ -65,22 +69,24 @@ final class RecordFile {
     }
 
     private void apply(String line) {
-        Matcher parts = LINE.matcher(line);
-        if (parts.matches()) {
-            long inode = Long.parseUnsignedLong(parts.group(1), 16);
+        int space = line.indexOf(' ');
+        try {
+            long inode = Long.parseUnsignedLong(line, 0, space < 0 ? line.length() : space, 16);
             entries.remove(inode);
-            if (parts.group(2) != null) {
-                entries.put(inode, parts.group(2));
+            if (space >= 0 && line.length() <= LINE_CHARS_MAX) {
+                entries.put(inode, line.substring(space + 1));
             }
-            if (entries.size() > entriesMax) {
-                entries.pollFirstEntry();
-            }
+        } catch (NumberFormatException e) {
+            // The line is damaged.
+        }
+        if (entries.size() > entriesMax) {
+            entries.pollFirstEntry();
         }
     }
 
     private void rewrite() throws IOException {
         Path next = file.resolveSibling(file.getFileName() + ".new");
-        try (Writer out = Files.newBufferedWriter(next)) {
+        try (Writer out = Files.newBufferedWriter(next, StandardCharsets.ISO_8859_1)) {
             for (Map.Entry<Long, String> entry : entries.entrySet()) {
                 out.write("\n" + Long.toHexString(entry.getKey()) + " " + entry.getValue());
             }
@@ -106,9 +112,24 @@ final class RecordFile {
     private void append(String line) {
         apply(line);
         try {
-            Files.writeString(file, "\n" + line, StandardOpenOption.CREATE, StandardOpenOption.APPEND);
+            if (appending == null) {
+                appending = Files.newOutputStream(file, StandardOpenOption.CREATE, StandardOpenOption.APPEND);
+            }
+            appending.write(("\n" + line).getBytes(StandardCharsets.ISO_8859_1));
         } catch (IOException e) {
             // The next pull compares the file.
         }
+    }
+
+    @Override
+    public void close() {
+        try {
+            if (appending != null) {
+                appending.close();
+            }
+        } catch (IOException e) {
+            // Lines may be lost.
+        }
+        appending = null;
     }
 }

@@ -1,7 +1,9 @@
 package ringpull.volume.folder;
 
 import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import ringpull.core.text.SafeText;
@@ -9,11 +11,11 @@ import ringpull.core.text.SafeText;
 /**
  * A path that cannot leave its folder. The names come from an artifact, so they are not trusted.
  *
- * @param names the path's components; empty for the folder itself
+ * @param text the names, joined by single slashes; empty for the folder itself
  */
-record RelativePath(List<String> names) {
+record RelativePath(String text) {
     /** The folder itself. */
-    static final RelativePath TOP = new RelativePath(List.of());
+    static final RelativePath TOP = new RelativePath("");
 
     private static final int BYTES_MAX = 4_000;
     private static final int DEPTH_MAX = 100;
@@ -23,8 +25,8 @@ record RelativePath(List<String> names) {
 
     private static final int CHARS_PRINTED = 100;
 
-    RelativePath {
-        names = List.copyOf(names);
+    RelativePath(List<String> names) {
+        this(String.join("/", names));
     }
 
     /** @throws IllegalArgumentException if the path is unsafe or too long */
@@ -35,23 +37,44 @@ record RelativePath(List<String> names) {
         if (bytes(text) > BYTES_MAX) {
             throw new IllegalArgumentException("a name of more than " + BYTES_MAX + " bytes");
         }
-        if (text.chars().anyMatch(Character::isISOControl)) {
-            throw new IllegalArgumentException("a name with control characters");
+        List<String> names = new ArrayList<>();
+        for (String name : text.split("/", -1)) {
+            checkCharacters(name);
+            if (!name.isEmpty() && !name.equals(".")) {
+                names.add(name);
+            }
         }
-        if (text.codePoints().anyMatch(point -> Character.getType(point) == Character.SURROGATE)) {
-            throw new IllegalArgumentException("a name that is not valid UTF-8");
-        }
-        List<String> names = Stream.of(text.split("/", -1))
-                .filter(name -> !name.isEmpty() && !name.equals("."))
-                .toList();
         if (names.contains("..")) {
             throw new IllegalArgumentException("a name with .. may lead out of the folder");
         }
-        if (names.size() > DEPTH_MAX || names.stream().anyMatch(name -> bytes(name) > NAME_BYTES_MAX)) {
+        if (names.size() > DEPTH_MAX
+                || (bytes(text) > NAME_BYTES_MAX && names.stream().anyMatch(name -> bytes(name) > NAME_BYTES_MAX))) {
             throw new IllegalArgumentException(
                     "a name beyond the limit of " + DEPTH_MAX + " levels, or of " + NAME_BYTES_MAX + " bytes for each");
         }
         return new RelativePath(names);
+    }
+
+    private static void checkCharacters(String name) {
+        for (int at = 0; at < name.length(); ) {
+            int point = name.codePointAt(at);
+            if (Character.isISOControl(point)) {
+                throw new IllegalArgumentException("a name with control characters");
+            }
+            if (isSurrogate(point)) {
+                throw new IllegalArgumentException("a name that is not valid UTF-8");
+            }
+            at += Character.charCount(point);
+        }
+    }
+
+    /** Empty if the path is invalid, or is that of the folder itself. */
+    static Optional<RelativePath> ofEntry(String text) {
+        try {
+            return Optional.of(parse(text)).filter(path -> !path.isTop());
+        } catch (IllegalArgumentException e) {
+            return Optional.empty();
+        }
     }
 
     /** Shortens a name for a message. */
@@ -63,26 +86,45 @@ record RelativePath(List<String> names) {
         return text.getBytes(StandardCharsets.UTF_8).length;
     }
 
-    boolean isBelow(RelativePath folder) {
-        int depth = folder.names.size();
-        return names.size() > depth && names.subList(0, depth).equals(folder.names);
+    boolean isTop() {
+        return text.isEmpty();
     }
 
-    /** The components before the last. */
-    List<String> folders() {
-        return names.subList(0, names.size() - 1);
+    List<String> names() {
+        return isTop() ? List.of() : List.of(text.split("/", -1));
+    }
+
+    boolean isBelow(RelativePath folder) {
+        return folder.isTop() ? !isTop() : text.startsWith(folder.text + "/");
+    }
+
+    /** Whether a link at this path can have this target, and then stays inside the top folder. */
+    boolean canLinkTo(String target) {
+        return bytes(target) <= BYTES_MAX
+                && target.codePoints().allMatch(RelativePath::isAllowed)
+                && ArchiveExtraction.staysInside(target, parent().names().size());
+    }
+
+    private static boolean isAllowed(int point) {
+        return !Character.isISOControl(point) && !isSurrogate(point);
+    }
+
+    private static boolean isSurrogate(int point) {
+        return point >= Character.MIN_SURROGATE && point <= Character.MAX_SURROGATE;
     }
 
     /** The folder that contains it; the top folder is its own parent. */
     RelativePath parent() {
-        return names.isEmpty() ? this : new RelativePath(folders());
+        return new RelativePath(text.substring(0, Math.max(0, text.lastIndexOf('/'))));
     }
 
     /** The folders above it, from the top down, and then itself. Without the top folder. */
     List<RelativePath> withParents() {
-        return IntStream.rangeClosed(1, names.size())
-                .mapToObj(depth -> new RelativePath(names.subList(0, depth)))
-                .toList();
+        List<RelativePath> paths = new ArrayList<>();
+        for (RelativePath path = this; !path.isTop(); path = path.parent()) {
+            paths.add(path);
+        }
+        return paths.reversed();
     }
 
     RelativePath resolve(RelativePath below) {
@@ -90,11 +132,11 @@ record RelativePath(List<String> names) {
     }
 
     String name() {
-        return names.getLast();
+        return text.substring(text.lastIndexOf('/') + 1);
     }
 
     @Override
     public String toString() {
-        return names.isEmpty() ? "." : String.join("/", names);
+        return isTop() ? "." : text;
     }
 }

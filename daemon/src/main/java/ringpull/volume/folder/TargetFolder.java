@@ -8,9 +8,12 @@ import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.nio.file.attribute.BasicFileAttributes;
 import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Optional;
+import java.util.SequencedMap;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 import java.util.stream.Stream;
@@ -19,22 +22,32 @@ import ringpull.core.files.FileProblem;
 import ringpull.core.files.PartFiles;
 import ringpull.host.os.Consistency;
 import ringpull.host.os.Descriptor;
+import ringpull.host.os.Inode;
 
 /** The folder that receives the files. Nothing outside of it is written: no symbolic link in it is followed. Several threads may enter it. */
 final class TargetFolder implements AutoCloseable {
-    /** With more changed folders than this, the whole file system is synced instead. */
-    private static final int SINGLE_SYNCS_MAX = 1_000;
+    /** Syncs wait for the disk, which serves many at once. */
+    private static final int SYNC_THREADS = 16;
 
+    private static final int OPEN_FOLDERS_MAX = 32;
     private static final int ENTRIES_MAX = 1_000_000;
 
     private final Path displayPath;
     private final Descriptor root;
 
-    /** The file keys of the folders from which abandoned part files have been removed. */
-    private final Set<Object> swept = new HashSet<>();
+    private final long device;
 
-    /** The folders that were entered since the last sync. */
-    private final Set<RelativePath> unsynced = new HashSet<>();
+    /** The folders from which abandoned part files have been removed. */
+    private final Set<RelativePath> swept = new HashSet<>();
+
+    /** The folders that were entered last, so that a file does not cost a walk from the top. */
+    private final SequencedMap<RelativePath, Descriptor> entered = new LinkedHashMap<>(16, 0.75f, true);
+
+    /** The folders to which no link leads. Only reads rely on this. */
+    private final Set<RelativePath> realFolders = ConcurrentHashMap.newKeySet();
+
+    /** What the next sync covers. */
+    private final Set<RelativePath> unsynced = ConcurrentHashMap.newKeySet();
 
     private boolean areParentsSynced;
     private volatile @Nullable FolderLock lock;
@@ -49,9 +62,10 @@ final class TargetFolder implements AutoCloseable {
         void close();
     }
 
-    private TargetFolder(Path displayPath, Descriptor root) {
+    private TargetFolder(Path displayPath, Descriptor root) throws IOException {
         this.displayPath = displayPath;
         this.root = root;
+        device = Inode.of(root).device();
     }
 
     /** Creates the folder if it is missing. */
@@ -72,7 +86,34 @@ final class TargetFolder implements AutoCloseable {
 
     /** Empty if the entry is missing, or if a link leads to it. */
     Optional<Path> find(RelativePath path) {
-        return find(path(), path);
+        return locate(path).filter(there -> Inode.at(there).isPresent());
+    }
+
+    /** Like {@link #find}, but only the entry's folder must exist. */
+    Optional<Path> locate(RelativePath path) {
+        return isFolder(path.parent()) ? Optional.of(path().resolve(path.toString())) : Optional.empty();
+    }
+
+    /** Whether this is a folder to which no link leads. */
+    boolean isFolder(RelativePath path) {
+        if (path.isTop() || realFolders.contains(path)) {
+            return true;
+        }
+        boolean isFolder = locate(path)
+                .flatMap(Inode::at)
+                .filter(found -> found.status().isFolder())
+                .isPresent();
+        if (isFolder) {
+            realFolders.add(path);
+        }
+        return isFolder;
+    }
+
+    /** Call it when folders may have been removed, by this command or by another. */
+    synchronized void forgetFolders() {
+        realFolders.clear();
+        entered.values().forEach(Descriptor::close);
+        entered.clear();
     }
 
     static Optional<Path> find(Path folder, RelativePath path) {
@@ -92,6 +133,7 @@ final class TargetFolder implements AutoCloseable {
         try {
             FolderLock acquired = FolderLock.acquire(path().resolve(Bookkeeping.lock(key)), FolderLock.TIMEOUT, onWait);
             lock = acquired;
+            forgetFolders();
             return () -> {
                 lock = null;
                 acquired.close();
@@ -134,23 +176,32 @@ final class TargetFolder implements AutoCloseable {
         }
     }
 
+    /** Has the next {@link #sync} cover an existing file or folder, and the folders above it. */
+    void syncLater(RelativePath path) {
+        for (RelativePath next = path; !next.isTop() && unsynced.add(next); ) {
+            next = next.parent();
+        }
+    }
+
     /**
      * Makes the entries of this folder durable, of all that were entered, and of those above it. Which of them changed does not
-     * matter: a killed command or another rank may have changed one without a sync.
+     * matter: a killed command or another rank may have changed one without a sync. A sync of the whole file system would also wait
+     * for the data of running jobs, and stall them.
      */
     synchronized void sync() throws IOException {
         try {
-            if (unsynced.size() > SINGLE_SYNCS_MAX) {
-                root.syncFileSystem();
-            } else {
-                for (RelativePath folder : unsynced) {
-                    Optional<Path> there = find(folder);
-                    if (there.isPresent()) {
-                        sync(there.get());
-                    }
+            List<RelativePath> paths = List.copyOf(unsynced);
+            var _ = Parallel.map(paths, SYNC_THREADS, path -> {
+                Optional<Path> there = locate(path)
+                        .filter(found -> Inode.at(found)
+                                .filter(inode -> !inode.status().isLink())
+                                .isPresent());
+                if (there.isPresent()) {
+                    sync(there.get());
                 }
-            }
-            unsynced.clear();
+                return path;
+            });
+            paths.forEach(unsynced::remove);
             root.sync();
             if (!areParentsSynced) {
                 syncParents();
@@ -192,11 +243,11 @@ final class TargetFolder implements AutoCloseable {
     }
 
     boolean sharesFileSystem(Path other) {
-        try {
-            return Files.getAttribute(root.path(), "unix:dev").equals(Files.getAttribute(other, "unix:dev"));
-        } catch (IOException e) {
-            return false;
-        }
+        return Inode.behind(other).filter(this::sharesFileSystem).isPresent();
+    }
+
+    boolean sharesFileSystem(Inode other) {
+        return other.device() == device;
     }
 
     /**
@@ -226,45 +277,45 @@ final class TargetFolder implements AutoCloseable {
         return spentBytes;
     }
 
-    void syncFileSystem() throws IOException {
-        root.syncFileSystem();
-    }
 
     void checkSpace(long bytes) throws FreeSpace.Exhausted {
         FreeSpace.check(root, bytes);
     }
 
     /** Opens a folder in it, which is created if it is missing. The caller closes it. Its {@link Descriptor#path} survives renames. */
-    Descriptor enter(List<String> names) throws IOException {
-        return enter(names, _ -> {});
+    Descriptor enter(RelativePath path) throws IOException {
+        return enter(path, _ -> {});
     }
 
     /** @param created receives each folder that did not exist */
-    synchronized Descriptor enter(List<String> names, Consumer<RelativePath> created) throws IOException {
-        Descriptor folder = Descriptor.openFolder(root.path());
-        for (int depth = 1; depth <= names.size(); depth++) {
-            try (Descriptor above = folder) {
-                RelativePath path = new RelativePath(names.subList(0, depth));
-                Path next = above.path().resolve(path.name());
-                sweep(above);
-                if (create(next, path)) {
-                    if (Bookkeeping.isName(names.getFirst())) {
-                        Bookkeeping.share(next);
-                    }
-                    created.accept(path);
+    synchronized Descriptor enter(RelativePath path, Consumer<RelativePath> created) throws IOException {
+        syncLater(path);
+        return openFolder(path, created).duplicate();
+    }
+
+    private Descriptor openFolder(RelativePath path, Consumer<RelativePath> created) throws IOException {
+        Descriptor folder = path.isTop() ? root : entered.get(path);
+        if (folder == null) {
+            Path there = openFolder(path.parent(), created).path().resolve(path.name());
+            if (create(there, path)) {
+                if (Bookkeeping.isName(path.names().getFirst())) {
+                    Bookkeeping.share(there);
                 }
-                if (unsynced.size() <= SINGLE_SYNCS_MAX) {
-                    unsynced.add(path);
-                }
-                folder = Descriptor.openFolderItself(next);
+                swept.add(path);
+                created.accept(path);
+            }
+            folder = Descriptor.openFolderItself(there);
+            entered.put(path, folder);
+            if (entered.size() > OPEN_FOLDERS_MAX) {
+                entered.pollFirstEntry().getValue().close();
             }
         }
-        sweep(folder);
+        sweep(path, folder);
         return folder;
     }
 
     private boolean create(Path folder, RelativePath path) throws IOException {
-        if (Files.isDirectory(folder, LinkOption.NOFOLLOW_LINKS)) {
+        if (Inode.at(folder).filter(found -> found.status().isFolder()).isPresent()) {
             return false;
         }
         try {
@@ -281,22 +332,18 @@ final class TargetFolder implements AutoCloseable {
         }
     }
 
-    private void sweep(Descriptor folder) {
-        try {
-            if (swept.add(Files.readAttributes(folder.path(), BasicFileAttributes.class)
-                    .fileKey())) {
-                if (swept.size() == 1) {
-                    var _ = hasOtherWriters();
-                }
-                PartFiles.removeAbandoned(folder.path(), this::hasOtherWriters);
+    private void sweep(RelativePath path, Descriptor folder) {
+        if (swept.add(path)) {
+            if (path.isTop()) {
+                var _ = hasOtherWriters();
             }
-        } catch (IOException e) {
-            // Writing to the folder reports the problem.
+            PartFiles.removeAbandoned(folder.path(), this::hasOtherWriters);
         }
     }
 
     @Override
     public void close() {
+        forgetFolders();
         root.close();
     }
 }

@@ -1,5 +1,6 @@
 package ringpull.volume.folder;
 
+import com.google.common.base.Suppliers;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.ByteBuffer;
@@ -20,6 +21,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.LongConsumer;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import ringpull.core.files.PartFiles;
 import ringpull.host.os.Descriptor;
@@ -42,7 +44,7 @@ public final class UnnamedFile implements AutoCloseable {
     private final @Nullable Descriptor unnamed;
     private final Path path;
     private final FileChannel channel;
-    private final Thread onExit = Thread.ofPlatform().unstarted(this::removePart);
+    private final Supplier<Thread> onExit = Suppliers.memoize(() -> Thread.ofPlatform().unstarted(this::removePart));
     private @Nullable FileLock partLock;
 
     private UnnamedFile(Descriptor folder, @Nullable Descriptor unnamed, Path path, FileChannel channel) {
@@ -73,7 +75,7 @@ public final class UnnamedFile implements AutoCloseable {
                 Set.of(StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE),
                 PosixFilePermissions.asFileAttribute(permissions(mode)));
         UnnamedFile file = new UnnamedFile(folder, null, part, channel);
-        Runtime.getRuntime().addShutdownHook(file.onExit);
+        Runtime.getRuntime().addShutdownHook(file.onExit.get());
         return file;
     }
 
@@ -144,11 +146,11 @@ public final class UnnamedFile implements AutoCloseable {
      */
     Optional<FileStatus> backdate(Optional<Instant> original) {
         try {
-            Files.setLastModifiedTime(
-                    path,
-                    FileTime.from(original.orElse(
-                            Files.getLastModifiedTime(path).toInstant().minusNanos(1))));
-            return Optional.of(unnamed == null ? CopyRecord.status(path) : FileStatus.of(unnamed));
+            Instant modified = original.isPresent()
+                    ? original.get()
+                    : Files.getLastModifiedTime(path).toInstant().minusNanos(1);
+            Files.setLastModifiedTime(path, FileTime.from(modified));
+            return Optional.of(unnamed == null ? CopyRecord.inode(path).status() : FileStatus.of(unnamed));
         } catch (IOException e) {
             return Optional.empty();
         } finally {
@@ -224,14 +226,20 @@ public final class UnnamedFile implements AutoCloseable {
         }
     }
 
-    /**
-     * Syncs it, which reports delayed write errors, and gives it its name.
-     *
-     * @throws FileAlreadyExistsException if the name exists by now, with other content
-     */
-    void place(String name) throws IOException {
-        channel.force(true);
-        placeUnsynced(name);
+    /** Lets all users who can enter its folder read it, whatever the umask is. */
+    void openToAll() {
+        try {
+            Files.setPosixFilePermissions(path, permissions(0644));
+        } catch (IOException e) {
+            // The file system has fixed modes.
+        }
+    }
+
+    /** See {@link Descriptor#startSync}. */
+    void startSync() {
+        if (unnamed != null) {
+            unnamed.startSync();
+        }
     }
 
     /** Like {@link #place}, but replaces a file of that name in one step. A program that has the old file open keeps it. */
@@ -241,8 +249,13 @@ public final class UnnamedFile implements AutoCloseable {
         Files.move(folder.path().resolve(part), folder.path().resolve(name), StandardCopyOption.ATOMIC_MOVE);
     }
 
-    /** Like {@link #place}, for a caller that syncs the file system afterwards. */
-    void placeUnsynced(String name) throws IOException {
+    /**
+     * Syncs it, which reports delayed write errors, and gives it its name.
+     *
+     * @throws FileAlreadyExistsException if the name exists by now, with other content
+     */
+    void place(String name) throws IOException {
+        channel.force(true);
         Path there = folder.path().resolve(name);
         try {
             if (unnamed == null) {
@@ -284,7 +297,7 @@ public final class UnnamedFile implements AutoCloseable {
 
     private void forgetExit() {
         try {
-            Runtime.getRuntime().removeShutdownHook(onExit);
+            Runtime.getRuntime().removeShutdownHook(onExit.get());
         } catch (IllegalStateException e) {
             // The process is exiting.
         }

@@ -1,29 +1,62 @@
 package ringpull.volume.folder;
 
+import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Deque;
 import java.util.List;
 import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
+import java.util.concurrent.Semaphore;
 import java.util.function.Consumer;
 import ringpull.core.limits.Tasks;
 
-/** Writes files on several threads. Results are reported in order. Used by one thread. */
-final class WriteQueue implements AutoCloseable {
+/**
+ * Writes files on several threads. Results are reported in order. Used by one thread.
+ *
+ * <p>Small files are written in groups. A thread first fills all files of its group, and then syncs and names each. The disk thus
+ * gets many writes at once, and a journal commits once for the group.
+ */
+final class WriteQueue<T> implements AutoCloseable {
     /** A file up to this size is kept in memory while it waits. */
     static final int FILE_BYTES_MAX = 256 << 10;
 
     static final int THREADS = 8;
-    private static final int WAITING_MAX = 128;
+
+    /** Each file has three descriptors until it is named, and a process may be limited to 1,024. */
+    static final int GROUP_FILES_MAX = 24;
+
+    private static final int GROUPS_MAX = 2 * THREADS;
+    private static final int WAITING_MAX = 1_024;
 
     private final ExecutorService threads = Executors.newFixedThreadPool(
             THREADS, Thread.ofPlatform().daemon().name("write-", 0).factory());
-    private final List<Future<LayerWriter.Written>> waiting = new ArrayList<>();
-    private final List<Future<LayerWriter.Written>> large = new ArrayList<>();
-    private final Consumer<LayerWriter.Written> results;
 
-    WriteQueue(Consumer<LayerWriter.Written> results) {
+    private final Deque<Future<List<T>>> waiting = new ArrayDeque<>();
+    private final List<Future<List<T>>> large = new ArrayList<>();
+    private final Semaphore groups = new Semaphore(GROUPS_MAX);
+    private final List<Write<T>> group = new ArrayList<>();
+    private final int groupFiles;
+    private final Consumer<T> results;
+
+    /** The first half of a write, which fills the file. */
+    interface Write<T> {
+        Filled<T> fill() throws InterruptedException;
+    }
+
+    /** The second half. It is closed in any case. */
+    interface Filled<T> extends AutoCloseable {
+        T finish();
+
+        @Override
+        default void close() {}
+    }
+
+    /** @param groupFiles a small file may wait until this many are there */
+    WriteQueue(int groupFiles, Consumer<T> results) {
+        this.groupFiles = groupFiles;
         this.results = results;
     }
 
@@ -31,17 +64,65 @@ final class WriteQueue implements AutoCloseable {
         return layer.part().sizeBytes() <= FILE_BYTES_MAX;
     }
 
+    void addSmall(Write<T> write) throws InterruptedException {
+        group.add(write);
+        if (group.size() >= groupFiles) {
+            startGroup();
+        }
+    }
+
     /** A large file stays pinned in the store while it waits, so few of them do. */
-    void add(ArtifactLayer layer, Callable<LayerWriter.Written> write) throws InterruptedException {
-        waiting.add(threads.submit(write));
-        if (!isSmall(layer)) {
-            large.add(waiting.getLast());
+    void addLarge(Write<T> write) throws InterruptedException {
+        startGroup();
+        waiting.add(threads.submit(() -> run(List.of(write))));
+        large.add(waiting.getLast());
+        reportEnded();
+    }
+
+    /** Reports a result that needs no write, in its turn. */
+    void report(T result) throws InterruptedException {
+        if (!group.isEmpty()) {
+            addSmall(() -> () -> result);
+        } else {
+            waiting.add(CompletableFuture.completedFuture(List.of(result)));
+            reportEnded();
         }
-        if (waiting.size() == WAITING_MAX) {
-            await(waiting.subList(0, WAITING_MAX / 2));
+    }
+
+    /** Starts the small files that wait for others. */
+    void startGroup() throws InterruptedException {
+        if (group.isEmpty()) {
+            return;
         }
-        while (!waiting.isEmpty() && (waiting.getFirst().isDone() || largeFiles() > THREADS)) {
-            await(waiting.subList(0, 1));
+        List<Write<T>> writes = List.copyOf(group);
+        group.clear();
+        groups.acquire();
+        waiting.add(threads.submit(() -> {
+            try {
+                return run(writes);
+            } finally {
+                groups.release();
+            }
+        }));
+        reportEnded();
+    }
+
+    private List<T> run(List<Write<T>> writes) throws InterruptedException {
+        List<Filled<T>> files = new ArrayList<>();
+        try {
+            for (Write<T> write : writes) {
+                files.add(write.fill());
+            }
+            return files.stream().map(Filled::finish).toList();
+        } finally {
+            files.forEach(Filled::close);
+        }
+    }
+
+    private void reportEnded() throws InterruptedException {
+        while (!waiting.isEmpty()
+                && (waiting.getFirst().isDone() || waiting.size() > WAITING_MAX || largeFiles() > THREADS)) {
+            reportFirst();
         }
     }
 
@@ -53,13 +134,15 @@ final class WriteQueue implements AutoCloseable {
 
     /** Waits for all writes. */
     void flush() throws InterruptedException {
-        await(waiting);
+        startGroup();
+        while (!waiting.isEmpty()) {
+            reportFirst();
+        }
     }
 
-    private void await(List<Future<LayerWriter.Written>> writes) throws InterruptedException {
-        Tasks.results(writes, e -> new IllegalStateException("internal error while writing a file", e))
+    private void reportFirst() throws InterruptedException {
+        Tasks.result(waiting.removeFirst(), e -> new IllegalStateException("internal error while writing a file", e))
                 .forEach(results);
-        writes.clear();
     }
 
     @Override

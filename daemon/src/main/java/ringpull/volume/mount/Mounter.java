@@ -65,7 +65,7 @@ public final class Mounter implements AutoCloseable {
     public interface Downloads {
         /**
          * @param version as {@code ringpull ls} shows it
-         * @param contentVersion the same, except for a folder, where it depends on the bytes alone. Empty if the daemon is too old
+         * @param contentVersion the same, except for a folder, where it depends on the bytes alone 
          */
         void complete(String version, String contentVersion) throws IOException, InterruptedException;
     }
@@ -138,9 +138,7 @@ public final class Mounter implements AutoCloseable {
             MountBlobs.Downloaded downloaded = blobs.download();
             try (Descriptor content = Descriptor.openFolder(layout.create(files.path(), downloaded.version()));
                     ArtifactLinks links = new ArtifactLinks(content, blobs, blobs)) {
-                for (ArtifactLayers.Entry entry : downloaded.entries()) {
-                    links.add(entry);
-                }
+                links.add(downloaded.entries());
                 links.add(source.listing().others());
                 boolean isRestricted = readers.user.isPresent()
                         && (!readers.ifPrivate || blobs.hasPrivate() || source.hasSignedUrls());

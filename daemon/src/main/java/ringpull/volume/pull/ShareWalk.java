@@ -27,6 +27,7 @@ import ringpull.host.os.Descriptor;
 import ringpull.host.os.FileStatus;
 import ringpull.host.os.Readers;
 import ringpull.volume.folder.Bookkeeping;
+import ringpull.volume.folder.InnerLinks;
 import ringpull.volume.folder.LinksAndFolders;
 import ringpull.volume.pull.ShareClient.Place;
 

@@ -1,4 +1,4 @@
-package ringpull.cli.content;
+package ringpull.cli.common;
 
 import java.util.ArrayList;
 import java.util.List;
@@ -7,22 +7,22 @@ import ringpull.api.client.CommandFailed;
 import ringpull.api.client.ExitCode;
 import ringpull.core.files.PathFilter;
 
-/** The options of {@code ringpull add} that select files. */
-final class FilterOptions {
+/** The options that select files. */
+public final class FilterOptions {
     @Option(
             names = "--include",
             paramLabel = "PATTERN",
-            description = "Add only the files whose paths below the folder match, such as '*.safetensors'. * also"
+            description = "Of a model or a folder, take only the files whose paths match, such as '*.safetensors'. * also"
                     + " matches /. May be repeated.")
     private List<String> include = new ArrayList<>();
 
     @Option(
             names = "--exclude",
             paramLabel = "PATTERN",
-            description = "Leave out the files whose paths match, such as 'optimizer.*'. May be repeated.")
+            description = "Leave out the files whose paths match, such as 'original/' or 'optimizer.*'. May be repeated.")
     private List<String> exclude = new ArrayList<>();
 
-    PathFilter filter() throws CommandFailed {
+    public PathFilter filter() throws CommandFailed {
         try {
             return new PathFilter(include, exclude);
         } catch (IllegalArgumentException e) {

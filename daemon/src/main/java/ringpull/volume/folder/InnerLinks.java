@@ -1,4 +1,4 @@
-package ringpull.volume.pull;
+package ringpull.volume.folder;
 
 import java.io.IOException;
 import java.nio.file.DirectoryIteratorException;
@@ -19,26 +19,26 @@ import ringpull.core.files.PathFilter;
  * Decides whether a relative link would work in the copy of a tree: it must stay inside the tree, and its target must be pulled too. Paths
  * are relative to the tree, and an empty one is the tree itself.
  */
-final class InnerLinks {
+public final class InnerLinks {
     /** The kernel's limit for the links in one path. */
-    static final int HOPS_MAX = 40;
+    public static final int HOPS_MAX = 40;
 
     private static final Path TOP = Path.of("");
 
     /** Has no links. */
-    final Path top;
+    public final Path top;
 
     private final PathFilter filter;
 
     /** Many links may lead through one link to a large folder. */
     private final Map<Path, Boolean> isSelected = new HashMap<>();
 
-    InnerLinks(Path top, PathFilter filter) {
+    public InnerLinks(Path top, PathFilter filter) {
         this.top = top;
         this.filter = filter;
     }
 
-    boolean worksInCopy(Path link) {
+    public boolean worksInCopy(Path link) {
         try {
             return target(link, new AtomicInteger()).isPresent();
         } catch (IOException | InvalidPathException | DirectoryIteratorException e) {

@@ -1,0 +1,58 @@
+package ringpull.volume.folder;
+
+import java.io.IOException;
+import java.io.InputStream;
+import java.util.Optional;
+import java.util.function.LongConsumer;
+import ringpull.core.blob.Digest;
+import ringpull.core.blob.DigestMismatch;
+import ringpull.core.manifest.ContentPart;
+import ringpull.volume.folder.ArtifactLayer.Form;
+import ringpull.volume.folder.ArtifactSource.Content;
+import ringpull.volume.folder.PlacedLayer.State;
+
+/** The ways to fill a new file with the verified bytes of a layer. */
+final class LayerBytes {
+    private LayerBytes() {}
+
+    /** Has the kernel clone or copy the store's file. The result is always verified, because the store's disk can return wrong bytes. */
+    static Optional<State> fromStore(UnnamedFile file, Content content, ContentPart part, LongConsumer progress)
+            throws IOException, InterruptedException {
+        try (LentFile lent = file.takesKernelCopy() ? content.borrow().orElse(null) : null) {
+            if (lent == null) {
+                return content.stored().filter(file::share).isPresent() && isBlob(file.read(), part)
+                        ? Optional.of(State.SHARED)
+                        : Optional.empty();
+            }
+            boolean isShared = file.share(lent.file());
+            if (isShared ? file.matches(lent, progress) : file.copy(lent, progress)) {
+                return Optional.of(isShared ? State.SHARED : State.COPIED);
+            }
+        }
+        content.repair();
+        return Optional.empty();
+    }
+
+    /** Returns the digest of the bytes, which it verifies. */
+    static Digest stream(UnnamedFile file, Content content, ArtifactLayer layer, LongConsumer progress)
+            throws IOException, DigestMismatch, InterruptedException {
+        boolean isPlain = layer.form() == Form.FILE;
+        try (VerifiedInput in = new VerifiedInput(content.open(), layer.part().digest());
+                InputStream plain = isPlain ? in : Compression.decompress(in)) {
+            file.write(plain, isPlain ? layer.part().sizeBytes() : UnnamedFile.UNKNOWN_SIZE, progress);
+            return in.finish();
+        } catch (DigestMismatch e) {
+            content.repair(); // for the next pull
+            throw e;
+        }
+    }
+
+    private static boolean isBlob(InputStream file, ContentPart part) throws IOException {
+        try (VerifiedInput in = new VerifiedInput(file, part.digest())) {
+            in.finish();
+            return true;
+        } catch (DigestMismatch e) {
+            return false;
+        }
+    }
+}

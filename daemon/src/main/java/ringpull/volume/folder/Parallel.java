@@ -1,0 +1,43 @@
+package ringpull.volume.folder;
+
+import java.io.IOException;
+import java.io.InterruptedIOException;
+import java.util.Collections;
+import java.util.List;
+import java.util.concurrent.Callable;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicReferenceArray;
+import java.util.stream.IntStream;
+import ringpull.core.limits.Tasks;
+
+/** Runs short, blocking calls for many files. Each thread takes the next file itself, because a handover would cost more than a call. */
+final class Parallel {
+    interface Call<I, T> {
+        T run(I item) throws IOException;
+    }
+
+    private Parallel() {}
+
+    /** Returns the results in the order of the items. */
+    static <I, T> List<T> map(List<I> items, int threadsMax, Call<I, T> call) throws IOException {
+        AtomicReferenceArray<T> results = new AtomicReferenceArray<>(items.size());
+        AtomicInteger next = new AtomicInteger();
+        Callable<Boolean> work = () -> {
+            for (int index = next.getAndIncrement(); index < items.size(); index = next.getAndIncrement()) {
+                results.set(index, call.run(items.get(index)));
+            }
+            return true;
+        };
+        int threads = Math.clamp(items.size(), 1, threadsMax);
+        try (ExecutorService pool = Executors.newFixedThreadPool(
+                threads, Thread.ofPlatform().daemon().name("files-", 0).factory())) {
+            var _ = Tasks.results(pool.invokeAll(Collections.nCopies(threads, work)), Tasks.only(IOException.class));
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw new InterruptedIOException("interrupted");
+        }
+        return IntStream.range(0, items.size()).mapToObj(results::get).toList();
+    }
+}
