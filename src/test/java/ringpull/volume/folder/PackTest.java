@@ -70,7 +70,7 @@ class PackTest {
         }
         list.add(file("f3 large", 1 << 20), EMPTY.digest());
 
-        assertThat(list.store(Digest::of)).hasToString("GOLD");
+        assertThat(list.store(Digest::of)).hasToString("sha256:52894f1928b001ad4b9b12b0f84fb6409da474ca5a8a4cb1fa8cbaf9102c0f6d");
     }
 
     @Test

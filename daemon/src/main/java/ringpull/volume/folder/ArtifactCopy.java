@@ -235,7 +235,17 @@ public final class ArtifactCopy implements AutoCloseable {
      * @throws IOException if the files cannot fit on the target's file system
      */
     public List<PlacedLayer> run(List<Entry> entries, ArtifactSource source) throws IOException, InterruptedException {
-        return inTurn(entries, () -> write(entries, source));
+        // In a long list, looking for a missing file costs as much as comparing them all.
+        if (entries.size() > QUEUED_FILES_MIN) {
+            forget();
+            if (!needsAny(entries.subList(0, QUEUED_FILES_MIN))) {
+                List<Found> found = compare(entries);
+                if (!found.contains(Found.NOTHING)) {
+                    return write(entries, found, source);
+                }
+            }
+        }
+        return inTurn(entries, () -> write(entries, compare(entries), source));
     }
 
     /**
@@ -299,8 +309,7 @@ public final class ArtifactCopy implements AutoCloseable {
 
     /** Of the commands that write the same layers, one does so. The others wait, and then compare the files at the same time. */
     private <T> T inTurn(List<Entry> entries, Step<T> step) throws IOException, InterruptedException {
-        writer.digests().clear();
-        target.forgetFolders();
+        forget();
         if (needsAny(entries)) {
             String key = entries.stream()
                     .map(entry -> entry.layer().part().digest() + entry.layer().name())
@@ -314,6 +323,12 @@ public final class ArtifactCopy implements AutoCloseable {
         return step.run();
     }
 
+    /** Other commands may have changed the folder since the last list. */
+    private void forget() {
+        writer.digests().clear();
+        target.forgetFolders();
+    }
+
     private boolean needsAny(List<Entry> entries) {
         return entries.stream().anyMatch(entry -> writer.needs(entry.layer()));
     }
@@ -323,7 +338,7 @@ public final class ArtifactCopy implements AutoCloseable {
             throws IOException, InterruptedException {
         writer.mayReplace(replaceable);
         try {
-            return write(entries, source);
+            return write(entries, compare(entries), source);
         } finally {
             writer.mayReplace(Map.of());
         }
@@ -334,9 +349,8 @@ public final class ArtifactCopy implements AutoCloseable {
         return Parallel.map(entries, WriteQueue.THREADS, entry -> writer.compare(entry.layer()));
     }
 
-    private List<PlacedLayer> write(List<Entry> entries, ArtifactSource source)
+    private List<PlacedLayer> write(List<Entry> entries, List<Found> found, ArtifactSource source)
             throws IOException, InterruptedException {
-        List<Found> found = compare(entries);
         List<Entry> needed = new ArrayList<>();
         long missingBytes = 0;
         conflict = "";

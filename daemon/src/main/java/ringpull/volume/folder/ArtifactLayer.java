@@ -150,6 +150,11 @@ record ArtifactLayer(
         return form == Form.FILE || form == Form.LINK;
     }
 
+    /** {@code ringpull add} lists an empty folder as an empty archive. */
+    boolean isEmptyFolder() {
+        return form == Form.ARCHIVE && part.sizeBytes() == 0;
+    }
+
     /** Tells it from others at the same path. */
     Digest identity() {
         return form == Form.LINK ? identityOfLink(Path.of(link)) : part.digest();

@@ -162,8 +162,7 @@ final class CopyRecord implements AutoCloseable {
     }
 
     @Override
-    public synchronized void close() {
-        entries.close();
+    public void close() {
         directory.close();
     }
 }

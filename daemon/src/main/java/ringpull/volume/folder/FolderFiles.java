@@ -145,8 +145,8 @@ public final class FolderFiles {
 
     /** Lists the path again. If nothing differs, all files had the content that was read at one and the same time. */
     public void checkUnchanged() throws IOException {
-        for (File file : files) {
-            file.checkUnchanged(file.path);
+        if (!Files.isDirectory(source)) {
+            files.getFirst().checkUnchanged(files.getFirst().path);
         }
         FolderFiles now = list(source, filter, inner.isPresent());
         Map<String, Object> before = entries();

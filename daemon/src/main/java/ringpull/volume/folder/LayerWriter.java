@@ -78,7 +78,7 @@ final class LayerWriter {
             return switch (layer.form()) {
                 case FILE -> target.find(path).isEmpty() && findReusable(layer, path).isEmpty();
                 case LINK -> target.find(path).isEmpty();
-                default -> layer.form() != Form.SKIPPED;
+                default -> layer.form() != Form.SKIPPED && !(layer.isEmptyFolder() && target.isFolder(path));
             };
         } catch (IllegalArgumentException e) {
             return false;
@@ -118,7 +118,7 @@ final class LayerWriter {
                     : target.locate(path).orElse(null);
             if (path != null && there != null) {
                 if (layer.form() == Form.LINK ? isLink(there, layer) : digests.keepIfSame(there, layer)) {
-                    target.syncLater(path.parent());
+                    target.visit(path.parent());
                     return Found.SAME;
                 }
                 if (Inode.at(there).isPresent()) {

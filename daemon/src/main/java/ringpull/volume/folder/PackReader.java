@@ -28,9 +28,8 @@ final class PackReader {
 
     LayerWriter.Download download(Entry entry) {
         ArtifactLayer layer = entry.layer();
-        boolean isEmpty = layer.part().sizeBytes() == 0
-                && (layer.form() == ArtifactLayer.Form.LINK || layer.form() == ArtifactLayer.Form.ARCHIVE);
-        boolean isKept = isEmpty || layer.packOffset().isPresent();
+        boolean isKept =
+                layer.packOffset().isPresent() || layer.form() == ArtifactLayer.Form.LINK || layer.isEmptyFolder();
         return blob -> isKept
                 ? new InMemory(
                         Optional.empty(),

@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
  * remove it, and the last line for an inode counts. Commands append without a lock and without a sync. So lines can be lost or cut, and
  * the texts must prove themselves. No method fails. The caller synchronizes.
  */
-final class RecordFile implements AutoCloseable {
+final class RecordFile  {
     private static final int LINE_CHARS_MAX = 256;
 
     /** The file is rewritten when it has this many outdated lines more than current ones. */
@@ -36,7 +36,7 @@ final class RecordFile implements AutoCloseable {
     private long readBytes;
     private long readInode;
     private int lines;
-    private @Nullable OutputStream appending;
+    
 
     RecordFile(Path file, int entriesMax) {
         this.file = file;
@@ -45,7 +45,7 @@ final class RecordFile implements AutoCloseable {
 
     /** Reads the lines that were added since the last call. */
     void load() {
-        close(); // another command may have replaced the file
+        
         try (FileChannel channel = FileChannel.open(file)) {
             long inode = (long) Files.getAttribute(file, "unix:ino");
             if (inode != readInode || channel.size() < readBytes) {
@@ -112,24 +112,10 @@ final class RecordFile implements AutoCloseable {
     private void append(String line) {
         apply(line);
         try {
-            if (appending == null) {
-                appending = Files.newOutputStream(file, StandardOpenOption.CREATE, StandardOpenOption.APPEND);
-            }
-            appending.write(("\n" + line).getBytes(StandardCharsets.ISO_8859_1));
+            Files.writeString(file, "\n" + line, StandardOpenOption.CREATE, StandardOpenOption.APPEND);
         } catch (IOException e) {
             // The next pull compares the file.
         }
     }
 
-    @Override
-    public void close() {
-        try {
-            if (appending != null) {
-                appending.close();
-            }
-        } catch (IOException e) {
-            // Lines may be lost.
-        }
-        appending = null;
-    }
 }

@@ -176,6 +176,13 @@ final class TargetFolder implements AutoCloseable {
         }
     }
 
+    /** Treats an existing folder like one that was entered. */
+    void visit(RelativePath folder) throws IOException {
+        if (!unsynced.contains(folder)) {
+            enter(folder).close();
+        }
+    }
+
     /** Has the next {@link #sync} cover an existing file or folder, and the folders above it. */
     void syncLater(RelativePath path) {
         for (RelativePath next = path; !next.isTop() && unsynced.add(next); ) {
