@@ -82,7 +82,7 @@ csi:
   resources:
     requests: {cpu: 10m, memory: "0"}
 
-# Private buckets without static keys; see docs/reference/helm-chart.md. Set your cloud's values, and volumes with the attribute
+# Private buckets without static keys; see docs/reference/volumes.md. Set your cloud's values, and volumes with the attribute
 # "identity" use their Pod's ServiceAccount.
 identity:
   aws:

@@ -10,7 +10,7 @@
 {{- $drainSeconds := ternary (int (.Values.drain).timeoutSeconds) 0 (not (not (or (.Values.drain).enabled (.Values.drain).onCordon))) }}
 {{- $csiIsSidecar := and (.Values.csi).enabled (semverCompare ">=1.29.0-0" .Capabilities.KubeVersion.Version) }}
 {{- if and (.Values.rdma).enabled (not .Values.config.peer.rdma) }}
-{{- fail "rdma.enabled needs config.peer.rdma, the adapters' networks or interfaces, and config.peer.data=plain; see docs/reference/helm-chart.md" }}
+{{- fail "rdma.enabled needs config.peer.rdma, the adapters' networks or interfaces, and config.peer.data=plain; see docs/reference/rdma.md" }}
 {{- end }}
 {{- if and $crio (or .Values.containerd.unpack .Values.containerd.shareImages (.Values.verifier).enabled) }}
 {{- fail "containerd.unpack, containerd.shareImages and verifier.enabled need containerd, and crio.registries is for nodes with CRI-O" }}

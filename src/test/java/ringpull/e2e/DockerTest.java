@@ -17,7 +17,10 @@ import ringpull.demo.Programs;
 import ringpull.demo.SampleImage.Compression;
 import ringpull.demo.SampleImage.Layer;
 
-/** A real dockerd, of whichever version is on the PATH, and a daemon that has no {@code [[registry]]} table. */
+/**
+ * A real dockerd, of whichever version is on the PATH, and a daemon that has no {@code [[registry]]} table. Only version 28 or newer
+ * tests the containerd image store.
+ */
 @NeedsRoot
 @NeedsPrograms({"dockerd", "docker", "containerd", "docker-registry", "ip"})
 class DockerTest extends ClusterFixture {

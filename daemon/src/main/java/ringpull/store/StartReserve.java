@@ -13,6 +13,9 @@ import ringpull.host.os.NativeLibraries;
 /**
  * Space that lets the daemon start on a full disk. A start unpacks native libraries, rewrites a part of the index, and stores its epoch.
  * The reserve consists of several files, so that it also holds inodes, and can be restored in part. Thread-safe.
+ *
+ * <p>It does not help on a file system that cannot allocate space in advance, such as ZFS, or if another program takes the space during
+ * the start. Nor does it help a daemon without root after root has used up ext4's reserved blocks.
  */
 public final class StartReserve implements AutoCloseable {
     /** The size of the reserve, which is enough for a start. */

@@ -9,12 +9,15 @@ public enum Outcome {
     PRESENT,
     /** It has an entry or a format that only containerd handles. */
     UNSUPPORTED,
+    /** Its archive is damaged, so containerd refuses it too. */
     MALFORMED,
     /** Its content does not have the diffID in the config. */
     MISMATCH,
     /** It exceeds a limit on entries, paths or size. */
     LIMIT,
+    /** containerd's disk lacks the space or the inodes for it. */
     NO_SPACE,
+    /** The unpacker or containerd has failed, and their logs have the cause. */
     FAILED,
     /** A layer below it was declined. */
     ABOVE_DECLINED,
@@ -30,10 +33,13 @@ public enum Outcome {
     OTHER_SETUP,
     /** The unpacker or containerd does not answer. */
     UNAVAILABLE,
+    /** The signature policy refuses the image. */
     UNSIGNED,
+    /** It is not in the store, for example because the registry refuses it to this client. */
     NOT_DOWNLOADED,
     /** It does not fit into Ringpull's store. */
     STORE_FULL,
+    /** The unpacker or the download has stopped making progress, or containerd would not wait longer. */
     STALLED,
     /** The client has disconnected. */
     CANCELLED;
