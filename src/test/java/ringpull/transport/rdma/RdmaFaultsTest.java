@@ -30,6 +30,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import ringpull.EndToEnd;
 import ringpull.core.blob.ByteRange;
+import ringpull.core.blob.Digest;
 import ringpull.transport.Await;
 import ringpull.transport.FallbackTransport;
 import ringpull.transport.TransferException;
@@ -282,6 +283,22 @@ class RdmaFaultsTest {
                 .hasMessageContaining("offered nothing");
 
         assertThat(rdma.isReady(holder.holder())).isTrue();
+    }
+
+    @Test
+    void stalledReadsTakeWholeWindowsOnlyFromHalfOfTheMemory() throws Exception {
+        RdmaSupport.check();
+        try (SlotMemory memory = new SlotMemory(32)) {
+            int[] taken = new int[6];
+            for (int i = 0; i < taken.length; i++) {
+                RdmaRead read = new RdmaRead(Digest.of(new byte[0]), new ByteRange(0, 32 << 20), memory);
+                while (read.reserve() && memory.take(() -> false) >= 0) {
+                    taken[i]++;
+                }
+            }
+
+            assertThat(taken).containsExactly(8, 8, 4, 4, 4, 4);
+        }
     }
 
     @Test

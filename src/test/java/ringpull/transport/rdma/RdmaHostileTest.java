@@ -176,7 +176,7 @@ class RdmaHostileTest {
     void aHolderCannotOfferMoreAtATimeThanItsWindowHolds() throws Exception {
         RdmaFixture honest = fixture(1);
         CountDownLatch mayWrite = new CountDownLatch(1);
-        int chunks = RdmaRead.SLOTS_MAX + StagingWindow.SLOTS + 1;
+        int chunks = RdmaRead.SHARE_SLOTS + StagingWindow.SLOTS + 1;
         try (RawHolder liar = new RawHolder(SESSION)) {
             RdmaTransport reader = readerOf(honest, liar.address());
             CompletableFuture<TransferException> failure = failing(reader, liar.address(), chunks, mayWrite);

@@ -12,8 +12,11 @@ import ringpull.transport.TransferException;
  * them in the same order. In between, this object owns their slots of receive memory.
  */
 final class RdmaRead {
-    /** Limit on the pieces in flight or queued here, so that a slow disk cannot use up all receive memory. */
-    static final int SLOTS_MAX = 4;
+    /**
+     * Limit on the pieces in flight or queued here, so that a slow disk cannot use up all receive memory. While most of that memory
+     * is free, the limit is the holder's whole window. Offers then seldom wait for space, which saves a wake-up for each piece.
+     */
+    static final int SHARE_SLOTS = 4;
 
     private final Digest blob;
     private final ByteRange range;
@@ -90,7 +93,8 @@ final class RdmaRead {
 
     /** Reserves space for one more piece. Returns false if the limit is reached or the read has ended. */
     synchronized boolean reserve() {
-        if (takenSlots == SLOTS_MAX || isOver()) {
+        int limit = memory.isMostlyFree() ? StagingWindow.SLOTS : SHARE_SLOTS;
+        if (takenSlots >= limit || isOver()) {
             return false;
         }
         takenSlots++;

@@ -48,6 +48,11 @@ final class SlotMemory implements AutoCloseable {
         return free[--freeCount];
     }
 
+    /** Whether more than half of the slots are free. */
+    synchronized boolean isMostlyFree() {
+        return freeCount > free.length / 2;
+    }
+
     void giveBack(int slot) {
         synchronized (this) {
             free[freeCount++] = slot;
