@@ -34,7 +34,7 @@ final class ShareClient implements AutoCloseable {
         }
     }
 
-    /** Whether a share has a path. That is unknown without shares, with release 0.4.0, and if a stopped daemon has left no list. */
+    /** Whether a share has a path. That is unknown without shares, and if a stopped daemon has left no list. */
     enum Place {
         INSIDE,
         OUTSIDE,
