@@ -34,6 +34,7 @@ import ringpull.origin.OriginException;
 import ringpull.origin.http.HostileServer;
 import ringpull.origin.http.Proxies;
 import ringpull.origin.http.TunnelProxy;
+import ringpull.transport.Await;
 
 class TokenTest extends HostileFixture {
     private static final String NAME = "registry.test";
@@ -125,6 +126,67 @@ class TokenTest extends HostileFixture {
         origin.resolve(repository(NAME), "v1");
         origin.resolve(repository(NAME), "v1");
         assertThat(tokenRequests(server)).hasSize(2);
+    }
+
+    @Test
+    void aKnownTokenServerIsAskedBesideTheRequestThatGetsTheChallenge() throws Exception {
+        CountDownLatch secondToken = new CountDownLatch(2);
+        HostileServer realm = plain((request, out) -> {
+            granting("").answer(request, out);
+            secondToken.countDown();
+        });
+        HostileServer server = plain((request, out) -> {
+            if (request.target().endsWith("/v2")) {
+                await(secondToken);
+            }
+            guarded(realm.url()).answer(request, out);
+        });
+        Origin origin = origin(registry(NAME, server.url()));
+        origin.resolve(repository(NAME), "v1");
+        goodToken.set("token-2");
+
+        assertThat(origin.resolve(repository(NAME), "v2").digest()).isEqualTo(MANIFEST_DIGEST);
+
+        assertThat(realm.requests()).map(HostileServer.Request::target).containsExactly(TARGET, TARGET);
+        assertThat(server.requests()).hasSize(4);
+    }
+
+    @Test
+    void anEarlyTokenIsNotUsedIfTheChallengeNamesAnotherServer() throws Exception {
+        HostileServer first = plain((_, out) -> sendToken(out, "{\"token\":\"token-1\"}"));
+        HostileServer second = plain(granting(""));
+        HostileServer server = plain((request, out) ->
+                guarded((request.target().endsWith("/v1") ? first : second).url()).answer(request, out));
+        Origin origin = origin(registry(NAME, server.url()));
+        origin.resolve(repository(NAME), "v1");
+        goodToken.set("token-2");
+
+        assertThat(origin.resolve(repository(NAME), "v2").digest()).isEqualTo(MANIFEST_DIGEST);
+
+        assertThat(server.requests()).noneMatch(request -> request.target().endsWith("/v2")
+                && request.header("authorization").equals(Optional.of("Bearer token-1")));
+    }
+
+    @Test
+    void aRegistryThatStopsRequiringTokensCausesOneInVain() throws Exception {
+        HostileServer realm = plain(granting(""));
+        HostileServer server = plain((request, out) -> {
+            if (request.target().endsWith("/v1")) {
+                guarded(realm.url()).answer(request, out);
+            } else {
+                sendManifest(request, out);
+            }
+        });
+        Origin origin = origin(registry(NAME, server.url()));
+        origin.resolve(repository(NAME), "v1");
+        origin.resolve(repository(NAME), "open");
+        Await.until("the early token", () -> realm.requests().size() == 2);
+
+        for (int i = 0; i < 5; i++) {
+            origin.resolve(repository(NAME), "open");
+        }
+
+        assertThat(realm.requests()).hasSize(2);
     }
 
     @Test

@@ -37,6 +37,7 @@ final class RegistryLogin {
     private final RegistryCredentials credentials;
     private final TokenClient client;
     private final TokenCache tokens;
+    private final EarlyToken early;
     private final RejectedLogins rejections;
 
     /** The scopes whose token is anonymous, because the login was rejected. */
@@ -59,6 +60,7 @@ final class RegistryLogin {
         this.credentials = credentials;
         this.client = new TokenClient(pool, clock);
         this.tokens = new TokenCache(clock);
+        this.early = new EarlyToken(clock);
     }
 
     Optional<RegistrySecret> secret(RepositoryScope scope) throws OriginException.Denied {
@@ -71,19 +73,27 @@ final class RegistryLogin {
 
     void forgetToken(RepositoryScope scope) {
         tokens.forget(scope.toPull());
+        early.forget(scope.toPull());
     }
 
-    /** The header to send before any challenge, if the endpoint has required one before. */
+    /**
+     * The header to send before any challenge, if the endpoint has required one before. If there is none, the token for the challenge is
+     * requested in the background.
+     */
     Optional<String> ready(RepositoryScope scope) throws OriginException {
         if (withoutLogin.contains(scope.toPull()) && rejection(scope).isEmpty()) {
-            tokens.forget(scope.toPull());
+            forgetToken(scope);
             withoutLogin.remove(scope.toPull());
         }
         Optional<String> token = tokens.ready(scope.toPull()).map(value -> "Bearer " + value);
-        if (token.isEmpty() && asksForPassword) {
+        if (token.isPresent()) {
+            return token;
+        }
+        if (asksForPassword) {
             return basic(scope);
         }
-        return token;
+        early.start(scope.toPull(), server -> fetch(server, scope, scope.toPull()));
+        return Optional.empty();
     }
 
     /**
@@ -188,21 +198,36 @@ final class RegistryLogin {
 
     private String token(Challenge challenge, RepositoryScope scope, String rejected)
             throws OriginException, InterruptedException {
-        HttpUrl realm = realm(challenge.parameters().getOrDefault("realm", ""));
-        String service = challenge.parameters().getOrDefault("service", "");
+        EarlyToken.Server server = new EarlyToken.Server(
+                challenge.parameters().getOrDefault("realm", ""),
+                challenge.parameters().getOrDefault("service", ""));
         String rejectedToken = isToken(rejected) ? rejected.substring("Bearer ".length()) : "";
         String named = challenge.pullScope(scope.toPull());
-        return tokens.get(scope.toPull(), rejectedToken, () -> {
-            Optional<RegistrySecret> secret = secretFor(realm, scope);
-            if (secret.isPresent()) {
-                Optional<TokenCache.Token> token = logIn(login(secret.get(), scope), realm, service, named);
-                if (token.isPresent()) {
-                    return token.get();
-                }
-                withoutLogin.add(scope.toPull());
-            }
-            return client.fetch(realm, service, named, Optional.empty());
+        boolean isUsual = named.equals(scope.toPull());
+        String token = tokens.get(scope.toPull(), rejectedToken, () -> {
+            Optional<TokenCache.Token> ahead =
+                    isUsual && rejected.isEmpty() ? early.take(server, named) : Optional.empty();
+            return ahead.isPresent() ? ahead.get() : fetch(server, scope, named);
         });
+        if (isUsual) {
+            early.expect(server);
+        }
+        return token;
+    }
+
+    /** @param named the scope as the token server knows it */
+    private TokenCache.Token fetch(EarlyToken.Server server, RepositoryScope scope, String named)
+            throws OriginException, InterruptedException {
+        HttpUrl realm = realm(server.realm());
+        Optional<RegistrySecret> secret = secretFor(realm, scope);
+        if (secret.isPresent()) {
+            Optional<TokenCache.Token> token = logIn(login(secret.get(), scope), realm, server.service(), named);
+            if (token.isPresent()) {
+                return token.get();
+            }
+            withoutLogin.add(scope.toPull());
+        }
+        return client.fetch(realm, server.service(), named, Optional.empty());
     }
 
     /** Returns empty if the login is rejected. */
