@@ -282,6 +282,29 @@ class EverydayPullTest {
     }
 
     @Test
+    void aChallengeBeforeTheDownloadDoesNotRepeatTheCheckOfTheSameToken() throws Exception {
+        Image image = image(300, 1_000);
+        registry.closed.add(image.repository);
+        LocalNode node = nodes.getFirst();
+        String[] loggedIn = {"Authorization", "Bearer user", "User-Agent", CONTAINERD};
+        String manifest = image.manifest.path(image.repository) + "?ns=" + LocalRing.REGISTRY;
+
+        assertThat(resolve(node, image, "User-Agent", CONTAINERD).statusCode()).isEqualTo(401);
+        assertThat(resolve(node, image, loggedIn).statusCode()).isEqualTo(200);
+        assertThat(node.send("GET", manifest, "User-Agent", CONTAINERD).statusCode())
+                .isEqualTo(401);
+        assertThat(node.send("GET", manifest, loggedIn).body()).isEqualTo(image.manifest.bytes());
+
+        assertThat(registry.count("HEAD " + image.tag)).isOne();
+        assertThat(registry.count("HEAD " + image.manifest.digest())).isZero();
+        assertThat(node.send("GET", manifest, "User-Agent", CONTAINERD).statusCode())
+                .isEqualTo(401);
+        assertThat(node.send("GET", manifest, "Authorization", "Bearer wrong", "User-Agent", CONTAINERD)
+                        .statusCode())
+                .isEqualTo(403);
+    }
+
+    @Test
     void aRepositoryThatTurnsPublicIsServedWithoutALogin() throws Exception {
         Image image = image(300, 1_000);
         registry.closed.add(image.repository);

@@ -61,8 +61,8 @@ public final class AccessGrants {
 
     private final Map<Place, Origin.TagAnswer> contents;
 
-    /** Striped locks, so that concurrent requests for the same content share one answer. */
-    private final Striped<Lock> turns = Striped.lock(64);
+    /** Lets concurrent requests for the same content share one answer. A lock is held during a request, so other content must not share it. */
+    private final Striped<Lock> turns = Striped.lazyWeakLock(1 << 30);
 
     private record Place(Repository repository, Digest digest) {}
 
