@@ -45,6 +45,28 @@ class HubLimitsTest extends HubRingFixture {
     }
 
     @Test
+    void aCrowdSendsTheHubAtMostHalfOfItsDirectRequests() throws Exception {
+        hub.redirectSmallFiles();
+        for (int i = 1; i <= 8; i++) {
+            hub.with("small-" + i, OriginContract.random(1_000 + i));
+        }
+        List<LocalNode> nodes = grow(4);
+
+        ring.atOnce(nodes, node -> {
+            snapshot(node);
+            return true;
+        });
+
+        // Directly, a loader asks for the revision and the list, sends a HEAD for each file, and a GET for each small one.
+        int direct = 2 + hub.files().size() + 9;
+        assertThat(hub.requests()).hasSizeLessThanOrEqualTo(nodes.size() * direct / 2);
+        assertThat(hub.count("GET /api/models/" + ModelHub.MODEL + "/revision/main"))
+                .isLessThanOrEqualTo(nodes.size());
+        assertThat(hub.count("GET /api/resolve-cache/")).isEqualTo(9);
+        assertThat(hub.count("HEAD /api/resolve-cache/")).isZero();
+    }
+
+    @Test
     void aSignedUrlIsRenewedOnceWhenItExpires() throws Exception {
         LocalNode node = grow(1).getFirst();
         byte[] large = OriginContract.random(20 * LocalRing.MIB);

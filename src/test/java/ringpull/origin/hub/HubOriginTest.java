@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.time.Duration;
@@ -12,6 +13,7 @@ import java.time.InstantSource;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
+import java.util.zip.GZIPOutputStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -25,6 +27,7 @@ import ringpull.core.blob.Digest;
 import ringpull.core.blob.Grant;
 import ringpull.core.blob.Source;
 import ringpull.core.limits.Timeouts;
+import ringpull.demo.LocalServer;
 import ringpull.origin.Origin;
 import ringpull.origin.OriginContract;
 import ringpull.origin.OriginException;
@@ -78,6 +81,48 @@ class HubOriginTest {
 
         assertThat(answer.file()).contains(new HubFile(Digest.of(CONFIG), CONFIG.length));
         assertThat(answer.headers()).containsEntry("etag", "\"" + ModelHub.gitName(CONFIG) + "\"");
+    }
+
+    @Test
+    void aRedirectToTheHubsCacheIsFollowedOnlyByTheDownload() throws Exception {
+        String cached = "/api/resolve-cache/models/" + ModelHub.MODEL + "/" + ModelHub.COMMIT + "/config.json";
+        hub.redirectSmallFiles();
+        hub.rule(exchange -> {
+            boolean isFile = exchange.getRequestURI().getPath().equals(cached);
+            exchange.getResponseHeaders().set("Content-Type", isFile ? "text/plain; charset=utf-8" : "text/html");
+            return false;
+        });
+
+        HubAnswer answer = ask(FOLDER + "config.json");
+
+        assertThat(answer.status()).isEqualTo(200);
+        assertThat(answer.file()).contains(new HubFile(Digest.of(CONFIG), CONFIG.length));
+        assertThat(answer.headers())
+                .containsEntry("etag", "\"" + ModelHub.gitName(CONFIG) + "\"")
+                .containsEntry("x-repo-commit", ModelHub.COMMIT)
+                .containsEntry("content-type", "text/plain; charset=utf-8");
+        assertThat(ask(FOLDER + "config.json").file()).isEqualTo(answer.file());
+        String head = "HEAD /" + FOLDER + "config.json";
+        assertThat(hub.requests()).containsExactly(head, "GET " + cached, head);
+    }
+
+    @Test
+    void aFileFromTheHubsCacheThatAProxyHasCompressedIsShared() throws Exception {
+        ByteArrayOutputStream compressed = new ByteArrayOutputStream();
+        try (GZIPOutputStream gzip = new GZIPOutputStream(compressed)) {
+            gzip.write(CONFIG);
+        }
+        hub.redirectSmallFiles();
+        hub.rule(exchange -> {
+            boolean isDownload = exchange.getRequestMethod().equals("GET");
+            if (isDownload) {
+                exchange.getResponseHeaders().set("Content-Encoding", "gzip");
+                LocalServer.send(exchange, 200, compressed.toByteArray());
+            }
+            return isDownload;
+        });
+
+        assertThat(ask(FOLDER + "config.json").file()).contains(new HubFile(Digest.of(CONFIG), CONFIG.length));
     }
 
     @Test

@@ -83,6 +83,7 @@ public final class ModelHub implements AutoCloseable {
     private final AtomicInteger wrongAnswers = new AtomicInteger();
     private volatile boolean listsArePublic;
     private volatile boolean lenient;
+    private volatile boolean redirectsSmallFiles;
     private volatile Rule rule = _ -> false;
     private final AtomicInteger signature = new AtomicInteger();
 
@@ -189,6 +190,12 @@ public final class ModelHub implements AutoCloseable {
 
     /** Serves files under other spellings of their paths too, as a hub or a proxy in front of it may. */
     public void normalizePaths() {
+        lenient = true;
+    }
+
+    /** Redirects small files to {@code /api/resolve-cache/}, as huggingface.co does in a public repository. */
+    public void redirectSmallFiles() {
+        redirectsSmallFiles = true;
         lenient = true;
     }
 
@@ -332,6 +339,14 @@ public final class ModelHub implements AutoCloseable {
         byte[] file = history.getOrDefault(revision, files).get(name);
         if (file == null) {
             error(exchange, 404, "EntryNotFound", "Entry not found");
+            return;
+        }
+        boolean isCached = exchange.getRequestURI().getPath().startsWith("/api/resolve-cache/");
+        if (file.length < LARGE_BYTES && redirectsSmallFiles && !isCached) {
+            exchange.getResponseHeaders().set("X-Linked-Etag", "\"" + gitName(file) + "\"");
+            exchange.getResponseHeaders()
+                    .set("Location", "/api/resolve-cache/models/" + model + "/" + revision + "/" + name);
+            exchange.sendResponseHeaders(307, -1);
             return;
         }
         if (file.length < LARGE_BYTES) {

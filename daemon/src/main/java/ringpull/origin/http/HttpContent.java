@@ -35,6 +35,22 @@ public final class HttpContent {
         return stream(get, reached, offset, Long.MAX_VALUE, known);
     }
 
+    /** Opens a whole file whose server never stores it compressed. If a proxy has compressed it, an unknown size is requested with HEAD. */
+    public static OriginStream openUncompressed(Get get, OptionalLong known)
+            throws OriginException, InterruptedException {
+        EndpointAnswer reached = get.send("GET", Map.of(), Purpose.CONTENT);
+        OptionalLong size = known;
+        if (known.isEmpty() && isWhole(reached.answer()) && ContentEncoding.isClaimed(reached.answer())) {
+            try {
+                size = sizeAlone(get);
+            } catch (OriginException | InterruptedException e) {
+                reached.close();
+                throw e;
+            }
+        }
+        return stream(get, reached, 0, Long.MAX_VALUE, size);
+    }
+
     /** Opens a range. An endpoint that ignores ranges can serve only a range at offset 0. */
     public static OriginStream openRun(Get get, ByteRange run, OptionalLong known)
             throws OriginException, InterruptedException {

@@ -27,6 +27,7 @@ import ringpull.origin.hub.HubAnswer.HubFile;
  */
 record FileHead(HttpEndpoint endpoint, HubAnswer answer, Optional<HttpUrl> url, OptionalLong sizeBytes) {
     private static final Pattern SHA256 = Pattern.compile("(?:W/)?\"?([0-9a-f]{64})\"?");
+    private static final Pattern SHA1 = Pattern.compile("(?:W/)?\"?([0-9a-f]{40})\"?");
     private static final Pattern HASH = Pattern.compile("(?:W/)?\"?([0-9a-f]{64}|[0-9a-f]{40})\"?");
     private static final String COMMIT = "x-repo-commit";
     private static final String LINKED_ETAG = "x-linked-etag";
@@ -45,7 +46,7 @@ record FileHead(HttpEndpoint endpoint, HubAnswer answer, Optional<HttpUrl> url, 
             redirect.header(LINKED_ETAG)
                     .or(() -> here ? Optional.empty() : redirect.header("etag"))
                     .ifPresent(etag -> linked.put("etag", etag));
-            return target.isReached(redirect, here) || isLarge(redirect, here);
+            return target.isReached(redirect, here) || isLarge(redirect, here) || (here && isInGit(redirect));
         };
         try (EndpointAnswer reached = endpoint.send("HEAD", path.text(), own, Purpose.ANSWER, arrival)) {
             HubQueries.checkWorks(reached);
@@ -71,6 +72,9 @@ record FileHead(HttpEndpoint endpoint, HubAnswer answer, Optional<HttpUrl> url, 
                     "the hub states only a Xet hash for this file, and no SHA-256, so the ring cannot"
                             + " verify it: load it with huggingface_hub, which gets it from the hub");
         }
+        if (isInGit(reached.answer())) {
+            return new HubAnswer(200, linked, Optional.empty(), new byte[0]);
+        }
         boolean isError = reached.answer().status() >= 400;
         if (isError && !reached.home() && linked.containsKey(COMMIT)) {
             return new HubAnswer(200, linked, Optional.empty(), new byte[0]); // the URL may be signed for GET only
@@ -85,6 +89,13 @@ record FileHead(HttpEndpoint endpoint, HubAnswer answer, Optional<HttpUrl> url, 
                     .map(sha256 -> new HubFile(Digest.parse("sha256:" + sha256), sizeBytes));
         }
         return new HubAnswer(last.status(), headers, file, new byte[0]);
+    }
+
+    /** Adds the Content-Type of the download, unless the HEAD had one. */
+    FileHead withType(String type) {
+        return answer.header("content-type").isPresent()
+                ? this
+                : new FileHead(endpoint, answer.with("content-type", HubPages.printable(type)), url, sizeBytes);
     }
 
     boolean needsHash() {
@@ -102,6 +113,14 @@ record FileHead(HttpEndpoint endpoint, HubAnswer answer, Optional<HttpUrl> url, 
                 || (!(here && hasSha256Names(redirect))
                         && redirect.header("x-linked-size").isPresent()
                         && digits(redirect.header(LINKED_ETAG), SHA256).isPresent());
+    }
+
+    /** Whether a response is the hub's redirect to its cache of files in git. It has the commit and the ETag, and the download has the rest. */
+    private static boolean isInGit(HttpAnswer response) {
+        return response.status() / 100 == 3
+                && response.header("location").orElse("").contains("/api/resolve-cache/")
+                && response.header(COMMIT).isPresent()
+                && digits(response.header(LINKED_ETAG), SHA1).isPresent();
     }
 
     /** Whether a response is a redirect for a file that has only a Xet hash. That hash has 64 digits too, and may be the ETag. */

@@ -18,6 +18,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BiConsumer;
 import java.util.stream.Stream;
 import ringpull.core.blob.Digest;
@@ -30,6 +31,7 @@ import ringpull.origin.OriginException;
 import ringpull.origin.OriginStream;
 import ringpull.origin.RequestKind;
 import ringpull.origin.StreamThreads;
+import ringpull.origin.http.EndpointAnswer;
 import ringpull.origin.http.Failover;
 import ringpull.origin.http.HttpContent;
 import ringpull.origin.http.HttpEnvironment;
@@ -134,22 +136,26 @@ final class GitFiles implements AutoCloseable {
      */
     static HubAnswer download(HubPath path, FileHead head, Map<String, String> own, HubOrigin.Keeper keeper)
             throws OriginException, InterruptedException {
+        AtomicReference<Optional<String>> type = new AtomicReference<>(Optional.empty());
         HttpContent.Get get = (method, headers, purpose) -> {
             Map<String, String> all = new HashMap<>(own);
             all.putAll(headers);
-            return head.url().isPresent()
+            EndpointAnswer reached = head.url().isPresent()
                     ? head.endpoint().follow(head.url().get(), method, path.text(), all, purpose)
                     : head.endpoint().send(method, path.text(), all, purpose);
+            type.set(reached.answer().header("content-type"));
+            return reached;
         };
-        try (OriginStream stream = HttpContent.open(get, 0, head.sizeBytes())) {
+        try (OriginStream stream = HttpContent.openUncompressed(get, head.sizeBytes())) {
+            FileHead typed = type.get().map(head::withType).orElse(head);
             long wantedBytes = stream.sizeBytes() <= FileHead.GIT_BYTES_MAX ? stream.sizeBytes() : 0;
             Optional<MemoryBudget.Reservation> memory = HubQueries.MEMORY.tryReserve(wantedBytes);
             try {
                 // Without memory, the file is downloaded again when a client wants it.
                 byte[] content = new byte[memory.isPresent() ? (int) wantedBytes : 0];
                 return stream.sizeBytes() <= FileHead.GIT_BYTES_MAX
-                        ? read(path, head, stream, content, keeper)
-                        : StreamThreads.call(stream, () -> read(path, head, stream, content, keeper));
+                        ? read(path, typed, stream, content, keeper)
+                        : StreamThreads.call(stream, () -> read(path, typed, stream, content, keeper));
             } finally {
                 memory.ifPresent(MemoryBudget.Reservation::close);
             }
