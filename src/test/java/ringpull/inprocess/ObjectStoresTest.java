@@ -39,6 +39,7 @@ import ringpull.core.blob.Reference;
 import ringpull.core.config.Config;
 import ringpull.core.files.PathFilter;
 import ringpull.core.files.WholeFile;
+import ringpull.demo.NodeConfig;
 import ringpull.origin.OriginContract;
 import ringpull.origin.bucket.BucketFiles;
 import ringpull.origin.bucket.BucketObject;
@@ -507,11 +508,18 @@ class ObjectStoresTest extends LocalRingFixture {
     @ValueSource(booleans = {false, true})
     void prefetchFollowsAFolderAndKeepsItDuringAnOutage(boolean isPrivate) throws Exception {
         store.objects.putAll(Map.of("m/left.bin", utf8("out"), "m/empty", new byte[0]));
-        LocalNode node = members(isPrivate, "[prefetch]\nmodels = ['" + FOLDER + "']\nexclude = ['*.bin']")
-                .getFirst();
-        for (LocalNode member : ring.nodes()) {
+        // Both begin in a settled ring. The first node has no seed, so at its start it would not wait for the second.
+        List<LocalNode> nodes = members(isPrivate, "");
+        String prefetch = "\n[prefetch]\nmodels = ['" + FOLDER + "']\nexclude = ['*.bin']";
+        ring.atOnce(nodes, member -> {
+            LocalNode.write(member.config().more(member.config().more() + prefetch));
+            return member.ringpull("reload");
+        });
+        for (LocalNode member : nodes) {
             awaitPrefetched(member);
         }
+        LocalNode node = nodes.getFirst();
+        NodeConfig config = node.config().more(node.config().more() + prefetch);
         JsonNode before = folders(node).getFirst();
         assertThat(before.path("size_bytes").asInt()).isOne();
         assertThat(store.requests)
@@ -520,7 +528,7 @@ class ObjectStoresTest extends LocalRingFixture {
 
         store.objects.put("m/a", utf8("new"));
         node.stop();
-        LocalNode restarted = ring.join(node.config());
+        LocalNode restarted = ring.join(config);
         Await.until(
                 "only the new version is pinned",
                 () -> folders(restarted).stream()
@@ -532,9 +540,27 @@ class ObjectStoresTest extends LocalRingFixture {
 
         store.rule = _ -> "403 AccessDenied";
         restarted.stop();
-        LocalNode refused = ring.join(node.config());
+        LocalNode refused = ring.join(config);
         awaitPrefetched(refused);
         Await.until("the problem", () -> refused.run("status", "--json").out().contains("stays at its stored version"));
+    }
+
+    @Test
+    void prefetchWaitsForASeedThatHasNotAnsweredYet() throws Exception {
+        try (ServerSocket seed = new ServerSocket(0, 0, InetAddress.getLoopbackAddress())) {
+            LocalNode node = ring.start(ring.config("late")
+                    .joining("127.0.0.1:" + seed.getLocalPort())
+                    .more("[[registry]]\nname = '" + store.host() + "'"));
+            Await.until(
+                    "the node to be its own home",
+                    () -> node.ringpull("members", "--json").out().contains("\"eligible\":true"));
+
+            LocalNode.write(node.config().more(node.config().more() + "\n[prefetch]\nmodels = ['" + FOLDER + "']"));
+            node.ringpull("reload");
+
+            Await.until("the prefetch to wait", () -> node.run("status", "--json").out().contains("is joining its ring"));
+            assertThat(store.requests).isEmpty();
+        }
     }
 
     private static void awaitPrefetched(LocalNode node) throws Exception {

@@ -391,7 +391,7 @@ final class MemberSide implements Place {
                 .findFirst()
                 .orElseThrow();
         return (self.eligible() || ring.hasSteppedDown())
-                        && (!alone || self.problem().isEmpty())
+                        && (!alone || (self.problem().isEmpty() && !ring.isSeeking()))
                 ? Optional.empty()
                 : Optional.of(self.problem().isEmpty() ? "this node is joining its ring" : self.problem());
     }

@@ -142,11 +142,11 @@ final class Seeds {
     void resolved(RingEvent.Resolved event) {
         for (Seed seed : seeds) {
             if (seed.name.equals(event.seed()) && seed.openCalls == 0) {
-                seed.reached = false;
                 seed.problem = event.problem().isEmpty() ? "" : "does not answer: " + event.problem();
                 if (seed.isBalancer && !event.addresses().isEmpty()) {
                     askBalancer(seed, event.addresses());
                 } else {
+                    seed.reached = false;
                     contact(seed, unknownAddresses(seed, event.addresses()));
                 }
             }
@@ -176,6 +176,7 @@ final class Seeds {
 
                     @Override
                     public void failed(String reason) {
+                        seed.reached = false;
                         seed.problem = reason;
                         ended(seed);
                     }
