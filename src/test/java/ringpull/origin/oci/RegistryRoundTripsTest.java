@@ -1,5 +1,6 @@
 package ringpull.origin.oci;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -100,5 +101,20 @@ class RegistryRoundTripsTest extends HostileFixture {
                         && request.header("authorization").isPresent())
                 .map(HostileServer.Request::method)
                 .containsExactly("HEAD");
+    }
+
+    @Test
+    void aDeniedLookupHasTheChallengeForItsClient() throws Exception {
+        HostileServer realm = plain((_, out) -> HostileServer.send(out, 200, "{\"token\":\"t\"}".getBytes(UTF_8)));
+        String challenge = "Bearer realm=\"" + realm.url() + "/token\"";
+        HostileServer closed = plain((_, out) -> HostileServer.send(out, 401, "WWW-Authenticate: " + challenge));
+        OciOrigin anonymous = origin(registry(REPOSITORY.registry(), closed.url()));
+        assertThatThrownBy(() -> anonymous.resolve(REPOSITORY, "v1")).isInstanceOf(OriginException.Denied.class);
+
+        assertThat(anonymous.challenge(REPOSITORY, "v1")).contains(challenge);
+        assertThat(closed.requests()).as("without and with a token").hasSize(2);
+
+        assertThat(anonymous.challenge(REPOSITORY, "v1")).contains(challenge);
+        assertThat(closed.requests()).hasSize(3);
     }
 }

@@ -12,6 +12,7 @@ import java.util.function.Predicate;
 import java.util.regex.Matcher;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.Repository;
+import ringpull.core.limits.Caches;
 import ringpull.fetch.swarm.Arrival;
 import ringpull.origin.OriginException;
 import ringpull.origin.http.EndpointAnswer;
@@ -29,10 +30,16 @@ final class RegistryEndpoint extends HttpEndpoint {
     /** A signed URL outlasts the access to its repository, so the registry is asked again after this time. */
     private static final Duration LINKS_LAST = Duration.ofMinutes(1);
 
+    private static final Duration UNMET_LASTS = Duration.ofSeconds(1);
+
     private final Settings settings;
     private final String pathPrefix;
     private final RegistryLogin login;
     private final StorageLinks links;
+
+    /** The challenges for repositories that this node's token has just failed to open. */
+    private final Map<RepositoryScope, List<String>> unmet;
+
     private final Predicate<String> wasRefused;
     private volatile boolean hasDelegated;
 
@@ -68,6 +75,7 @@ final class RegistryEndpoint extends HttpEndpoint {
         this.pathPrefix = path.startsWith(API + "/") ? path.substring(API.length() + 1) + "/" : "";
         this.login = login;
         this.links = new StorageLinks(LINKS_LAST, clock);
+        this.unmet = Caches.map(TokenCache.SCOPES_MAX, UNMET_LASTS, clock);
     }
 
     Settings settings() {
@@ -206,7 +214,16 @@ final class RegistryEndpoint extends HttpEndpoint {
         if (RegistryErrors.isForeign(first.answer())) {
             throw first.failure().inconclusive();
         }
-        return request.send(Optional.of(login.answer(challenges, scope, ready.orElse(""))));
+        EndpointAnswer second = request.send(Optional.of(login.answer(challenges, scope, ready.orElse(""))));
+        if (ready.isEmpty() && second.home() && second.answer().status() == 401) {
+            unmet.put(scope, challenges);
+        }
+        return second;
+    }
+
+    /** Returns once the challenges to an anonymous request that has just ended in a denial, so that its client needs no second one. */
+    Optional<List<String>> takeChallenges(Repository repository) {
+        return Optional.ofNullable(unmet.remove(scope(repository)));
     }
 
     private EndpointAnswer sendAsNode(

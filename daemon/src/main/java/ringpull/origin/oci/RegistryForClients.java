@@ -69,7 +69,10 @@ final class RegistryForClients {
         if (!endpoint.isConfidential()) {
             throw obstacle("does not use TLS", NEEDS_TLS);
         }
-
+        Optional<List<String>> received = endpoint.takeChallenges(repository);
+        if (received.isPresent()) {
+            return select(received.get());
+        }
         // A client that gets no challenge asks the registry itself, so it does not wait long here.
         return asked.ask(RequestKind.lookup(repository, reference).with(Optional.of("")), registry -> {
             try (EndpointAnswer reached = registry.askAs(
