@@ -71,6 +71,13 @@ class PackedTreeTest extends LocalRingFixture {
         assertThat(listed.path("complete").asBoolean()).isTrue();
         assertThat(listed.path("blobs").asInt()).isLessThan(150);
         assertThat(root(add(nodes.getLast(), to))).isEqualTo(root(added));
+
+        Map<String, String> before = describe(to);
+        Files.setLastModifiedTime(tree.resolve("lib/p1/m1.py"), FileTime.fromMillis(0));
+        SmallFileTree.write(tree, "lib/p2/m2.py", "rebuilt");
+        Ran refused = nodes.getLast().run("pull", root(add(nodes.getLast(), tree)), "--to", to.toString());
+        assertThat(refused.err()).contains("lib/p2/m2.py exists with different content");
+        assertThat(describe(to)).isEqualTo(before);
     }
 
     @Test
@@ -114,7 +121,7 @@ class PackedTreeTest extends LocalRingFixture {
         LocalNode node = ring.grow(1).getFirst();
         Path small = temp.resolve("small");
         SmallFileTree.writePackage(small, 0, "first", 3);
-        for (String name : List.of("removed", "lib64/becomes-a-link", "bin/native", "lib/p1/m1.py")) {
+        for (String name : List.of("removed", "lib64/deep/becomes-a-link", "lib64/file", "bin/native", "lib/p1/m1.py")) {
             SmallFileTree.write(small, name, "of the small tree");
         }
         Path packed = SmallFileTree.packed(temp.resolve("packed"));
@@ -124,6 +131,7 @@ class PackedTreeTest extends LocalRingFixture {
         SmallFileTree.write(to, "own", "the user's");
 
         add(node, packed, "--name", "env");
+        Files.delete(to.resolve("lib64/deep/becomes-a-link")); // as after an interrupted update
         pull(node, NAME, to);
         Map<String, String> found = describe(to);
         assertThat(found.remove("own")).isNotNull();

@@ -128,4 +128,13 @@ class PackTest {
 
         assertThat(TargetFolder.names(temp)).containsExactly("right");
     }
+
+    @Test
+    void aLinkHasNoContentThatWouldBeRead() {
+        assertThat(ArtifactLayer.of(
+                        List.of(ContentPart.file(EMPTY.digest(), 3L << 30)),
+                        List.of(Map.of(ArtifactLayer.TITLE, "a", ArtifactLayer.LINK, "b"))))
+                .extracting(ArtifactLayer::form)
+                .containsExactly(ArtifactLayer.Form.SKIPPED);
+    }
 }

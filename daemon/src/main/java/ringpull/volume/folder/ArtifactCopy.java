@@ -19,6 +19,7 @@ import java.util.concurrent.locks.ReadWriteLock;
 import java.util.concurrent.locks.ReentrantReadWriteLock;
 import java.util.function.LongConsumer;
 import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import ringpull.core.blob.Digest;
@@ -367,6 +368,9 @@ public final class ArtifactCopy implements AutoCloseable {
             }
         }
         checkSpace(missingBytes);
+        if (conflict.isEmpty()) {
+            adoptTimes(entries, found);
+        }
         source.expect(
                 needed.stream().flatMap(entry -> entry.contents().stream()).toList());
         progress.begins(entries.size());
@@ -381,7 +385,7 @@ public final class ArtifactCopy implements AutoCloseable {
         try (WriteQueue<LayerWriter.Written> queue = queue(needed.size(), placed)) {
             for (int i = 0; i < entries.size(); i++) {
                 Entry entry = entries.get(i);
-                if (found.get(i) == Found.SAME) {
+                if (found.get(i).hasContent()) {
                     queue.report(writer.same(entry.layer()));
                     continue;
                 }
@@ -409,6 +413,18 @@ public final class ArtifactCopy implements AutoCloseable {
             queue.flush();
         }
         return placed;
+    }
+
+    /** Call it only for a folder that has no other version, whose compiled files may depend on these times. */
+    void adoptTimes(List<Entry> entries, List<Found> found) throws IOException {
+        List<ArtifactLayer> outdated = IntStream.range(0, entries.size())
+                .filter(i -> found.get(i) == Found.OTHER_TIME)
+                .mapToObj(i -> entries.get(i).layer())
+                .toList();
+        var _ = Parallel.map(outdated, WriteQueue.THREADS, layer -> {
+            writer.adoptTime(layer);
+            return layer;
+        });
     }
 
     private boolean isNeeded(ArtifactLayer layer, Found found) {

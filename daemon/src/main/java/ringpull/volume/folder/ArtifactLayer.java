@@ -134,7 +134,7 @@ record ArtifactLayer(
         boolean isInside = RelativePath.ofEntry(name)
                 .filter(path -> path.canLinkTo(target))
                 .isPresent();
-        return isInside
+        return isInside && part.sizeBytes() == 0
                 ? new ArtifactLayer(
                         part, Form.LINK, name, FILE_MODE, "", List.of(part), Original.UNLISTED, OptionalInt.empty(), target)
                 : skipped(part, name, "it is a link that may lead out of the folder");

@@ -35,7 +35,10 @@ public final class ArtifactLinks implements AutoCloseable {
 
     private static final long EXPANSION_MAX = 100;
 
-    /** These are too large to copy. No program needs their mtime, and they are executable only by accident, as after {@code chmod -R 777}. */
+    /** Programs compare the mtimes of sources. A larger file is data, whose time is not worth a second copy. */
+    private static final long TIMED_BYTES_MAX = 64L << 20;
+
+    /** These are executable only by accident, as after {@code chmod -R 777}, and are too large to copy. */
     private static final Pattern WEIGHTS =
             Pattern.compile(".*\\.(safetensors|gguf|onnx|pt|pth|ckpt|distcp)|.*model[^/]*\\.bin");
 
@@ -231,8 +234,8 @@ public final class ArtifactLinks implements AutoCloseable {
     /** A link has the mode and the mtime of the stored blob, which other mounts share. So a file that needs its own is copied. */
     private static boolean needsCopy(ArtifactLayer layer) {
         return layer.packOffset().isPresent()
-                || ((layer.isExecutable() || layer.original().modified().isPresent())
-                        && !WEIGHTS.matcher(layer.name()).matches());
+                || (layer.original().modified().isPresent() && layer.part().sizeBytes() <= TIMED_BYTES_MAX)
+                || (layer.isExecutable() && !WEIGHTS.matcher(layer.name()).matches());
     }
 
     private boolean linkStored(ArtifactLayer layer) throws IOException {

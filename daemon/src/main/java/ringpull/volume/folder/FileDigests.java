@@ -87,16 +87,13 @@ final class FileDigests {
                 : Optional.empty();
     }
 
-    /** If a file {@link #matches} a layer, makes it durable, records it, and gives it the layer's mtime. */
-    boolean keepIfSame(Path file, ArtifactLayer layer) throws IOException {
+    /** If a file {@link #matches} a layer, makes it durable, records it, and returns its mtime. */
+    Optional<Instant> keepIfSame(Path file, ArtifactLayer layer) throws IOException {
         Optional<Inode> inode = matching(file, layer.part());
         if (inode.isPresent()) {
             keep(file, inode.get(), layer);
-            if (!layer.original().hasTime(inode.get().status().modified())) {
-                adoptTime(file, layer, layer.part().digest());
-            }
         }
-        return inode.isPresent();
+        return inode.map(found -> found.status().modified());
     }
 
     /** The digest of a file that is recorded as a copy of this version, and that this user may read. */

@@ -249,11 +249,12 @@ public final class FolderFiles {
             partFiles.add(file);
             return;
         }
+        String valid = checked(name, file);
         if (listed.filter(inode -> inode.status().isRegular()).isEmpty()) {
             var _ = Files.readAttributes(file, BasicFileAttributes.class, LinkOption.NOFOLLOW_LINKS); // names the cause
             throw new IOException(file + " is not a regular file, or is a broken link");
         }
-        String valid = checked(name, file);
+        
         Files.newByteChannel(file).close(); // makes NFS refresh its cached attributes
         File found = new File(file, valid, Inode.behind(file).orElseThrow(() -> new Changed(file, "vanished")));
         if (found.sizeBytes() > Chunk.BLOB_BYTES_MAX) {

@@ -126,7 +126,7 @@ public final class FolderUpdate {
         for (int i = 0; i < entries.size(); i++) {
             ArtifactLayer layer = entries.get(i).layer();
             try {
-                if (found.get(i) != LayerWriter.Found.SAME && !isPresent(layer)) {
+                if (!found.get(i).hasContent() && !isPresent(layer)) {
                     return Optional.empty();
                 }
             } catch (IOException e) {
@@ -137,6 +137,7 @@ public final class FolderUpdate {
             }
             placed.add(PlacedLayer.of(layer.part(), layer.name(), State.SAME, ""));
         }
+        copy.adoptTimes(entries, found);
         target.syncLater(new RelativePath(Bookkeeping.state(name)));
         copy.progress().begins(placed.size());
         placed.forEach(copy.progress()::ended);
@@ -150,7 +151,7 @@ public final class FolderUpdate {
             return false;
         }
         return switch (layer.form()) {
-            case FILE -> digests.keepIfSame(there.get(), layer);
+            case FILE -> digests.matches(there.get(), layer.part());
             case LINK -> hasContent(path.get(), layer.identity());
             default -> layer.part().digest().equals(EMPTY) && target.isFolder(path.get());
         };
@@ -217,6 +218,7 @@ public final class FolderUpdate {
         String unchanged = "nothing in " + target.displayPath() + " was changed: ";
         Set<String> obstacles = new TreeSet<>();
         Set<Written> written = new HashSet<>();
+        Set<RelativePath> remainders = new HashSet<>();
         String current = "";
         try {
             for (Written file : earlier) {
@@ -224,6 +226,14 @@ public final class FolderUpdate {
                 Optional<RelativePath> path = RelativePath.ofEntry(file.path());
                 if (path.isPresent() && hasContent(path.get(), file.digest())) {
                     owned.put(path.get(), file.digest());
+                } else if (path.isPresent()) {
+                    remainders.add(firstMissing(path.get()).parent());
+                }
+            }
+            for (RelativePath folder : remainders) {
+                current = folder.toString();
+                if (!folder.isTop() && TargetFolder.names(target.path().resolve(current)).isEmpty()) {
+                    owned.put(folder, EMPTY); // an interrupted update has removed its files, but not yet itself
                 }
             }
             for (RelativePath path : wanted.keySet()) {
@@ -264,13 +274,19 @@ public final class FolderUpdate {
         return status.isFolder() ? digest.equals(EMPTY) : digests.has(there, digest);
     }
 
-    /** The user's file, folder or link that keeps this path from being written. */
-    private Optional<RelativePath> obstacle(RelativePath wantedPath) throws IOException {
-        ArtifactLayer layer = layer(wantedPath);
+    /** The first folder above a path that is missing or is no folder; otherwise the path itself. */
+    private RelativePath firstMissing(RelativePath wantedPath) {
         RelativePath path = wantedPath;
         while (!target.isFolder(path.parent())) {
             path = path.parent();
         }
+        return path;
+    }
+
+    /** The user's file, folder or link that keeps this path from being written. */
+    private Optional<RelativePath> obstacle(RelativePath wantedPath) throws IOException {
+        ArtifactLayer layer = layer(wantedPath);
+        RelativePath path = firstMissing(wantedPath);
         boolean isItself = path.equals(wantedPath);
         boolean isFree = target.find(path).isEmpty()
                 || (isItself && !layer.isSingle() && target.isFolder(path))

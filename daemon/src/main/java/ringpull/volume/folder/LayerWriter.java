@@ -99,6 +99,9 @@ final class LayerWriter {
         /** {@link #write} would have nothing to do. */
         SAME,
 
+        /** The same, but with another mtime. See {@link #adoptTime}. */
+        OTHER_TIME,
+
         /** It is in the way. For archives and compressed files, only {@link #write} finds that out. */
         OTHER,
 
@@ -106,10 +109,14 @@ final class LayerWriter {
         NOTHING,
 
         /** {@link #write} replaces, links or compares it. */
-        UNDECIDED
+        UNDECIDED;
+
+        boolean hasContent() {
+            return this == SAME || this == OTHER_TIME;
+        }
     }
 
-    /** Compares a layer with the folder. A file that is the same is then durable, and has the layer's mtime. Thread-safe. */
+    /** Compares a layer with the folder. It changes no file, but one that is the same is then durable. Thread-safe. */
     Found compare(ArtifactLayer layer) {
         RelativePath path = RelativePath.ofEntry(layer.name()).orElse(null);
         try {
@@ -117,9 +124,10 @@ final class LayerWriter {
                     ? null
                     : target.locate(path).orElse(null);
             if (path != null && there != null) {
-                if (layer.form() == Form.LINK ? isLink(there, layer) : digests.keepIfSame(there, layer)) {
+                Optional<Instant> modified = layer.form() == Form.LINK ? Optional.empty() : digests.keepIfSame(there, layer);
+                if (modified.isPresent() || (layer.form() == Form.LINK && isLink(there, layer))) {
                     target.visit(path.parent());
-                    return Found.SAME;
+                    return modified.map(layer.original()::hasTime).orElse(true) ? Found.SAME : Found.OTHER_TIME;
                 }
                 if (Inode.at(there).isPresent()) {
                     return isReplaceable(path, there) ? Found.UNDECIDED : Found.OTHER;
@@ -128,6 +136,15 @@ final class LayerWriter {
             return needs(layer) ? Found.NOTHING : Found.UNDECIDED;
         } catch (IOException e) {
             return Found.OTHER; // it cannot be compared
+        }
+    }
+
+    /** Gives a file its layer's mtime, unless it has further names, which may be outside the folder. Thread-safe. */
+    void adoptTime(ArtifactLayer layer) throws IOException {
+        Optional<Path> there = target.find(RelativePath.parse(layer.name()));
+        if (there.isPresent()
+                && (int) Files.getAttribute(there.get(), "unix:nlink", LinkOption.NOFOLLOW_LINKS) == 1) {
+            digests.adoptTime(there.get(), layer, layer.part().digest());
         }
     }
 

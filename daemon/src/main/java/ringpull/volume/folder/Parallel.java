@@ -22,6 +22,9 @@ final class Parallel {
 
     /** Returns the results in the order of the items. */
     static <I, T> List<T> map(List<I> items, int threadsMax, Call<I, T> call) throws IOException {
+        if (items.isEmpty()) {
+            return List.of();
+        }
         AtomicReferenceArray<T> results = new AtomicReferenceArray<>(items.size());
         AtomicInteger next = new AtomicInteger();
         Callable<Boolean> work = () -> {
@@ -30,7 +33,7 @@ final class Parallel {
             }
             return true;
         };
-        int threads = Math.clamp(items.size(), 1, threadsMax);
+        int threads = Math.min(items.size(), threadsMax);
         try (ExecutorService pool = Executors.newFixedThreadPool(
                 threads, Thread.ofPlatform().daemon().name("files-", 0).factory())) {
             var _ = Tasks.results(pool.invokeAll(Collections.nCopies(threads, work)), Tasks.only(IOException.class));

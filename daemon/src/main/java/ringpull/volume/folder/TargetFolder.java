@@ -44,7 +44,7 @@ final class TargetFolder implements AutoCloseable {
     private final SequencedMap<RelativePath, Descriptor> entered = new LinkedHashMap<>(16, 0.75f, true);
 
     /** The folders to which no link leads. Only reads rely on this. */
-    private final Set<RelativePath> realFolders = ConcurrentHashMap.newKeySet();
+    private volatile Set<RelativePath> realFolders = ConcurrentHashMap.newKeySet();
 
     /** What the next sync covers. */
     private final Set<RelativePath> unsynced = ConcurrentHashMap.newKeySet();
@@ -111,7 +111,7 @@ final class TargetFolder implements AutoCloseable {
 
     /** Call it when folders may have been removed, by this command or by another. */
     synchronized void forgetFolders() {
-        realFolders.clear();
+        realFolders = ConcurrentHashMap.newKeySet(); // clearing would scan its whole table each time
         entered.values().forEach(Descriptor::close);
         entered.clear();
     }
