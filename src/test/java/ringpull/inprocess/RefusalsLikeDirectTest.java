@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.net.URI;
 import java.util.List;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import ringpull.Slow;
 import ringpull.demo.LocalServer;
 import ringpull.inprocess.ChangingRegistry.Fault;
@@ -120,6 +122,29 @@ class RefusalsLikeDirectTest extends ChangingRegistryFixture {
             }
             assertThat(client.refusals.toString()).doesNotContain("no rule for " + ChangingRegistry.ROBOT);
         }
+    }
+
+    @ParameterizedTest
+    @CsvSource({"429, true", "503, true", "429, false"})
+    void aFailureHasTheRegistrysTextOnlyIfTheNodeHasNoLogin(int status, boolean hasLogin) throws Exception {
+        registry.push(APP, "v1", IMAGE);
+        LocalNode node = grow(1, hasLogin ? ChangingRegistry.robot("n1") : "").getFirst();
+        registry.rule((exchange, token) -> {
+            if (token.isOfNode()) {
+                registry.refuse(exchange, status, "UNAVAILABLE", "the bill is unpaid");
+            }
+            return token.isOfNode();
+        });
+
+        ModelledClient client = through(node, Kind.CONTAINERD, false);
+        for (String path :
+                List.of("manifests/v1", "blobs/" + IMAGE.blobs().getLast().digest(), "tags/list")) {
+            client.send(node.mirror(), "GET", APP, path);
+        }
+
+        String shown = client.refusals + node.run("status").out();
+        assertThat(shown).contains("answered " + status);
+        assertThat(shown.contains("unpaid")).as(shown).isEqualTo(!hasLogin);
     }
 
     @Test

@@ -26,12 +26,15 @@ import org.apache.hc.core5.http.Header;
 import org.apache.hc.core5.http.HttpEntity;
 import org.apache.hc.core5.http.ProtocolException;
 import org.jspecify.annotations.Nullable;
+import ringpull.core.limits.FoldedLog;
 import ringpull.core.limits.MemoryBudget;
 import ringpull.core.limits.Wait;
 import ringpull.origin.OriginException;
 
 /** The headers and the open body of a response. Not thread-safe. */
 public final class HttpAnswer implements AutoCloseable {
+    private static final FoldedLog log = FoldedLog.of(HttpAnswer.class);
+
     /** An unwanted body up to this size is drained, so that its connection can be reused. */
     private static final int DISCARD_BYTES_MAX = 64 << 10;
 
@@ -55,6 +58,7 @@ public final class HttpAnswer implements AutoCloseable {
     private final AtomicLong receivedBytes = new AtomicLong();
     private boolean finished;
     private boolean isClosed;
+    private boolean isConfidential;
     private String errorBody = "";
 
     HttpAnswer(HttpPool pool, HttpRequestSpec question, HttpUriRequestBase request, ClassicHttpResponse response) {
@@ -234,6 +238,11 @@ public final class HttpAnswer implements AutoCloseable {
         }
     }
 
+    /** Keeps the server's text out of the message of a {@link #failure(String)}, which clients and other members may read. It is logged instead. */
+    public void markConfidential() {
+        isConfidential = true;
+    }
+
     /** Converts an error response to an exception. */
     public OriginException failure(String wanted) {
         String message = url + " answered " + status() + " for " + wanted;
@@ -262,7 +271,12 @@ public final class HttpAnswer implements AutoCloseable {
                 Thread.currentThread().interrupt();
             }
         }
-        return explanation().inParentheses();
+        String text = explanation().inParentheses();
+        if (isConfidential && !text.isEmpty()) {
+            log.warn("{} answered {} to this node's login{}", url, status(), text);
+            return "";
+        }
+        return text;
     }
 
     /** What a registry's or the hub's error says, if its body has been read. The text is empty if it might quote a credential. */

@@ -219,6 +219,9 @@ final class RegistryEndpoint extends HttpEndpoint {
             Arrival arrival)
             throws OriginException, InterruptedException {
         EndpointAnswer reached = send(method, path, with(headers, authorization), purpose, arrival);
+        if (reached.answer().status() >= 400 && hasLogin(scope)) {
+            reached.answer().markConfidential();
+        }
         boolean isRefused = reached.home() && reached.answer().status() == 401 && offersNoToken(reached.answer());
         if (authorization.isPresent()
                 && !RegistryLogin.isToken(authorization.get())
@@ -238,6 +241,15 @@ final class RegistryEndpoint extends HttpEndpoint {
             }
         }
         return reached;
+    }
+
+    /** The site's headers may be a login too. */
+    private boolean hasLogin(RepositoryScope scope) {
+        try {
+            return !settings.headers().isEmpty() || login.secret(scope).isPresent();
+        } catch (OriginException.Denied unreadable) {
+            return true;
+        }
     }
 
     /** Obtains a token if this path needs one, with a HEAD request that registries do not count as a pull. */
