@@ -98,7 +98,7 @@ public final class TenantPull implements AutoCloseable {
         this.loggedInNanos = System.nanoTime() - TOKEN_LIFETIME_MIN.toNanos();
     }
 
-    /** Makes a rate limit end this pull, for a caller that may use the node's record. That can be later than the last anonymous answer. */
+    /** Makes a rate limit end this pull at once, for a caller that may use the node's record and rights instead. */
     public void endAtLimit() {
         endsAtLimit = true;
     }
@@ -232,7 +232,10 @@ public final class TenantPull implements AutoCloseable {
                 && current.digest().equals(served.digest()));
     }
 
-    /** The node's login may have got a later answer than the last anonymous one. */
+    /**
+     * The node's login or cache may have got a later answer than the last anonymous one. The tenant then gets neither: one version is known
+     * to be replaced, and the other is not known to be public.
+     */
     private static boolean hasMovedSince(Attestations.Served served, Tags.TagOutcome now) {
         return now instanceof Tags.TagOutcome.Resolved recorded
                 && !recorded.digest().equals(served.digest())
