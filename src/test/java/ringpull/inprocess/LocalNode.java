@@ -23,6 +23,7 @@ import ringpull.demo.NodeConfig;
 import ringpull.demo.NodeProcess;
 import ringpull.node.EmbeddedDaemon;
 import ringpull.node.SlowLinks;
+import ringpull.store.FileBlobStore;
 import ringpull.transport.Await;
 
 /** One daemon of a {@link LocalRing}. Tests reach it as users do: through its ports and its command line. */
@@ -105,6 +106,10 @@ public final class LocalNode {
 
     void delayMessages(SlowLinks links) {
         daemon.delayMessages(links);
+    }
+
+    FileBlobStore store() {
+        return daemon.store();
     }
 
     /** Runs the periodic eviction now. */

@@ -15,6 +15,7 @@ import ringpull.demo.NodeProcess;
 import ringpull.host.os.HeldPorts;
 import ringpull.host.os.NativeLibraries;
 import ringpull.host.os.Systemd;
+import ringpull.store.FileBlobStore;
 
 /** A {@link Daemon} in the tests' own process. */
 public final class EmbeddedDaemon {
@@ -62,6 +63,10 @@ public final class EmbeddedDaemon {
     /** Delays what other members send to the control port, and its responses. */
     public void delayMessages(SlowLinks links) {
         links.install(daemon.members());
+    }
+
+    public FileBlobStore store() {
+        return daemon.context().store();
     }
 
     /** Runs the periodic eviction now. */

@@ -143,6 +143,12 @@ public abstract class FileBlobStore implements BlobStore {
         found = verification;
     }
 
+    /** Returns whether {@link #verifyUnindexed} has ended within this time. Until then, the store does not list all of its blobs. */
+    public final boolean awaitUnindexed(Duration limit) throws InterruptedException {
+        UnindexedBlobs verification = found;
+        return verification == null || verification.await(limit);
+    }
+
     /**
      * Reads containerd's files through this folder from now on. Blobs that {@link #adoptContainerdFile} adopted before the last
      * restart become available again.

@@ -38,6 +38,11 @@ final class UnindexedBlobs implements AutoCloseable {
         thread.start();
     }
 
+    /** Returns whether the verification has ended within this time. */
+    boolean await(Duration limit) throws InterruptedException {
+        return thread.join(limit);
+    }
+
     private void run() {
         List<PartialFile> whole = partials.list().stream()
                 .filter(file -> file.isIdle() && file.chunks().presentBytes() == file.sizeBytes())

@@ -8,6 +8,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
@@ -115,7 +116,10 @@ public final class Drain {
         Deadline end = OtherMembers.after(timeout);
         DrainEvent result = DrainEvent.getDefaultInstance();
         Handover.Outcome outcome;
+        boolean awaitsIndex;
         do {
+            // A cordon repeats its attempt by itself, and must not keep new content waiting.
+            awaitsIndex = cordon.isEmpty() && !store.awaitUnindexed(Duration.ZERO);
             outcome = new Handover(
                             ring,
                             others,
@@ -128,7 +132,10 @@ public final class Drain {
                             new HandoverTally(result.getCopiedBytes(), progress))
                     .run(names, blob -> blob.sizeBytes() > 0 && !isWithheld.test(blob.digest()));
             result = outcome.event();
-        } while (outcome.isOutdated() && !end.isExpired());
+        } while ((outcome.isOutdated()
+                        || (awaitsIndex
+                                && store.awaitUnindexed(Duration.ofNanos(end.timeRemaining(TimeUnit.NANOSECONDS)))))
+                && !end.isExpired());
         String success = cordon.isEmpty() ? "drained" : "handed over";
         String failure = cordon.isEmpty() ? "drain failed" : "handover failed";
         log.info(

@@ -6,6 +6,7 @@ import com.google.common.collect.Maps;
 import com.google.common.collect.Multiset;
 import io.grpc.Deadline;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -164,6 +165,13 @@ final class Handover {
 
     /** @param isWorthSaving selects the blobs to hand over */
     Outcome run(NameRecorder names, Predicate<BlobSummary> isWorthSaving) throws IOException, InterruptedException {
+        if (!store.awaitUnindexed(Duration.ZERO)) {
+            tally.failed(
+                    "blobs that are not in the index yet",
+                    List.of(),
+                    "the daemon is still verifying them: run drain again, or raise --timeout");
+            leavesOriginal = true;
+        }
         Holdings holdings = names.holdings();
         // Small blobs without a name are cached answers, which go with their records.
         Predicate<BlobSummary> isWanted =
