@@ -8,11 +8,15 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.Future;
 import org.junit.jupiter.api.Test;
+import ringpull.api.client.ControlClient;
 import ringpull.cli.Ran;
 import ringpull.core.limits.Timeouts;
 import ringpull.core.limits.Wait;
+import ringpull.v1.PublishRequest;
+import ringpull.v1.ResolveRequest;
 
 /** Promoting, rolling back and listing the versions of published names, and the selection of their files. */
 class TagTest extends LocalRingFixture {
@@ -165,6 +169,31 @@ class TagTest extends LocalRingFixture {
         trainer.stop();
         assertThat(small.run("tag", CANARY, POLICY).err()).contains("a file of the version");
         assertThat(pinned(small, POLICY)).isEqualTo(kept);
+    }
+
+    @Test
+    void aVersionThatGaveWayToAFailedTagIsPinnedAgainUnlessItWasEvicted() throws Exception {
+        LocalNode trainer = ring.grow(1).getFirst();
+        LocalNode small = ring.grow(1, config -> config.quota("5 MiB")).getFirst();
+        small.ringpull("add", step(2 * MIB).toString(), "--name", POLICY);
+        small.ringpull("add", step(2 * MIB).toString(), "--name", POLICY);
+        List<String> kept = pinned(small, POLICY);
+        String root = publish(trainer, CANARY, 2 * MIB);
+
+        try (ControlClient interrupted = ControlClient.open(small.socket())) {
+            var _ = interrupted.resolve(
+                    ResolveRequest.newBuilder().setName(CANARY).build(), _ -> {});
+            interrupted.prepare(
+                    PublishRequest.newBuilder().setName(POLICY).setRoot(root).build());
+            assertThat(pinned(small, POLICY)).hasSize(1);
+        }
+        assertThat(pinned(small, POLICY)).hasSize(2).isEqualTo(kept);
+
+        Files.createFile(small.config().directory().resolve("state/published-keep"));
+        assertThat(small.run("tag", CANARY, POLICY, "--keep", "5").exitCode()).isOne();
+        small.evict();
+        assertThat(small.metric("ringpull_pins_incomplete", Map.of())).isZero();
+        assertThat(pinned(small, POLICY)).contains(current(small, POLICY));
     }
 
     @Test

@@ -4,7 +4,9 @@ import com.google.common.math.LongMath;
 import java.util.HashMap;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Queue;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import ringpull.core.blob.Digest;
@@ -24,6 +26,8 @@ public final class PinOwner implements AutoCloseable {
 
     /** The blobs that were new to the store when this owner added them. */
     final Map<Digest, BlobSummary> added = new ConcurrentHashMap<>();
+
+    private final Queue<Runnable> afterClose = new ConcurrentLinkedQueue<>();
 
     private volatile boolean closed;
 
@@ -248,6 +252,14 @@ public final class PinOwner implements AutoCloseable {
         }
     }
 
+    /** Runs a task once, when this owner has released its pins. */
+    public void afterClose(Runnable task) {
+        afterClose.add(task);
+        if (closed) {
+            close();
+        }
+    }
+
     /** Releases all pins of this owner. */
     @Override
     public void close() {
@@ -260,6 +272,9 @@ public final class PinOwner implements AutoCloseable {
         }
         if (kind == Kind.COMMAND) {
             releaseOutside();
+        }
+        for (Runnable task = afterClose.poll(); task != null; task = afterClose.poll()) {
+            task.run();
         }
     }
 }

@@ -17,6 +17,8 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
 import java.util.stream.Collectors;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 import ringpull.core.blob.BlobFile;
 import ringpull.core.blob.ByteRange;
 import ringpull.core.blob.Digest;
@@ -37,6 +39,8 @@ import ringpull.v1.PublishedVersion;
  * space. The current one is released only after its successor is on disk. Thread-safe.
  */
 final class KeptVersions {
+    private static final Logger log = LoggerFactory.getLogger(KeptVersions.class);
+
     /** The number of versions if {@code --keep} was never given. A command without that option sends it too. */
     private static final int KEEP = 3;
 
@@ -151,9 +155,9 @@ final class KeptVersions {
         return store.summary(blob).isPresent() && !store.isEvictable(blob);
     }
 
-    /** Releases older versions, the oldest first, until one more file of this size fits. */
-    synchronized void makeRoom(String name, long sizeBytes) throws IOException {
-        makeRoomForBlobs(name);
+    /** Releases older versions, the oldest first, until one more file of this size fits. See {@link #giveWay}. */
+    synchronized void makeRoom(String name, long sizeBytes, PinOwner command) throws IOException {
+        makeRoomForBlobs(name, command);
         try (PinOwner space = store.pinOwner()) {
             if (sizeBytes <= space.availableBytes()) {
                 return;
@@ -162,14 +166,33 @@ final class KeptVersions {
             Optional<String> current = current(name).map(Pins.Pin::key);
             for (Pins.Pin pin : kept(records.apply(name), name).reversed()) {
                 if (sizeBytes > space.availableBytes() && !current.equals(Optional.of(pin.key()))) {
-                    store.pins().release(pin);
+                    giveWay(pin, command);
                 }
             }
         }
     }
 
+    /** Releases a version for a command. If the name has not moved when that ends, the version is pinned again, unless it was evicted. */
+    private void giveWay(Pins.Pin pin, PinOwner command) throws IOException {
+        long stamp = records.apply(pin.content().name()).getStamp();
+        store.pins().release(pin);
+        command.afterClose(() -> pinAgain(pin, stamp));
+    }
+
+    private synchronized void pinAgain(Pins.Pin pin, long stamp) {
+        NamedContent content = pin.content();
+        try {
+            if (records.apply(content.name()).getStamp() == stamp
+                    && content.parts().stream().noneMatch(store.names()::isMissing)) {
+                store.pins().pin(pin.owner(), pin.key(), content);
+            }
+        } catch (IOException | StoreFull e) {
+            log.warn("cannot pin {} again after a failed publication: {}", content.id(), e.getMessage());
+        }
+    }
+
     /** The limit on the number of blobs evicts an older version only when it is superseded. */
-    private void makeRoomForBlobs(String name) throws IOException {
+    private void makeRoomForBlobs(String name, PinOwner command) throws IOException {
         if (store.blobLimit().available() >= BLOBS_AHEAD) {
             return;
         }
@@ -184,7 +207,7 @@ final class KeptVersions {
                 store.evictions().supersede(old);
                 for (Pins.Pin pin : kept(record, name)) {
                     if (pin.content().version().equals(root)) {
-                        store.pins().release(pin);
+                        giveWay(pin, command);
                     }
                 }
             }

@@ -68,7 +68,7 @@ public final class Publisher {
     }
 
     /** Checks a request before its files are added or pulled. They may need the space of the kept versions. */
-    public void prepare(PublishRequest request) throws IOException, StoreFull, InterruptedException {
+    public void prepare(PublishRequest request, PinOwner command) throws IOException, StoreFull, InterruptedException {
         String name = ImageName.checkPublished(request.getName());
         if (!request.getBase().isEmpty()) {
             var _ = named(request.getBase());
@@ -82,7 +82,7 @@ public final class Publisher {
         // A version that is released may share files with this one, which then need space too.
         for (long freedBytes = 0; freedBytes < neededBytes(listing); ) {
             freedBytes = neededBytes(listing);
-            kept.makeRoom(name, freedBytes);
+            kept.makeRoom(name, freedBytes, command);
         }
     }
 
@@ -120,8 +120,8 @@ public final class Publisher {
     }
 
     /** See {@link KeptVersions#makeRoom}. */
-    public void makeRoom(String name, long sizeBytes) throws IOException {
-        kept.makeRoom(name, sizeBytes);
+    public void makeRoom(String name, long sizeBytes, PinOwner command) throws IOException {
+        kept.makeRoom(name, sizeBytes, command);
     }
 
     /** Returns when the version is on disk. The caller keeps the files pinned meanwhile. */
