@@ -122,4 +122,19 @@ class KeepingAddedFilesTest extends LocalRingFixture {
             assertThat(node.storedFile(Digest.parse(current))).doesNotExist();
         }
     }
+
+    @Test
+    void aDigestThatOneNameRefusesStaysUnderAllNames() throws Exception {
+        LocalNode node = ring.grow(1).getFirst();
+        String shared = add(node, 1, "--name=policy");
+        node.ringpull("tag", POLICY, "canary");
+        String unrelated = add(node, 3);
+        String later = add(node, 2, "--name=policy");
+
+        assertRefused(node.run("rm", shared, unrelated), "is the current version of ring://canary");
+        assertThat(pinned(node)).containsExactlyInAnyOrder(shared, shared, later);
+
+        assertRefused(node.run("rm", shared, POLICY), "is the current version of ring://canary");
+        assertThat(pinned(node)).containsExactly(shared);
+    }
 }

@@ -79,6 +79,7 @@ public final class Removal {
         Map<String, Selected> removed = new LinkedHashMap<>();
         Map<String, NamedContent> obsolete = new HashMap<>();
         List<NamePattern> unmatched = new ArrayList<>(patterns);
+        List<NamePattern> accepted = new ArrayList<>(patterns);
         // The versions of a data set have most blobs in common, and share their instances here.
         Map<Digest, Digest> selected = new HashMap<>();
         holdings.records(header -> patterns.stream().anyMatch(pattern -> pattern.selects(header)))
@@ -94,8 +95,12 @@ public final class Removal {
                                 .map(blob -> selected.computeIfAbsent(blob, _ -> blob))
                                 .toList();
                         removed.put(header.id(), new Selected(header, entry.pins(), blobs));
+                    } else {
+                        accepted.removeIf(pattern -> pattern.isDigest() && pattern.selects(header));
                     }
                 });
+        // A digest leaves all of its names or none.
+        removed.values().removeIf(name -> accepted.stream().noneMatch(pattern -> pattern.selects(name.header)));
         holdings.records(header -> ServerNames.isOne(header)
                         && patterns.stream().anyMatch(pattern -> pattern.isBelow(header.name())))
                 .filter(entry -> !holdings.isObsolete(entry)
