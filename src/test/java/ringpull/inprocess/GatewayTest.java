@@ -37,7 +37,7 @@ class GatewayTest extends GatewayFixture {
         assertThat(ring.traces(layer)).contains("through gate");
         nodes.getFirst().pull(layer);
         assertThat(nodes.getFirst().resolve("absent").statusCode()).isEqualTo(404);
-        assertThat(nodes.getFirst().run("status").out()).doesNotContain("is not mirrored");
+        assertThat(nodes.getFirst().run("status").out()).doesNotContain("cannot download from the registry");
     }
 
     @Test

@@ -102,7 +102,7 @@ class WatchedOriginTest {
                 .satisfiesExactly(
                         login -> assertThat(login).contains("a.example", "answered 401", "username and password"),
                         expired -> assertThat(expired).contains("b.example").endsWith("renew it"),
-                        other -> assertThat(other).contains("c.example", "clients ask it themselves"));
+                        other -> assertThat(other).contains("c.example", "cached images are served"));
     }
 
     @Test

@@ -141,14 +141,16 @@ public final class WatchedOrigin extends RateLimitedOrigin {
                     + " until then, only cached files are served";
         }
         String remedy =
-                "clients ask it themselves until this is fixed. If they do not use it, this problem ends an hour after"
-                        + " the last request";
+                (why.isOutage()
+                                ? "until this is fixed, only cached images are served, and clients ask it themselves for others"
+                                : "clients ask it themselves until this is fixed")
+                        + ". If they do not use it, this problem ends an hour after the last request";
         if (why instanceof OriginException.Denied) {
             remedy = "set a valid username and password in its [[registry]] table";
         } else if (Remedy.isIn(message) && settings.unused(registry).isEmpty()) {
-            return "the registry " + registry + " is not mirrored: " + message;
+            return "cannot download from the registry " + registry + ": " + message;
         }
-        return "the registry " + registry + " is not mirrored (" + message + "): "
+        return "cannot download from the registry " + registry + " (" + message + "): "
                 + settings.unused(registry).orElse(remedy);
     }
 }
