@@ -13,6 +13,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import ringpull.cli.Ran;
 import ringpull.core.config.Config;
 import ringpull.core.tls.TestCertificates;
@@ -88,6 +90,17 @@ class StartCheckTest extends LocalRingFixture {
                 assertEnds(node.run("reload"), 1, "nothing has changed", edit.getKey());
             }
         }
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"blobs", "blobs/sha256", "pins", "published"})
+    void aFileInPlaceOfAFolderOfTheStoreFailsTheCheck(String folder) throws Exception {
+        NodeConfig config = ring.config("new");
+        Path file = config.directory().resolve("state").resolve(folder);
+        Files.createDirectories(file.resolveSibling(""));
+        Files.createFile(file);
+
+        assertEnds(check(LocalNode.write(config)), 1, file + " is not a directory");
     }
 
     @Test

@@ -20,9 +20,10 @@ public final class StoreCheck {
     private static final Map<String, String> MOVES =
             Map.of("partial", "blobs/sha256", "private/partial", "private/blobs");
 
-    /** Further entries that a start needs. */
-    private static final List<String> OTHERS =
-            List.of("blobs", "private", "private/staging", "published", NodeKey.FILE, "member-id", "epoch");
+    /** Further folders and files that a start needs. */
+    private static final List<String> OTHER_FOLDERS = List.of("blobs", "private", "private/staging", "published");
+
+    private static final List<String> FILES = List.of(NodeKey.FILE, "member-id", "epoch");
 
     private StoreCheck() {}
 
@@ -38,7 +39,10 @@ public final class StoreCheck {
         if (!Files.isDirectory(state)) {
             return;
         }
-        for (String name : OTHERS) {
+        for (String name : OTHER_FOLDERS) {
+            folder(state, state.resolve(name));
+        }
+        for (String name : FILES) {
             access(state, state.resolve(name));
         }
         folders(state);
@@ -52,7 +56,7 @@ public final class StoreCheck {
     /** Checks only the folders that exist, which is cheap. */
     static void folders(Path state) throws IOException {
         for (String name : FOLDERS) {
-            access(state, state.resolve(name));
+            folder(state, state.resolve(name));
         }
         for (Map.Entry<String, String> move : MOVES.entrySet()) {
             Path from = state.resolve(move.getKey());
@@ -75,6 +79,15 @@ public final class StoreCheck {
         } catch (DirectoryIteratorException e) {
             throw new IOException("cannot list " + folder + ": " + FileProblem.describe(e), e);
         }
+    }
+
+    private static void folder(Path state, Path folder) throws IOException {
+        for (Path path = folder; path != null && !path.equals(state); path = path.getParent()) {
+            if (Files.exists(path, LinkOption.NOFOLLOW_LINKS) && !Files.isDirectory(path)) {
+                throw new Finding(path + " is not a directory: move it away, or put the directory back");
+            }
+        }
+        access(state, folder);
     }
 
     private static void access(Path state, Path path) throws IOException {
