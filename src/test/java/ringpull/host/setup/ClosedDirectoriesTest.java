@@ -90,6 +90,14 @@ class ClosedDirectoriesTest {
     }
 
     @Test
+    void aClosedFolderAboveContainerdsDirectoryDeclinesAllRegistries() throws Throwable {
+        Files.setAttribute(temp, "unix:mode", 0700);
+
+        assertThat(declined("")).isEqualTo(REGISTRIES);
+        assertThat(asDaemon("", ClosedDirectories::problems)).map(Problem::subject).containsExactly(temp.toString());
+    }
+
+    @Test
     void aRegistryWithEndpointsOfItsOwnNeedsNoDirectory() throws Throwable {
         Files.setAttribute(temp.resolve("containerd/own.test"), "unix:mode", 0700);
 

@@ -11,8 +11,10 @@ import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import ringpull.core.limits.Caches;
 import ringpull.core.text.Problem;
 import ringpull.core.text.ProblemType;
@@ -47,13 +49,16 @@ public final class ClosedDirectories {
     }
 
     /**
-     * containerd's directory, which is the first, if it exists and hides all subdirectories. Docker's is often closed on hosts whose other
-     * runtimes use the mirror, so it does not count.
+     * The folder that hides all subdirectories of containerd's directory, which is the first: that directory, or one above it. Docker's is
+     * often closed on hosts whose other runtimes use the mirror, so it does not count.
      */
     private Optional<Path> closedRoot() {
-        return Optional.of(certs.roots().getFirst())
-                .filter(root -> !root.equals(DockerPaths.STANDARD.certs()) && Files.isDirectory(root))
-                .filter(root -> isDenied(root.resolve(".")));
+        Path root = certs.roots().getFirst();
+        return root.equals(DockerPaths.STANDARD.certs())
+                ? Optional.empty()
+                : Stream.iterate(root, Objects::nonNull, Path::getParent)
+                        .takeWhile(folder -> isDenied(folder.resolve(".")))
+                        .reduce((_, parent) -> parent);
     }
 
     public List<Problem> problems() {
