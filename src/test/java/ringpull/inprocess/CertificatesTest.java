@@ -12,7 +12,10 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import ringpull.cli.Ran;
+import ringpull.core.blob.Digest;
 import ringpull.core.config.Config;
+import ringpull.core.limits.Timeouts;
 import ringpull.core.pki.Authority;
 import ringpull.core.pki.PemFiles;
 import ringpull.core.pki.RingSecret;
@@ -40,6 +43,22 @@ class CertificatesTest extends LocalRingFixture {
 
     private static boolean reports(LocalNode node, String text) throws IOException {
         return node.view().problems().stream().anyMatch(problem -> problem.contains(text));
+    }
+
+    @Test
+    void aRolloutOfAPrivateFileSaysThatItNeedsASecret() throws Exception {
+        ring.useTimeouts(Timeouts.QUICK_RING);
+        try (WebServer web = new WebServer()) {
+            web.file = KnownBlob.random(1, 100_000).bytes();
+            LocalNode first = ring.join(node("a", issued("a")).more("[[registry]]\nname = '" + web.host() + "'"));
+            ring.join(node("b", issued("b")));
+            String url = "http://" + web.host() + "/data.bin?signature=1";
+
+            Ran ran = first.run("pull", "--everywhere", "--sha256", Digest.of(web.file).hex(), url);
+
+            assertThat(ran.exitCode()).as(ran.toString()).isNotZero();
+            assertThat(ran.toString()).contains("secret_file");
+        }
     }
 
     @Test

@@ -337,7 +337,11 @@ public final class Intake {
         });
         for (PartProgress end : ends) {
             if (end.state() == PartProgress.State.FAILED) {
-                throw refusal(end.note());
+                throw refusal(end.note()
+                        + (end.part().digest().isPrivate()
+                                ? ". Nodes copy private content only if they have the same [peer] secret_file:"
+                                        + " without one, pull it on each node"
+                                : ""));
             }
         }
     }
