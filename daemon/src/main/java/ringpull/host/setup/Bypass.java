@@ -165,7 +165,7 @@ public final class Bypass {
             List<Path> files = inputs(paths.hosts());
             files.forEach(input);
             if (files.stream().allMatch(Bypass::isKnown)) {
-                HostsDirectory hosts = paths.hostsDirectory(
+                HostsSetup hosts = paths.hostsSetup(
                         paths.hosts(), mirror, new HostsChanges(true), Precedence.NONE.excluding(excluded));
                 hosts.oldMirrors().forEach(finding -> problems.add(finding.asProblem()));
                 if (!hosts.asks()) {
@@ -188,7 +188,7 @@ public final class Bypass {
         return problems;
     }
 
-    private List<Problem> ofHosts(ContainerdPaths paths, HostsDirectory hosts) throws IOException {
+    private List<Problem> ofHosts(ContainerdPaths paths, HostsSetup hosts) throws IOException {
         Path file = paths.hosts().resolve("_default/hosts.toml");
         if (Files.exists(file) && paths.hostsToml(mirror).asks(TextFile.read(file, 1 << 20))) {
             wasForAll = true;

@@ -40,8 +40,8 @@ record ContainerdPaths(Distribution distribution, EffectiveConfig config, Path h
     }
 
     /** Returns a hosts directory without regard to the others in {@code config_path}. */
-    HostsDirectory hostsDirectory(Path directory, URI mirror, HostsChanges changes, Precedence precedence) {
-        return new HostsDirectory(directory, List.of(), hostsToml(mirror), changes, rules(precedence));
+    HostsSetup hostsSetup(Path directory, URI mirror, HostsChanges changes, Precedence precedence) {
+        return new HostsSetup(directory, List.of(), hostsToml(mirror), changes, rules(precedence));
     }
 
     SiteRules rules(Precedence precedence) {

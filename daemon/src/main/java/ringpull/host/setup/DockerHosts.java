@@ -22,12 +22,12 @@ record DockerHosts(Path root, URI mirror, HostsChanges changes, Precedence prece
         return new HostsToml(mirror, false, HostsToml.Writer.DOCKER);
     }
 
-    HostsDirectory directory() {
+    HostsSetup directory() {
         return directory(precedence);
     }
 
-    private HostsDirectory directory(Precedence own) {
-        return new HostsDirectory(root, List.of(), toml(), changes, new SiteRules(own, Set.of(), false));
+    private HostsSetup directory(Precedence own) {
+        return new HostsSetup(root, List.of(), toml(), changes, new SiteRules(own, Set.of(), false));
     }
 
     /** Returns why the daemon would not pull from Docker Hub's other mirrors, as Docker does. */
@@ -83,7 +83,7 @@ record DockerHosts(Path root, URI mirror, HostsChanges changes, Precedence prece
             writeHub(otherMirrors, docker.insecureHosts());
         }
         directory(precedence.excluding(special::contains)).precede();
-        HostsDirectory directory = directory();
+        HostsSetup directory = directory();
         List<SetupFinding> findings = new ArrayList<>();
         directory.write(Optional.empty(), false, findings);
         findings.addAll(directory.shadowsOfDefault());

@@ -26,7 +26,7 @@ public record HostsRegistration(Path hostsDirectory, boolean force) {
     public List<SetupFinding> begin(URI mirror, Precedence precedence, Set<String> logins, List<Path> others)
             throws IOException {
         List<SetupFinding> findings = new ArrayList<>();
-        HostsDirectory hosts = directory(mirror, new SiteRules(precedence, logins, true), others);
+        HostsSetup hosts = directory(mirror, new SiteRules(precedence, logins, true), others);
         hosts.adopt(findings);
         if (force) {
             hosts.precede();
@@ -42,8 +42,8 @@ public record HostsRegistration(Path hostsDirectory, boolean force) {
         directory(mirror, SiteRules.NONE, List.of()).undo(Optional.empty());
     }
 
-    private HostsDirectory directory(URI mirror, SiteRules rules, List<Path> others) {
-        return new HostsDirectory(
+    private HostsSetup directory(URI mirror, SiteRules rules, List<Path> others) {
+        return new HostsSetup(
                 hostsDirectory,
                 others,
                 new HostsToml(mirror, false, HostsToml.Writer.DAEMON),

@@ -210,7 +210,7 @@ public record Setup(
             HostsChanges changes = new HostsChanges(dryRun);
             List<SetupFinding> findings = new ArrayList<>();
             for (Path directory : paths.directories()) {
-                findings.addAll(paths.hostsDirectory(directory, mirror, changes, precedence)
+                findings.addAll(paths.hostsSetup(directory, mirror, changes, precedence)
                         .undo(registry));
             }
             ImageVerifier verifier = new ImageVerifier(root, paths.config(), mirror);
@@ -229,7 +229,7 @@ public record Setup(
         EffectiveConfig config = paths.config();
         HostsChanges changes = new HostsChanges(dryRun);
         List<SetupFinding> findings = new ArrayList<>();
-        HostsDirectory hosts = new HostsDirectory(
+        HostsSetup hosts = new HostsSetup(
                 paths.hosts(),
                 config.directoriesBeside(paths.hosts()),
                 paths.hostsToml(mirror),
@@ -263,7 +263,7 @@ public record Setup(
     private SetupOutcome ask(ContainerdPaths paths, List<SetupFinding> advice) throws IOException {
         HostsChanges changes = new HostsChanges(true);
         boolean isConfigured =
-                paths.hostsDirectory(paths.hosts(), mirror, changes, precedence).asks();
+                paths.hostsSetup(paths.hosts(), mirror, changes, precedence).asks();
         SetupFinding finding = new SetupFinding(
                 paths.distribution().name()
                         + " manages containerd's configuration on this node, and is not configured to use the mirror",
