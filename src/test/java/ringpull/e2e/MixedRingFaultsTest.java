@@ -46,7 +46,7 @@ class MixedRingFaultsTest extends ClusterFixture {
 
     @BeforeAll
     static void buildRelease() throws IOException, InterruptedException {
-        lastRelease = new PreviousRelease(PreviousRelease.LAST, build);
+        lastRelease = new PreviousRelease(build);
     }
 
     @AfterEach

@@ -13,15 +13,12 @@ import ringpull.demo.NodeProcess;
 import ringpull.demo.Programs;
 
 /**
- * The daemon of an earlier release, compiled from this clone's history with its own {@code .proto} files. Its other libraries are
+ * The daemon of the previous release, compiled from this clone's history with its own {@code .proto} files. Its other libraries are
  * those of the current build.
  */
 final class PreviousRelease {
     /** The commit of 0.8.0. {@code packaging/previous-release} names it too. */
-    static final String LAST = "0db94893";
-
-    /** The commit of 0.1.0, whose private blobs and model records need a conversion. */
-    static final String FIRST = "d25898db";
+    private static final String COMMIT = "0db94893";
 
     private static final String BUILD = """
         set -e
@@ -29,8 +26,6 @@ final class PreviousRelease {
         cd "$(dirname "$old")"
         git -C "$root" archive "$commit" pom.xml proto daemon/src/main | tar -x
         cp -r "${current%/*}/lib" "${current%/*}/native" .
-        # Today's libraries lack the HTTP client that 0.1.0 used for S3, which no test of it needs.
-        find daemon -name S3Objects.java -exec sed -i /UrlConnectionHttpClient/d {} +
         JAVA_HOME=${jdk%/*} MAVEN_OPTS=-XX:TieredStopAtLevel=1 mvn -B -q -ntp -f proto/pom.xml process-classes
         # The current jar's manifest names the library.
         "$jdk/jar" -c -0 -f lib/ringpull-proto-*.jar -C proto/target/classes .
@@ -55,21 +50,21 @@ final class PreviousRelease {
     private final String old;
 
     /** Takes about a minute. In a shallow clone, which lacks the commit, it skips the test, or fails it in CI. */
-    PreviousRelease(String commit, Path folder) throws IOException, InterruptedException {
+    PreviousRelease(Path folder) throws IOException, InterruptedException {
         old = Files.createDirectories(folder).resolve("ringpull.jar").toString();
         assumeTrue(
                 "true".equals(System.getenv("CI")) || isInHistory(folder.resolve("git.log")),
-                "this clone lacks the earlier releases");
+                "this clone lacks the previous release");
         String jdk = Path.of(System.getProperty("java.home"), "bin").toString();
         List<String> build =
-                List.of("bash", "-c", BUILD, "-", System.getProperty("ringpull.root"), commit, jdk, current, old);
+                List.of("bash", "-c", BUILD, "-", System.getProperty("ringpull.root"), COMMIT, jdk, current, old);
         Programs.Outcome built = Programs.run(folder.resolve("build.log"), Cluster.CEILING.multipliedBy(2), build);
         assertThat(built.exit()).as(built.output()).isZero();
     }
 
-    /** Whether this clone has the releases' commits. */
+    /** Whether this clone has the release's commit. */
     private static boolean isInHistory(Path output) throws IOException, InterruptedException {
-        List<String> find = List.of("git", "-C", System.getProperty("ringpull.root"), "cat-file", "-e", FIRST);
+        List<String> find = List.of("git", "-C", System.getProperty("ringpull.root"), "cat-file", "-e", COMMIT);
         return Programs.run(output, Cluster.CEILING, find).exit() == 0;
     }
 

@@ -12,7 +12,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Instant;
-import java.util.Arrays;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
@@ -20,21 +19,18 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import ringpull.BesideOthers;
-import ringpull.LongRun;
 import ringpull.cli.Ran;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.PrivateNames;
-import ringpull.core.blob.TailedBlobs;
 import ringpull.core.manifest.ManifestJson;
 import ringpull.core.pki.RingSecret;
 import ringpull.demo.NodeConfig;
 import ringpull.demo.NodeProcess;
-import ringpull.origin.hub.ModelHub;
 import ringpull.store.BlobStore;
 import ringpull.store.TestBlob;
 import ringpull.store.rocksdb.FilledStore;
 
-/** Updates and mixed rings with the last release, and updates from the first, which has other formats. */
+/** Updates and mixed rings with the last release. */
 @NeedsPrograms({"docker-registry", "git", "curl"})
 @BesideOthers
 class PreviousReleaseTest extends ClusterFixture {
@@ -44,7 +40,6 @@ class PreviousReleaseTest extends ClusterFixture {
     static Path build;
 
     private static PreviousRelease lastRelease;
-    private static PreviousRelease firstRelease;
 
     private final RingSecret secret = RingSecret.create();
     private final byte[] key = secret.key("private-names", "demo", PrivateNames.KEY_BYTES);
@@ -54,9 +49,8 @@ class PreviousReleaseTest extends ClusterFixture {
     private final TestBlob second = TestBlob.of(2, 2 * MIB + 9);
 
     @BeforeAll
-    static void buildReleases() throws IOException, InterruptedException {
-        lastRelease = new PreviousRelease(PreviousRelease.LAST, build.resolve("last"));
-        firstRelease = new PreviousRelease(PreviousRelease.FIRST, build.resolve("first"));
+    static void buildRelease() throws IOException, InterruptedException {
+        lastRelease = new PreviousRelease(build);
     }
 
     @Override
@@ -81,10 +75,6 @@ class PreviousReleaseTest extends ClusterFixture {
     private NodeConfig config(String name, String address) {
         return cluster.config(name)
                 .peer("address = \"" + address + "\"", "secret_file = \"" + temp.resolve("secret") + "\"");
-    }
-
-    private Digest oldName(TestBlob blob) {
-        return Digest.of(TailedBlobs.of(blob.bytes(), key, Cluster.REGISTRY));
     }
 
     private Digest newName(TestBlob blob) {
@@ -120,8 +110,7 @@ class PreviousReleaseTest extends ClusterFixture {
     }
 
     private void assertRefusesEveryName(NodeProcess node, TestBlob blob) throws IOException, InterruptedException {
-        assertRefuses(
-                node, blob.digest(), oldName(blob), newName(blob), newName(blob).readName());
+        assertRefuses(node, blob.digest(), newName(blob), newName(blob).readName());
     }
 
     private void awaitDownloaded(long bytes) throws InterruptedException {
@@ -231,103 +220,6 @@ class PreviousReleaseTest extends ClusterFixture {
         Cluster.awaitHolder(to, from.name(), blob.digest());
         lastRelease.ringpull(to, "pull", blob.digest().encode());
         Cluster.awaitHolder(to, to.name(), blob.digest());
-    }
-
-    @Test
-    void updateRollbackAndUpdateLoseAndRevealNothing() throws IOException, InterruptedException {
-        NodeConfig config = config("n1", "127.0.0.1");
-        NodeProcess node = firstRelease.start(cluster, config);
-        assertPulls(node, first);
-        Cluster.awaitHolder(node, node.name(), oldName(first));
-        assertThat(statusWithoutToken(node, oldName(first), "bytes=-32"))
-                .as("the release's fault")
-                .isEqualTo(206);
-        node.stop();
-
-        node = cluster.start(config);
-        assertPulls(node, first);
-        assertPulls(node, second);
-        Cluster.awaitIdle(node);
-        assertRefusesEveryName(node, first);
-        Path pinned = Files.write(temp.resolve("pinned"), new byte[] {1, 2, 3});
-        assertThat(Ran.against(node.socket(), "add", "--pin", pinned.toString()).exitCode())
-                .isZero();
-        node.stop();
-        awaitDownloaded(first.size() + second.size());
-        assertThat(Files.readString(node.log()))
-                .doesNotContain(newName(first).hex(), oldName(first).hex());
-
-        node = firstRelease.start(cluster, config);
-        assertRefusesEveryName(node, first);
-        assertRefusesEveryName(node, second);
-        assertPulls(node, first);
-        node.stop();
-        awaitDownloaded(2L * first.size() + second.size());
-
-        node = cluster.start(config);
-        for (TestBlob blob : List.of(first, second)) {
-            assertPulls(node, blob);
-            assertRefusesEveryName(node, blob);
-        }
-        assertThat(Ran.against(node.socket(), "ls", pinned.toString()).out()).endsWith(" pinned\n");
-        node.stop();
-        awaitDownloaded(2L * first.size() + second.size());
-        for (TestBlob blob : List.of(first, second)) {
-            assertThat(config.directory()
-                            .resolve("state/private/blobs/" + newName(blob).fileName()))
-                    .hasBinaryContent(blob.bytes());
-        }
-    }
-
-    /** That release offers private blobs as public ones. */
-    @Test
-    void theFirstReleaseIsRefusedUntilItIsUpdated() throws IOException, InterruptedException {
-        NodeProcess current = cluster.start(config("n1", "127.0.0.1"));
-        NodeConfig config = config("o1", "127.0.0.1").joining(current.control());
-        NodeProcess old = firstRelease.start(cluster, config);
-        assertPulls(old, first);
-        Cluster.awaitHolder(old, old.name(), oldName(first));
-
-        Cluster.await(
-                "the problem",
-                () -> Ran.against(current.socket(), "status").out().contains("refuses o1"));
-        assertThat(Ran.against(current.socket(), "members").out()).doesNotContain("\no1");
-        assertRefuses(current, oldName(first));
-
-        old.stop();
-        Cluster.awaitAllEligible(List.of(current, cluster.start(config)));
-        Cluster.await(
-                "its end", () -> !Ran.against(current.socket(), "status").out().contains("refuses o1"));
-    }
-
-    private void assertLoads(NodeProcess node, ModelHub hub, String revision) throws IOException, InterruptedException {
-        for (String file : List.of("config.json", "weights", "missing")) {
-            HttpRequest request = HttpRequest.newBuilder(
-                            node.mirror().resolve("/hf/" + ModelHub.MODEL + "/resolve/" + revision + "/" + file))
-                    .build();
-            HttpResponse<byte[]> answer = http.send(request, HttpResponse.BodyHandlers.ofByteArray());
-            byte[] expected = hub.files().get(file);
-            assertThat(answer.statusCode()).as("%s on %s", file, node.name()).isEqualTo(expected == null ? 404 : 200);
-            assertThat(expected == null || Arrays.equals(answer.body(), expected))
-                    .isTrue();
-        }
-    }
-
-    @Test
-    @LongRun
-    void modelsLoadFromTheRecordsOfTheFirstRelease() throws IOException, InterruptedException {
-        try (ModelHub hub =
-                new ModelHub().with("config.json", new byte[] {'{', '}'}).with("weights", first.bytes())) {
-            String endpoints = "[hub]\nendpoints = ['" + hub.url() + "']";
-            NodeConfig config = config("n1", "127.0.0.1").more(endpoints);
-            NodeProcess old = firstRelease.start(cluster, config);
-            firstRelease.ringpull(old, "pull", "hf://" + ModelHub.MODEL);
-            old.stop();
-            hub.refuse(503, Integer.MAX_VALUE, 0);
-
-            NodeProcess updated = cluster.start(config);
-            assertLoads(updated, hub, "main");
-        }
     }
 
     private static void awaitPrivateFile(NodeProcess node, Digest name) throws IOException, InterruptedException {

@@ -239,7 +239,7 @@ class WithdrawnBlobsTest extends FetchFixture {
     }
 
     @Test
-    void whatAnEarlierReleaseDownloadedByDigestCanBeWithdrawnAtOnce() throws Exception {
+    void onlyALargeBlobWithOneSourceShowsThatItsRepositoryWasReadable() {
         String octets = "application/octet-stream";
         Set<Source> downloaded = PublicBlobs.downloadedFrom(List.of(
                 new StoredBlob(digest, 1 << 20, octets, Set.of(REPOSITORY.toString()), Instant.EPOCH),
@@ -247,12 +247,6 @@ class WithdrawnBlobsTest extends FetchFixture {
                 new StoredBlob(digest, 100, octets, Set.of("registry.test/from/home"), Instant.EPOCH),
                 new StoredBlob(digest, 1 << 20, octets, Set.of("a.test/b", StoredBlob.ADDED), Instant.EPOCH)));
         assertThat(downloaded).containsExactly(REPOSITORY);
-        RepositoryAccess upgraded = LocalTags.access(now::get);
-        registry.denied.add(REPOSITORY);
-
-        upgraded.upgrade(_ -> false, downloaded);
-
-        assertThat(checkedBy(upgraded).deliver(bare())).isInstanceOf(Delivery.Nowhere.class);
     }
 
     @Test

@@ -21,7 +21,7 @@ import ringpull.store.TagRecords;
 import ringpull.store.rocksdb.RocksBlobStore;
 import ringpull.transport.Await;
 
-/** A store of 50,000 blobs in 5,000 images, as an earlier release left it. */
+/** A store of 50,000 blobs in 5,000 images, without names. */
 @LongRun
 class LargeStoreTest extends LocalRingFixture {
     private static final int IMAGES = 5_000;

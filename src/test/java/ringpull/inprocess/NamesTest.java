@@ -1,6 +1,7 @@
 package ringpull.inprocess;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static ringpull.inprocess.NamesTest.assertEnds;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.google.common.io.MoreFiles;
@@ -161,7 +162,7 @@ class NamesTest extends LocalRingFixture {
 
             node.stop();
             MoreFiles.deleteRecursively(
-                    node.config().directory().resolve("state/names")); // as an earlier release left it
+                    node.config().directory().resolve("state/names")); // as a power cut could
             LocalNode updated = ring.join(node.config());
             assertThat(names(updated)).containsExactly(model, url, APP + ":v1", root);
             assertThat(ls(updated, model).getFirst().path("version").asText()).isEqualTo(ModelHub.COMMIT);

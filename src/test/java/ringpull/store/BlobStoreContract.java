@@ -311,21 +311,6 @@ public abstract class BlobStoreContract extends PartialBlobContract {
     }
 
     @Test
-    void restartPointsEvictNoOtherSharedRecord() throws IOException, InterruptedException {
-        TagRecords tags = store(UNLIMITED).tags();
-        TagRecord old = new TagRecord(TestBlob.of(1, 1).digest(), "", 7, now.minusSeconds(1));
-        ImageName url = new ImageName(new Source.Url(old.digest().hex()), "latest");
-        tags.record(url, old);
-        IntFunction<ImageName> points =
-                number -> new ImageName(new Source.Url("%064x".formatted(number)), TagRecords.POINTS);
-        for (int number = 0; number <= IndexedTags.TAGS_MAX; number++) {
-            tags.record(points.apply(number), new TagRecord(old.digest(), "", 7, now.plusSeconds(number)));
-        }
-        Await.until("the oldest to go", () -> tags.find(points.apply(0)).isEmpty());
-        assertThat(tags.find(url)).contains(old);
-    }
-
-    @Test
     void namesThatNeverExistedEvictNoTag() throws IOException, InterruptedException {
         TagRecords tags = store(UNLIMITED).tags();
         ImageName deleted = ImageName.parse("registry.test/a:deleted");

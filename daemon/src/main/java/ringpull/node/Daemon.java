@@ -36,8 +36,10 @@ import ringpull.api.mirror.registry.EarlyLayers;
 import ringpull.api.mirror.registry.RecentNames;
 import ringpull.api.mirror.registry.RegistryContext;
 import ringpull.api.page.StatusPage;
+import ringpull.catalog.grant.AccessMigration;
 import ringpull.catalog.grant.ClientTags;
 import ringpull.catalog.grant.HubGrants;
+import ringpull.catalog.name.DerivedNames;
 import ringpull.catalog.signature.Signatures;
 import ringpull.cli.CommandLineApp;
 import ringpull.cluster.blame.Reputation;
@@ -69,6 +71,7 @@ import ringpull.host.os.Systemd;
 import ringpull.jobs.local.AddPort;
 import ringpull.origin.share.SharePort;
 import ringpull.store.BlobStore;
+import ringpull.store.Migration;
 import ringpull.store.StartReserve;
 import ringpull.store.rocksdb.RocksBlobStore;
 import ringpull.v1.StatusReply;
@@ -146,6 +149,8 @@ final class Daemon implements AutoCloseable {
         RocksBlobStore blobs =
                 parts.add("store", RocksBlobStore.open(config.node().state(), limits, privateNames, clock));
         store = blobs;
+        blobs.migrate(Migration.REPOSITORY_ACCESS, () -> AccessMigration.run(blobs));
+        blobs.migrate(Migration.NAMES, () -> DerivedNames.migrate(blobs, clock));
         Reputation reputation = Reputation.in(config.node().state(), clock);
         Journal journal = new Journal(clock);
         metrics = parts.add(

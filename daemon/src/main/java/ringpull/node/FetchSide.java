@@ -5,7 +5,6 @@ import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Optional;
-import java.util.function.Predicate;
 import ringpull.catalog.grant.AccessGrants;
 import ringpull.catalog.grant.PrivateImages;
 import ringpull.catalog.grant.PublicBlobs;
@@ -45,7 +44,6 @@ import ringpull.cluster.peer.ChunkRereads;
 import ringpull.cluster.records.SharedRecords;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.ImageName;
-import ringpull.core.blob.NameMark;
 import ringpull.core.blob.PrivateNames;
 import ringpull.core.config.Config;
 import ringpull.core.config.PrivateAddresses;
@@ -79,7 +77,6 @@ import ringpull.origin.hub.HubOrigin;
 import ringpull.origin.oci.OciOrigin;
 import ringpull.origin.share.Shares;
 import ringpull.origin.url.UrlOrigin;
-import ringpull.store.BlobStore;
 import ringpull.store.NodeKey;
 import ringpull.store.TagRecords;
 import ringpull.store.rocksdb.RocksBlobStore;
@@ -285,10 +282,9 @@ final class FetchSide {
 
     /** Without TLS anyone can read what members send, so no password goes into the ID of a credential. */
     private RepositoryAccess access(boolean tls) {
-        RocksBlobStore store = node.store();
-        RepositoryAccess access = new RepositoryAccess(
+        return new RepositoryAccess(
                 new Verdicts(
-                        store.tags(),
+                        node.store().tags(),
                         members.homes,
                         members.swarm::hasPeers,
                         repository -> new HomeAnswers.Reader(
@@ -296,21 +292,12 @@ final class FetchSide {
                         node.clock()),
                 registries::forgetTokens,
                 node.timeouts());
-        access.upgrade(
-                tag -> records.own(SharedRecords.imported(tag)).isPresent()
-                        || store.find(NameMark.digest(tag)).isPresent(),
-                PublicBlobs.downloadedFrom(store.blobs()
-                        .limit(BlobStore.CACHED_RECORDS)
-                        .flatMap(blob -> store.find(blob.digest()).stream())
-                        .toList()));
-        return access;
     }
 
     private SharedTags tags(Config config) {
-        Predicate<ImageName> isImported = tag -> records.isAnnounced(tag) || fetcher.isStored(NameMark.digest(tag));
         RecordedTags recorded = new RecordedTags(
                 access,
-                isImported,
+                records::isAnnounced,
                 new ServedManifests(node.store(), node.store().tags())::isInIndex,
                 config.mirror().tagStaleMax(),
                 config.peer().certified());

@@ -71,10 +71,10 @@ public interface Index extends AutoCloseable {
 
     void removeTag(ImageName tag) throws IOException;
 
-    /** How many of the {@link Migrations} are known to be done. */
+    /** A bit for each {@link Migration} that is known to be done. */
     int migrations() throws IOException;
 
-    /** Records how many of the {@link Migrations} are done. Durable. */
+    /** Replaces the bits of {@link #migrations}. Durable. */
     void migrated(int steps) throws IOException;
 
     /** Makes all earlier changes durable. */

@@ -33,7 +33,6 @@ final class IndexedTags implements TagRecords {
         TAG,
         DIGEST,
         SHARED,
-        POINTS,
         ANONYMOUS,
         REPOSITORY,
         FILE_LIST,
@@ -45,9 +44,6 @@ final class IndexedTags implements TagRecords {
             }
             if (TagRecords.isAnonymousAnswer(name)) {
                 return ANONYMOUS;
-            }
-            if (name.source() instanceof Source.Url && name.reference().equals(TagRecords.POINTS)) {
-                return POINTS;
             }
             if (name.source() instanceof Source.Url || name.isPublished()) {
                 return SHARED;

@@ -30,7 +30,7 @@ import ringpull.core.blob.VerifiedBlob;
 /**
  * Converts private blobs in format 1 ({@link PrivateTail}) when the store opens, before anything is served or announced. Each file
  * is cut to its original bytes and moved to the folder of private blobs. Nothing is copied, and where the index has the ladder
- * only the last chunk is hashed.
+ * only the last chunk is hashed. Incomplete files that may be in that format are removed.
  *
  * <p>A file is first renamed into a staging folder, under its new name and size. So a crash at any step loses at most its record,
  * and the blob is then verified again.
@@ -89,6 +89,11 @@ final class PrivateMigration implements Migrations.Step {
                 removals.add(old.getKey());
                 partials.remove(old.getKey());
                 converted.put(blob.get().digest(), blob.get());
+            } else if (isCandidate(old.getKey(), old.getValue().sizeBytes()) && !isWhole(old.getValue())) {
+                // Its tail may be missing. Any client could then complete it from a registry of its own, and read it.
+                Files.deleteIfExists(layout.partial(old.getKey()));
+                removals.add(old.getKey());
+                partials.remove(old.getKey());
             }
         }
         for (Digest name : converted.keySet()) {
@@ -117,10 +122,14 @@ final class PrivateMigration implements Migrations.Step {
                 .map(pages -> new Ladder(blob.sizeBytes(), pages));
     }
 
+    private static boolean isWhole(Index.PartialRecord record) {
+        return record.present().cardinality() >= Chunk.count(record.sizeBytes());
+    }
+
     /** A blob whose record was lost is a partial one with all its chunks. */
     private Optional<StoredBlob> convertIfWhole(Digest digest, Index.PartialRecord record) throws IOException {
         long sizeBytes = record.sizeBytes();
-        if (!isCandidate(digest, sizeBytes) || record.present().cardinality() < Chunk.count(sizeBytes)) {
+        if (!isCandidate(digest, sizeBytes) || !isWhole(record)) {
             return Optional.empty();
         }
         Instant lastUse = record.lastUse();

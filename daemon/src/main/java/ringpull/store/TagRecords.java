@@ -5,6 +5,7 @@ import java.util.Map;
 import java.util.Optional;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.ImageName;
+import ringpull.core.blob.NameMark;
 import ringpull.core.blob.OriginVerdict;
 import ringpull.core.blob.Source;
 
@@ -19,14 +20,19 @@ public interface TagRecords {
     /** The reference under which a path of the hub has the file list of its commit. */
     String FILE_LIST = "files";
 
-    /** The reference under which releases before 0.6.0 record a layer's restart points. Those must evict no other records. */
-    String POINTS = "points1";
+    /** The reference of the record which says that a tag was imported. Its source is the tag's marker. */
+    String IMPORTED = "imported";
 
     /** The reference under which a tag or digest has the registry's last answer to a request without credentials. */
     String ANONYMOUS = "anonymous";
 
     static boolean isAnonymousAnswer(ImageName key) {
         return key.source() instanceof Source.Url && key.reference().equals(ANONYMOUS);
+    }
+
+    /** The key under which a node records that it has imported a tag's image from a file. It has the tag's marker. */
+    static ImageName imported(ImageName tag) {
+        return new ImageName(new Source.Url(NameMark.digest(tag).hex()), IMPORTED);
     }
 
     /** Knows which records the pins depend on. Neither method may block. */

@@ -3,6 +3,7 @@ package ringpull.catalog.name;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
@@ -14,6 +15,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import ringpull.api.control.TestImages;
+import ringpull.core.blob.Digest;
 import ringpull.core.blob.Source;
 import ringpull.store.BlobSummary;
 import ringpull.store.NamedContent;
@@ -21,6 +24,7 @@ import ringpull.store.PartialBlob;
 import ringpull.store.PinOwner;
 import ringpull.store.StoredBlob;
 import ringpull.store.TestBlob;
+import ringpull.store.WholeBlobs;
 import ringpull.store.memory.MemoryBlobStore;
 import ringpull.v1.NodeRemoval;
 
@@ -132,6 +136,30 @@ class HoldingsTest {
             assertThat(names.holdings().listed())
                     .map(entry -> entry.content().version())
                     .containsExactly(commit);
+        }
+    }
+
+    @Test
+    void filesThatAreBeingAddedGetNoDerivedNameUntilTheNextStart() throws Exception {
+        byte[] manifest = TestImages.manifest(base.bytes(), own.bytes());
+        Digest root = Digest.of(manifest);
+        try (NameRecorder names = NameRecorder.start(store, InstantSource.system())) {
+            base.store(store);
+            own.store(store);
+            WholeBlobs.put(
+                    store,
+                    root,
+                    ByteBuffer.wrap(manifest),
+                    "application/vnd.oci.image.manifest.v1+json",
+                    StoredBlob.ADDED);
+
+            assertThat(names.holdings().listed()).isEmpty();
+        }
+
+        try (NameRecorder names = NameRecorder.start(store, InstantSource.system())) {
+            assertThat(names.holdings().listed())
+                    .map(entry -> entry.content().name())
+                    .containsExactly(root.toString());
         }
     }
 

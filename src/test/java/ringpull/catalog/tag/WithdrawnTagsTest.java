@@ -39,6 +39,7 @@ import ringpull.cluster.swarm.wire.SwarmNode;
 import ringpull.core.blob.ContentKind;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.ImageName;
+import ringpull.core.blob.OriginVerdict;
 import ringpull.core.blob.Repository;
 import ringpull.core.config.TestConfig;
 import ringpull.core.limits.Timeouts;
@@ -167,7 +168,9 @@ class WithdrawnTagsTest {
             Node node = new Node(credential);
             node.remember(V1);
             node.remember(V2);
-            node.access.upgrade(_ -> false, Set.of());
+            node.records.record(
+                    new ImageName(REPOSITORY, TagRecords.REPOSITORY),
+                    TagRecords.TagRecord.of(OriginVerdict.FOUND, now));
             nodes.add(node);
         }
         Await.until(

@@ -21,6 +21,7 @@ import ringpull.core.blob.PrivateNames;
 import ringpull.store.BlobStore;
 import ringpull.store.BlobSummary;
 import ringpull.store.StoredBlob;
+import ringpull.store.TagRecords;
 import ringpull.store.TagRecords.TagRecord;
 import ringpull.store.WholeBlobs;
 import ringpull.store.memory.MemoryBlobStore;
@@ -90,7 +91,7 @@ class SharedRecordsTest {
         ImageName imported = ImageName.parse("registry.test/imported:1");
         SharedRecords records = start();
         records.put(KEY, store("file"), "", 4);
-        records.put(SharedRecords.imported(imported), store("manifest"), "", 8);
+        records.put(TagRecords.imported(imported), store("manifest"), "", 8);
         store.tags().record(ImageName.parse("registry.test/pulled:1"), new TagRecord(store("x"), "", 1, Instant.now()));
 
         assertThat(start().isAnnounced(imported)).isTrue();
@@ -98,7 +99,7 @@ class SharedRecordsTest {
     }
 
     @Test
-    void theMarkerOutlastsTheBlobThatAnEarlierReleaseStoredForIt() throws Exception {
+    void theMarkerOutlastsABlobWithItsDigest() throws Exception {
         Digest old = store("ringpull: an image of this name is here\n" + KEY.wireName() + "\n");
         start().put(KEY, store("file"), "", 4);
 

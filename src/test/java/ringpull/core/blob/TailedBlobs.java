@@ -6,7 +6,7 @@ import java.security.GeneralSecurityException;
 import javax.crypto.Mac;
 import javax.crypto.spec.SecretKeySpec;
 
-/** Private blobs in format 1, as Ringpull 0.1.0 stored them. {@code PreviousReleaseTest} compares this with the real release. */
+/** Private blobs in format 1, as Ringpull 0.1.0 stored them. {@code OldStoresTest} compares this with a real file. */
 public final class TailedBlobs {
     private TailedBlobs() {}
 

@@ -9,6 +9,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.InstantSource;
 import java.util.BitSet;
+import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -145,6 +146,26 @@ class PrivateBlobsTest {
 
         try (RocksBlobStore store = open()) {
             assertHasOnly(store, layer);
+        }
+    }
+
+    @Test
+    void anIncompleteFileThatMayBeInFormatOneIsRemoved() throws Exception {
+        byte[] other = TestBlob.of(2, tailed(layer).length + 1).bytes();
+        BitSet last = new BitSet();
+        last.set(2);
+        try (RocksBlobStore store = open()) {
+            for (byte[] bytes : List.of(tailed(layer), other)) {
+                put(store, Digest.of(bytes), bytes, "", SOURCE);
+                store.demote(Digest.of(bytes), last);
+            }
+        }
+        IndexFiles.forgetMigrations(state);
+
+        try (RocksBlobStore store = open()) {
+            assertThat(store.partials()).map(BlobStore.PartialInfo::digest).containsExactly(Digest.of(other));
+            assertThat(state.resolve("partial").resolve(Digest.of(tailed(layer)).hex()))
+                    .doesNotExist();
         }
     }
 

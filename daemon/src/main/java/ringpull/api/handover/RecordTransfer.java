@@ -94,7 +94,7 @@ public final class RecordTransfer {
         } else if (isPublic && content.kind() == NamedContent.Kind.IMAGE) {
             ImageName image = ImageName.parse(name);
             // An imported tag is not an answer of the registry.
-            if (!shared.isAnnounced(SharedRecords.imported(image))) {
+            if (!shared.isAnnounced(TagRecords.imported(image))) {
                 for (ImageName key : List.of(image, PinRecords.resolvedKey(image, content.version()))) {
                     store.tags().find(key).ifPresent(record -> found.put(key, record));
                 }

@@ -6,12 +6,8 @@ import java.io.UncheckedIOException;
 import java.net.URLDecoder;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.time.Instant;
 import java.time.InstantSource;
-import java.util.ArrayList;
-import java.util.Comparator;
-import java.util.HashMap;
-import java.util.HashSet;
-import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
@@ -26,16 +22,15 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import ringpull.catalog.hub.WholeModels;
-import ringpull.core.blob.Chunk;
+import ringpull.catalog.name.NameBatch.Key;
+import ringpull.catalog.name.NameBatch.Root;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.Grant;
 import ringpull.core.blob.ImageName;
-import ringpull.core.blob.Reference;
-import ringpull.core.blob.Repository;
 import ringpull.core.blob.Source;
 import ringpull.core.limits.Caches;
 import ringpull.core.limits.FoldedLog;
-import ringpull.core.manifest.ManifestType;
+import ringpull.store.BlobSummary;
 import ringpull.store.FileBlobStore;
 import ringpull.store.NamedContent;
 import ringpull.store.StoredBlob;
@@ -54,24 +49,17 @@ public final class NameRecorder implements Arrivals, AutoCloseable {
     /** Enough for any object in S3. */
     private static final int HIDDEN_CHARS_MAX = 1_300;
 
-    /** Limit of blobs without a name for which one is derived after a start. */
-    private static final int ADOPTED_MAX = 65_536;
-
     /** Each batch rewrites whole records, so the next one waits at least this many times as long as the last one took. */
     private static final int WAIT_PER_BATCH = 4;
 
     /** Obsolete records are removed after this many writes. */
     private static final int WRITES_PER_CLEANUP = 512;
 
-    /** The prefix of the media types under which the hub's answers are stored. */
-    private static final String OWN_MEDIA_TYPES = "application/vnd.ringpull.";
-
     private static final Pattern HUB_FILE = Pattern.compile("(.+?)/resolve/([^/]+)/([^?]+).*");
-
-    private static final Pattern COMMIT = Pattern.compile("[0-9a-f]{40}|[0-9a-f]{64}");
 
     private final FileBlobStore store;
     private final InstantSource clock;
+    private final Instant startedAt;
     private final BlockingQueue<Step> queue = new LinkedBlockingQueue<>(QUEUED_MAX);
     private final AtomicBoolean isScheduled = new AtomicBoolean();
     private volatile long batchNanos;
@@ -80,31 +68,25 @@ public final class NameRecorder implements Arrivals, AutoCloseable {
     private final Map<Digest, List<Root>> images = Caches.map(MANIFESTS_MAX);
 
     private final Set<Root> changedImages = new LinkedHashSet<>();
-    private final Map<Key, List<NamedContent.Part>> newParts = new LinkedHashMap<>();
+    private final NameBatch batch;
     private int writes;
-    private boolean hasAdopted;
+    private boolean hasRecovered;
     private boolean closed;
 
     private interface Step {
         void run() throws IOException;
     }
 
-    private record Root(String name, Source source, Digest digest) {}
-
-    private record Key(String name, NamedContent.Kind kind, String version) {}
-
     private NameRecorder(FileBlobStore store, InstantSource clock) {
         this.store = store;
         this.clock = clock;
+        startedAt = clock.instant();
+        batch = new NameBatch(store, clock);
     }
 
-    /** Names the blobs of an earlier release in the background, if this release has recorded no name yet. */
-    public static NameRecorder start(FileBlobStore store, InstantSource clock) throws IOException {
-        NameRecorder recorder = new NameRecorder(store, clock);
-        if (store.names().isEmpty() && store.usage().usedBytes() > 0) {
-            recorder.enqueue(recorder::adopt);
-        }
-        return recorder;
+    /** Must be called before anything is downloaded or added. */
+    public static NameRecorder start(FileBlobStore store, InstantSource clock) {
+        return new NameRecorder(store, clock);
     }
 
     private void enqueue(Step step) {
@@ -142,12 +124,12 @@ public final class NameRecorder implements Arrivals, AutoCloseable {
 
     /** A manifest that is requested by its digest gets a name of its own only if no known image of that source contains it. */
     private void note(Root root, boolean isNamed) throws IOException {
-        List<Root> known = images.getOrDefault(root.digest, List.of()).stream()
-                .filter(image -> image.source.equals(root.source))
+        List<Root> known = images.getOrDefault(root.digest(), List.of()).stream()
+                .filter(image -> image.source().equals(root.source()))
                 .toList();
         for (Root image : isNamed || known.isEmpty() ? List.of(root) : known) {
             if (changedImages.add(image)) {
-                new StoredParts(store, image.source, image.digest)
+                new StoredParts(store, image.source(), image.digest())
                         .manifests()
                         .forEach(manifest -> remember(manifest, image));
             }
@@ -166,20 +148,11 @@ public final class NameRecorder implements Arrivals, AutoCloseable {
     @Override
     public void served(Source source, Digest digest, long sizeBytes) {
         if (source instanceof Source.Hub) {
-            enqueue(() -> noteFile(source, digest, sizeBytes));
+            enqueue(() -> batch.addFile(source, digest, sizeBytes));
         }
     }
 
-    private void noteFile(Source source, Digest digest, long sizeBytes) {
-        modelKey(source).ifPresent(key -> add(key, filePart(source, digest, sizeBytes)));
-    }
-
-    private static Optional<Key> modelKey(Source source) {
-        return hubFile(source)
-                .map(file -> new Key(Reference.Model.SCHEME + file.group(1), NamedContent.Kind.MODEL, file.group(2)));
-    }
-
-    private static Optional<Matcher> hubFile(Source source) {
+    static Optional<Matcher> hubFile(Source source) {
         return source instanceof Source.Hub(String path)
                 ? Optional.of(HUB_FILE.matcher(path)).filter(Matcher::matches)
                 : Optional.empty();
@@ -201,9 +174,9 @@ public final class NameRecorder implements Arrivals, AutoCloseable {
     public void model(String name, String commit, List<NamedContent.Part> parts, boolean isWhole) {
         Key key = new Key(NamePattern.recorded(name), NamedContent.Kind.MODEL, commit);
         enqueue(() -> {
-            parts.forEach(part -> add(key, part));
+            parts.forEach(part -> batch.add(key, part));
             if (isWhole) {
-                add(key, WholeModels.MARK);
+                batch.add(key, WholeModels.MARK);
             }
         });
     }
@@ -241,7 +214,7 @@ public final class NameRecorder implements Arrivals, AutoCloseable {
     /** Not queued, because the names of its files may have filled the queue. */
     @Override
     public synchronized void folder(NamedContent content) {
-        content.parts().forEach(part -> add(new Key(content.name(), content.kind(), content.version()), part));
+        content.parts().forEach(part -> batch.add(new Key(content.name(), content.kind(), content.version()), part));
         flushOrLog();
     }
 
@@ -250,101 +223,20 @@ public final class NameRecorder implements Arrivals, AutoCloseable {
         flushOrLog();
     }
 
-    private void add(Key key, NamedContent.Part part) {
-        newParts.computeIfAbsent(key, _ -> new ArrayList<>()).add(part);
-    }
-
     /** Reads this node's content, including all that has arrived until now. */
     public synchronized Holdings holdings() throws IOException {
         flushOrLog();
         Holdings holdings = new Holdings(store);
-        if (!hasAdopted) {
-            adopt(holdings); // an earlier release may have run since the last start
-            if (write() > 0) {
+        if (!hasRecovered) {
+            hasRecovered = true;
+            // A crash may have lost names. Blobs that were used since then get theirs from the request, which may still run.
+            Stream<BlobSummary> lost =
+                    holdings.unnamed().filter(blob -> blob.lastUse().isBefore(startedAt));
+            if (DerivedNames.record(store, clock, lost) > 0) {
                 holdings = new Holdings(store);
             }
         }
         return holdings;
-    }
-
-    private void adopt() throws IOException {
-        if (!hasAdopted) {
-            adopt(new Holdings(store));
-        }
-    }
-
-    /** Derives names for blobs that have none: from the recorded tags, then from the sources of manifests and of models' files. */
-    private void adopt(Holdings holdings) throws IOException {
-        hasAdopted = true;
-        Map<Digest, StoredBlob> unnamed = new HashMap<>();
-        holdings.unnamed()
-                .limit(ADOPTED_MAX)
-                .flatMap(blob -> store.find(blob.digest()).stream())
-                .forEach(blob -> unnamed.put(blob.digest(), blob));
-        List<Root> roots = new ArrayList<>();
-        store.tags().all().forEach((tag, record) -> {
-            if (tag.source() instanceof Repository
-                    && ImageName.isTag(tag.reference())
-                    && unnamed.containsKey(record.digest())) {
-                roots.add(new Root(tag.toString(), tag.source(), record.digest()));
-            }
-        });
-        Set<Digest> covered = new HashSet<>();
-        for (Root root : roots) {
-            adopt(root, unnamed.keySet(), covered);
-        }
-        // Resolving a model stores its small and text files, also if the model is then refused.
-        Set<Key> models = new HashSet<>();
-        unnamed.values().stream()
-                .filter(blob ->
-                        blob.sizeBytes() > Chunk.SIZE_BYTES && !blob.mediaType().startsWith("text/"))
-                .flatMap(blob -> blob.sources().stream())
-                .forEach(wireName ->
-                        Source.ofWire(wireName).flatMap(NameRecorder::modelKey).ifPresent(models::add));
-        // An index comes before the manifests that it lists.
-        for (StoredBlob blob : unnamed.values().stream()
-                .filter(found -> !found.digest().isPrivate())
-                .sorted(Comparator.comparing(found -> !ManifestType.isIndex(found.mediaType())))
-                .toList()) {
-            adopt(blob, unnamed.keySet(), covered, models);
-        }
-    }
-
-    private void adopt(StoredBlob blob, Set<Digest> unnamed, Set<Digest> covered, Set<Key> models) throws IOException {
-        boolean isManifest = ManifestType.isExact(blob.mediaType());
-        for (String wireName : blob.sources()) {
-            if (isManifest && !covered.contains(blob.digest())) {
-                Source source = Source.ofWire(wireName).orElse(Source.RING_ONLY);
-                adopt(
-                        new Root(new ImageName(source, blob.digest().toString()).toString(), source, blob.digest()),
-                        unnamed,
-                        covered);
-            } else if (wireName.startsWith(Source.Hub.HOST) && !blob.mediaType().startsWith(OWN_MEDIA_TYPES)) {
-                // Files are downloaded by commit. What is stored under a branch is a response of the hub.
-                Source.ofWire(wireName)
-                        .filter(source -> modelKey(source)
-                                .filter(key -> COMMIT.matcher(key.version).matches() && models.contains(key))
-                                .isPresent())
-                        .ifPresent(source -> noteFile(source, blob.digest(), blob.sizeBytes()));
-            }
-        }
-    }
-
-    /** The home of a tag has manifests of images that it never pulled, so an image needs a blob besides its manifests. */
-    private void adopt(Root root, Set<Digest> unnamed, Set<Digest> covered) throws IOException {
-        StoredParts image = new StoredParts(store, root.source, root.digest);
-        covered.addAll(image.manifests());
-        if (image.parts().stream()
-                .anyMatch(part -> !image.manifests().contains(part.digest()) && unnamed.contains(part.digest()))) {
-            image.parts().forEach(part -> add(key(root), part));
-        }
-    }
-
-    private static Key key(Root root) {
-        return new Key(
-                root.name,
-                root.source.known().isEmpty() ? NamedContent.Kind.FILES : NamedContent.Kind.IMAGE,
-                root.digest.toString());
     }
 
     private synchronized void flushOrLog() {
@@ -366,33 +258,15 @@ public final class NameRecorder implements Arrivals, AutoCloseable {
                 queue.remove().run();
             }
             for (Root root : changedImages) {
-                new StoredParts(store, root.source, root.digest).parts().forEach(part -> add(key(root), part));
+                new StoredParts(store, root.source(), root.digest()).parts().forEach(part -> batch.add(root.key(), part));
             }
         } finally {
             changedImages.clear();
         }
-        writes += write();
+        writes += batch.write();
         if (writes >= WRITES_PER_CLEANUP) {
             writes = 0;
             new Holdings(store).forgetObsolete(clock.instant());
-        }
-    }
-
-    /** Returns the number of records. */
-    private int write() throws IOException {
-        try {
-            for (Map.Entry<Key, List<NamedContent.Part>> entry : newParts.entrySet()) {
-                Key key = entry.getKey();
-                List<NamedContent.Part> parts =
-                        entry.getValue().stream().distinct().toList();
-                store.names().record(new NamedContent(key.name, key.kind, key.version, parts, clock.instant()));
-            }
-            return newParts.size();
-        } catch (IOException e) {
-            log.warn("cannot record the names of new content: {}", e.toString()); // a full disk must not prevent rm
-            return 0;
-        } finally {
-            newParts.clear();
         }
     }
 

@@ -3,8 +3,6 @@ package ringpull.catalog.tag;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
-import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -117,33 +115,6 @@ public final class RepositoryAccess {
 
     private static ImageName name(Source repository) {
         return new ImageName(repository, TagRecords.REPOSITORY);
-    }
-
-    /**
-     * Derives records of repositories from the tags and blobs that an earlier release stored.
-     *
-     * @param isImported whether a tag's record comes from an image file, and not from its registry
-     * @param downloaded repositories that stored blobs are known to have come from
-     */
-    public void upgrade(Predicate<ImageName> isImported, Set<Source> downloaded) {
-        Map<Source, Instant> served = new HashMap<>();
-        Set<Source> untagged = new HashSet<>(downloaded);
-        verdicts.records().all().forEach((tag, record) -> {
-            Source repository = tag.source();
-            if (isImported.test(tag)) {
-                untagged.remove(repository);
-            } else if (repository instanceof Repository && !record.verdict().isRefusal()) {
-                served.merge(repository, record.resolvedAt(), (a, b) -> a.isAfter(b) ? a : b);
-            }
-        });
-        // The time of the download is unknown. This one makes a recheck due, and loses against any answer that a member
-        // has.
-        untagged.forEach(repository -> served.putIfAbsent(repository, Instant.EPOCH.plusSeconds(1)));
-        served.forEach((repository, at) -> {
-            if (status(repository) == Status.UNKNOWN) {
-                verdicts.record(name(repository), TagRecord.of(OriginVerdict.FOUND, at));
-            }
-        });
     }
 
     /** The last known answer. Does not block. */

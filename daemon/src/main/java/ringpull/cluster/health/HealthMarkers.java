@@ -13,7 +13,7 @@ import ringpull.core.limits.RateLimiter;
 import ringpull.core.text.ProblemType;
 
 /**
- * Announces this node's health as markers in its inventory, which earlier releases pass on and ignore. A marker has no text and no
+ * Announces this node's health as markers in its inventory. A marker has no text and no
  * subject, so it reveals no content. A healthy node announces none. Used by one thread.
  */
 public final class HealthMarkers {

@@ -62,8 +62,7 @@ final class Markers implements BlobStore.Listener {
     @Override
     public synchronized void removed(Digest digest) {
         markersByBlob.get(digest).forEach(this::update);
-        // Earlier releases stored markers as blobs. Removing such a blob has just taken the marker out of the
-        // inventory.
+        // A blob can have a marker's digest. Its removal has just taken the marker out of the inventory.
         if (announced.contains(digest)) {
             peers.announce(digest, true);
         }

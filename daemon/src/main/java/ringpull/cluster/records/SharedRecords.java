@@ -32,9 +32,6 @@ import ringpull.store.TagRecords.TagRecord;
  * other members know whom to ask. The marker takes no space in the store, and returns with the record after a restart.
  */
 public final class SharedRecords {
-    /** The reference of the record which says that a tag was imported. Its source is the tag's marker. */
-    private static final String IMPORTED = "imported";
-
     /** More than the store keeps records, so that markers of forgotten records are dropped only rarely. */
     private static final int MARKERS_MAX = 65_536;
 
@@ -84,7 +81,7 @@ public final class SharedRecords {
 
     private static Digest marker(ImageName key) {
         return key.source() instanceof Source.Url(String hash)
-                        && key.reference().equals(IMPORTED)
+                        && key.reference().equals(TagRecords.IMPORTED)
                 ? Digest.tryParse("sha256:" + hash).orElseGet(() -> NameMark.digest(key))
                 : NameMark.digest(key);
     }
@@ -208,10 +205,5 @@ public final class SharedRecords {
         return failedHere.contains(key)
                 || markers.isAnnounced(marker(key))
                 || !announcers(key).isEmpty();
-    }
-
-    /** The key under which a node records that it has imported a tag's image from a file. It has the tag's marker. */
-    public static ImageName imported(ImageName tag) {
-        return new ImageName(new Source.Url(NameMark.digest(tag).hex()), IMPORTED);
     }
 }

@@ -43,12 +43,12 @@ final class ImportedNames {
             try {
                 ImageName tag = ImageName.parse(name);
                 announce(
-                        SharedRecords.imported(
+                        TagRecords.imported(
                                 new ImageName(tag.source(), image.digest().toString())),
                         image);
                 if (ImageName.isTag(tag.reference()) && !staleMax.isZero()) {
                     record(tag, image);
-                    announce(SharedRecords.imported(tag), image);
+                    announce(TagRecords.imported(tag), image);
                 }
             } catch (IllegalArgumentException e) {
                 // containerd accepts names that are not valid image references.

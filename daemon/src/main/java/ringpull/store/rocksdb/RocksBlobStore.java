@@ -11,6 +11,7 @@ import ringpull.core.blob.PrivateNames;
 import ringpull.core.config.Config;
 import ringpull.core.files.WholeFile;
 import ringpull.store.FileBlobStore;
+import ringpull.store.Migration;
 import ringpull.store.NodeKey;
 
 /**
@@ -22,6 +23,8 @@ import ringpull.store.NodeKey;
 public final class RocksBlobStore extends FileBlobStore {
     private static final Logger log = LoggerFactory.getLogger(RocksBlobStore.class);
 
+    private final RocksIndex index;
+
     private RocksBlobStore(
             Path stateDirectory,
             RocksIndex index,
@@ -30,6 +33,15 @@ public final class RocksBlobStore extends FileBlobStore {
             InstantSource clock)
             throws IOException {
         super(stateDirectory, index, limits, names, clock);
+        this.index = index;
+    }
+
+    /** Runs a step that needs the open store, unless it is done. The tag records that it writes are on disk afterwards. */
+    public void migrate(Migration migration, Migration.Work work) throws IOException {
+        migration.runOnce(index, () -> {
+            work.run();
+            syncTags();
+        });
     }
 
     /**
