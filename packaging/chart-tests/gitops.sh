@@ -13,7 +13,7 @@ YAML
 chart=$work/parent has cache.enabled=true,global.team=platform 'kind: DaemonSet' 'helm.sh/chart: "cache-1.0.0_0123456789ab"'
 
 renders /etc/k0s/containerd.d/certs.d --api-versions helm.k0sproject.io/v1beta1
-renders /etc/containerd/certs.d --api-versions nodemanagement.gke.io/v1alpha1 # as in 0.3.0, where sites may rely on it
+renders /etc/containerd/certs.d --api-versions nodemanagement.gke.io/v1alpha1 # sites may rely on it
 renders /own --api-versions k3s.cattle.io/v1 --set containerd.hostsDir=/own
 ! "$helm" template ringpull packaging/chart --api-versions k3s.cattle.io/v1 > /dev/null 2>&1 || fail "K3s is taken for kubeadm"
 

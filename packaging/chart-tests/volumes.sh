@@ -5,7 +5,7 @@ has csi.enabled=true '!ringpull-pv' '!--limit' 'csi, --probe, --kubelet-dir=/var
 has 'csi.enabled=true,csi.limits.team=200 GiB' '"--limit=team=200 GiB"'
 has csi.persistentVolumes=true '!CSIDriver'
 has csi.enabled=true,csi.persistentVolumes=true 'name: ringpull-pv' 'volumeLifecycleModes: [Persistent]'
-# Release 0.2.0 created this object, and the API server refuses an update or a rollback that changes its modes.
+# Installed charts have this object, and the API server refuses an update or a rollback that changes its modes.
 [[ $(sed -n '/^kind: CSIDriver/,/^---/p' "$work/rendered" | grep -E '^  (name|volumeLifecycleModes):' | grep -A 1 'name: ringpull$') = *'[Ephemeral]' ]] ||
   fail "the modes of the CSIDriver ringpull have changed"
 for wrong in csi.limits.team=200 csi.limits.team=much; do

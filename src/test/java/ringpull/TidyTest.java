@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
 import java.lang.classfile.ClassFile;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -101,6 +102,48 @@ class TidyTest {
             "Remedy", "a failure passes between members as a Reason and a text, and TLS has no Reason of its own",
             "Database", "RocksDB has one code for all I/O errors",
             "LeasedContent", "containerd has no code of its own for a locked ingest");
+
+    /** The number of a release before 0.8.0, or a phrase for such releases. */
+    private static final Pattern OLD_RELEASE = Pattern.compile(
+            "(?i)(?<![\\w.-])0\\.[1-7]\\.0(?!\\.?\\d)|\\b(release|ringpull) 0\\.[1-7]\\b|(earlier|older)[\\s*/#]+release");
+
+    /** The files that may name one, by the reason. */
+    private static final Map<String, String> MAY_NAME_OLD_RELEASES = Map.of(
+            "migrations of the store",
+            "LostWrites PrivateTail MarkerBlobs PointRecords AccessMigration DerivedNames",
+            "migrations that need the hub's records or containerd",
+            "OutageAnswers UnpackLoop KeptLease",
+            "migrations of an installation, and their tests",
+            "ImageVerifier preinstall postinstall test other-installations by-hand",
+            "readers of users' folders",
+            "FolderRecord FolderUpdate Bookkeeping ShareWalk LinksAndFolders AtomicWriter AtomicFolder ArtifactLayers",
+            "a value in a stored format",
+            "FolderManifest",
+            "messages about a member of a supported release",
+            "OtherMembers RoutedOrigin");
+
+    @Test
+    void onlyListedFilesNameOldReleases() throws IOException {
+        List<String> allowed = MAY_NAME_OLD_RELEASES.values().stream()
+                .flatMap(names -> Stream.of(names.split(" ")))
+                .toList();
+        Set<String> found = new TreeSet<>();
+        for (String folder : List.of("daemon/src/main", "proto/ringpull", "systemd", "packaging")) {
+            for (Path file : files(ROOT.resolve(folder), "")) {
+                if (Files.isRegularFile(file)
+                        && !file.toString().endsWith(".md")
+                        && OLD_RELEASE
+                                .matcher(Files.readString(file, StandardCharsets.ISO_8859_1))
+                                .find()) {
+                    found.add(className(file));
+                }
+            }
+        }
+
+        assertThat(found)
+                .as("describe today's format, and convert an old one in a Migration")
+                .isSubsetOf(allowed);
+    }
 
     @Test
     void onlyListedClassesSleep() throws IOException {

@@ -161,7 +161,8 @@ final class ScriptedMember implements AutoCloseable {
                 path.map(Relay::port).orElse(data.address().getPort()),
                 "",
                 "",
-                List.of(first.badPath ? "tcp-plain" : "tcp"));
+                List.of(first.badPath ? "tcp-plain" : "tcp"),
+                0); // never a home
         RingNode ring = FixedBlobs.start(
                 control,
                 self,

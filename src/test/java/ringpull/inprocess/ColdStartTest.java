@@ -14,7 +14,6 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import ringpull.LongRun;
-import ringpull.core.blob.Repository;
 import ringpull.core.limits.Timeouts;
 import ringpull.core.limits.Wait;
 import ringpull.demo.NodeConfig;
@@ -179,36 +178,6 @@ class ColdStartTest extends LocalRingFixture {
         assertThat(given).filteredOn(bytes -> bytes >= MIB).hasSizeGreaterThanOrEqualTo(2);
         assertThat(late.fromPeers()).isEqualTo(blob.sizeBytes());
         assertThat(valve().sentBytes()).isEqualTo(sent);
-    }
-
-    /** It is first in the blob's order, so it would be the home if it supported swarms. */
-    @Test
-    void aMemberThatKnowsNothingOfSwarmsHoldsNobodyUp() throws Exception {
-        List<LocalNode> nodes = ring.grow(3);
-        LocalNode first = nodes.getFirst();
-        try (OlderMember older = new OlderMember(
-                "older", first.control(), LocalRing.REGISTRY, ring.registry().url())) {
-            for (LocalNode node : nodes) {
-                node.awaitEligible(nodes.size() + 1);
-            }
-            KnownBlob blob = blobWithHome(first, "older");
-
-            Future<Long> old = ring.inBackground(
-                    () -> older.fetch(new Repository(LocalRing.REGISTRY, LocalRing.REPOSITORY), blob.digest()));
-            ring.atOnce(nodes, node -> node.pull(blob));
-
-            assertOneCopy(fromOrigin(nodes), blob);
-            assertThat(LocalRing.outcomeOf(old)).isEqualTo(blob.sizeBytes());
-            assertThat(older.receivedBytes()).isGreaterThanOrEqualTo(blob.sizeBytes());
-        }
-    }
-
-    private KnownBlob blobWithHome(LocalNode asked, String home) throws IOException {
-        int seed = 0;
-        while (!asked.view().home(KnownBlob.random(seed, SIZE).digest()).equals(home)) {
-            seed++;
-        }
-        return ring.registry().add(KnownBlob.random(seed, SIZE));
     }
 
     @ParameterizedTest

@@ -10,7 +10,7 @@ import ringpull.transport.session.Session;
 
 /**
  * Resolves {@code [peer] rdma} to rails. Nodes pair their rails by position, so a rail keeps its position while it is
- * missing or down. Each entry's first adapter has the entry's position, as in 0.5.0, which uses no others. Not thread-safe.
+ * missing or down. Each entry's first adapter has the entry's position. Not thread-safe.
  */
 final class RailTable {
     private final Predicate<InetAddress> isOnDevice;

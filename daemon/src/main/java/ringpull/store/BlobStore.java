@@ -56,7 +56,7 @@ public interface BlobStore extends AutoCloseable {
     Optional<PartialInfo> partial(Digest digest);
 
     /**
-     * The ladder of a complete blob; empty if there is none, as for blobs that an earlier release stored. It was verified once,
+     * The ladder of a complete blob; empty if none is stored. It was verified once,
      * but may have been corrupted on disk since.
      */
     Optional<Ladder> ladder(Digest digest) throws IOException;

@@ -43,8 +43,7 @@ import ringpull.host.os.Disk;
  * are symbolic links: to {@code containerd-blobs/<hex>}, which leads to containerd's folder while that is open, or to
  * {@code library/<hex>}, a reflink of a library file.
  *
- * <p>Private blobs are in {@code private/blobs} and {@code private/partial}, as {@code <hex>.<scope>}. Ringpull 0.1.0 neither
- * serves nor deletes what is there.
+ * <p>Private blobs are in {@code private/blobs} and {@code private/partial}, as {@code <hex>.<scope>}.
  */
 final class StoreLayout {
     private static final Logger log = LoggerFactory.getLogger(StoreLayout.class);

@@ -80,7 +80,6 @@ class ImageVerifierTest {
             assertThat(run("403/unsigned")).isEqualTo(new Programs.Outcome(1, "unsigned"));
             assertThat(run("404/busy").exit()).isOne();
             assertThat(run("200/a\r\nb").exit()).isOne();
-            assertThat(run("404/\"reason\":\"unsupported\"").exit()).isEqualTo(exitWhenDown);
         }
         Programs.Outcome down = run("200/a");
         assertThat(down.exit()).isEqualTo(exitWhenDown);

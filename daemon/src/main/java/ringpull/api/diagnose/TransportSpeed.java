@@ -63,10 +63,7 @@ final class TransportSpeed {
                 });
             }
         } catch (TransferException e) {
-            failure.complete(
-                    e instanceof TransferException.NotHeld
-                            ? holder.name() + " runs an earlier release, which has no speed test"
-                            : String.valueOf(e.getMessage()));
+            failure.complete(String.valueOf(e.getMessage()));
             begun.complete(false);
         }
         return true;

@@ -64,7 +64,7 @@ final class AnswerReader {
         }
     }
 
-    /** Earlier releases do not recognize the files of kernels, and answer with their content and the storage's headers. */
+    /** A stored answer for a kernel's file may be in the format of a page: its content, with the storage's headers. */
     private static boolean mistakesFileForPage(ImageName tag, HubAnswer answer) {
         return answer.status() == 200
                 && answer.file().isEmpty()

@@ -50,8 +50,6 @@ final class NameExchange implements AutoCloseable {
     private static final int USERS = 4;
     private static final int COPIES_MAX = 64;
 
-    private static final long KEEPS_NONE = Long.MAX_VALUE;
-
     /** Waiting queries to one member. They share a connection with the ring's messages, which allows 64 calls. */
     private static final int WATCHES_MAX = 16;
 
@@ -68,7 +66,6 @@ final class NameExchange implements AutoCloseable {
 
     private record Watch(MemberId member, String name) {}
 
-    /** @param stamp {@link #KEEPS_NONE} from a member of a release without names */
     private record Answer(Member member, long stamp) {}
 
     NameExchange(PublishedNames.Parts parts, NameRecords records) {
@@ -113,7 +110,7 @@ final class NameExchange implements AutoCloseable {
     }
 
     private boolean put(List<Member> members, PublishedVersion version) throws InterruptedException {
-        return callAll(members, member -> put(member, version)).stream().anyMatch(answer -> answer.stamp != KEEPS_NONE);
+        return !callAll(members, member -> put(member, version)).isEmpty();
     }
 
     /** Makes sure that a query waits at each keeper. A newer version then arrives in the records. */
@@ -206,9 +203,7 @@ final class NameExchange implements AutoCloseable {
         } catch (IllegalArgumentException e) {
             log.warn("ignored what {} has sent for {}: {}", member.name(), name, e.getMessage());
         } catch (StatusRuntimeException e) {
-            if (e.getStatus().getCode() == Status.Code.UNIMPLEMENTED) {
-                return Optional.of(new Answer(member, KEEPS_NONE));
-            } else if (e.getStatus().getCode() == Status.Code.UNAVAILABLE) {
+            if (e.getStatus().getCode() == Status.Code.UNAVAILABLE) {
                 ring.discard(channel);
             } else if (e.getStatus().getCode() == Status.Code.INVALID_ARGUMENT) {
                 log.warn(

@@ -181,7 +181,7 @@ public final class PublishedNames implements Tags, AutoCloseable {
                         hasAnswer ? Optional.empty() : Optional.of("no other node has answered: see ringpull members"));
     }
 
-    /** Announces the names that an earlier release has recorded, and marks their replaced versions for eviction again. */
+    /** Announces the recorded names after a start, and marks their replaced versions for eviction again. */
     public void restore() {
         try {
             for (PublishedVersion version : records.all()) {

@@ -84,7 +84,7 @@ public final class PinRecords implements TagRecords.OfPins, Pins.Listener {
             case MODEL -> ofModel.apply(content);
             default -> List.of();
         });
-        // An earlier release may have released pins since these were derived.
+        // The stored ones may be of pins that no longer exist.
         store.tags().all().keySet().stream()
                 .filter(PinRecords::isDerived)
                 .forEach(key -> shared.derive(key, Optional::empty));

@@ -50,7 +50,7 @@ import ringpull.v1.RemoveRequest;
             "  ringpull rm registry.example/team/image:tag",
             "  ringpull rm --everywhere --dry-run hf://Qwen/Qwen3-8B",
             "",
-            "Keys of --json: dry_run, unknown, unchecked (nodes that may keep copies without a name),"
+            "Keys of --json: dry_run, unknown, unchecked (always empty),"
                     + " nodes [node, names, blobs, freed_bytes, shared_bytes, refusals], left (after a drain), "
                     + NodesOption.MISSED_KEYS
         })
@@ -115,11 +115,6 @@ public final class RemoveCommand extends ControlCommand {
         refused.forEach((why, where) -> err().println("ringpull: " + prefix(where) + why));
         MissedNodes.print(reply.getMissedList(), err());
         MissedNodes.printLeft(reply.getLeftList(), err());
-        if (reply.getUncheckedCount() > 0) {
-            err().println("ringpull: " + prefix(reply.getUncheckedList())
-                    + "releases before 0.5.0 keep the copies that ordinary users have pulled: update, and see"
-                    + " ringpull ls --unnamed there");
-        }
         String asked = nodes.anyNode() + (reply.getMissedCount() > 0 ? " that answered" : "");
         for (String name : reply.getUnknownList()) {
             if (!keptFiles.containsKey(name)) {

@@ -35,10 +35,7 @@ final class SpeedReport {
             if (reply.getReverse().getStagesCount() > 0) {
                 print(reply.getReverse(), out);
             } else {
-                out.println(
-                        reply.hasReverse()
-                                ? reply.getReverse().getAdvice()
-                                : "not measured, because this node's daemon runs an earlier release");
+                out.println(reply.getReverse().getAdvice());
             }
         }
         return Stream.of(reply, reply.getReverse())

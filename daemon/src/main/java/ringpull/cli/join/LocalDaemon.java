@@ -88,10 +88,9 @@ record LocalDaemon(Path socket, PrintWriter out) {
             reply.getWarningsList().forEach(out::println);
             return reply.getNeedRestartCount() == 0
                     && !reply.getChangedSinceStartList().contains(SEEDS)
-                    && !reply.getAppliedList().contains(SEEDS) // a daemon of 0.3.0 has only this list
                     && Files.isSameFile(Path.of(reply.getFile()), config);
         } catch (IOException e) {
-            return false; // the daemon is of a release without reloads, or was started without this file
+            return false; // the daemon was started without this file
         }
     }
 

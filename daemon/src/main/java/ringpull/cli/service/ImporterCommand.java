@@ -30,7 +30,7 @@ import ringpull.volume.pull.FirstVersions;
 import ringpull.volume.squashfs.SquashfsImage;
 
 /**
- * {@code ringpull importer}. Scripts that earlier releases have installed call it too, so its options and output must stay. It prints
+ * {@code ringpull importer}. An update does not replace the installed script that calls it, so its options and output must stay. It prints
  * {@link #ANSWERED} once {@code --when-down} no longer applies, and exits with {@link #REFUSED} if the script must not fall back.
  */
 @Command(

@@ -120,7 +120,7 @@ public final class AttestClient {
         });
     }
 
-    /** Empty if the member fails, or runs an earlier release. */
+    /** Empty if the member fails. */
     private <T> Optional<T> call(Member home, Duration work, Function<AttestGrpc.AttestBlockingStub, T> call) {
         Channel channel = ring.channel(home);
         try {

@@ -126,7 +126,7 @@ public final class GatewaySearch {
                     .withDeadlineAfter(ring.timeouts().of(Wait.GATEWAY_SEARCH))
                     .search(question(source)));
         } catch (StatusRuntimeException e) {
-            failed(channel, e); // it may also run an earlier release
+            failed(channel, e);
             return Optional.empty();
         }
     }

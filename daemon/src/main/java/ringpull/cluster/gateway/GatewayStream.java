@@ -54,7 +54,7 @@ final class GatewayStream implements OriginStream {
             initCause(cause);
         }
 
-        /** Whether the gateway rejects only this request, as an earlier release does with an operation that it lacks. */
+        /** Whether the gateway rejects only this request, for example because it lacks the operation. */
         boolean isOfRequest() {
             return Status.fromThrowable(this).getCode() == Status.Code.INVALID_ARGUMENT;
         }

@@ -136,7 +136,7 @@ public interface HomeAnswers {
             OWN,
 
             /**
-             * The caller asks the digest's home. The image is unknown, or its home is busy, runs an older release, or was refused by the
+             * The caller asks the digest's home. The image is unknown, or its home is busy, or was refused by the
              * origin. Asking the origin instead would turn one member's missing credentials into a request from every member.
              */
             DECLINED,

@@ -202,7 +202,6 @@ final class HomeCalls {
                     ring.discard(channel);
                     responds = false;
                 }
-                case UNIMPLEMENTED -> responds = !isSubstitute; // an older release cannot substitute
                 default -> responded();
             }
         }

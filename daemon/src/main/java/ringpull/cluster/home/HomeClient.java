@@ -384,7 +384,7 @@ public final class HomeClient implements HomeAnswers, AutoCloseable {
                 throw e;
             }
             return switch (e.getStatus().getCode()) {
-                case NOT_FOUND, RESOURCE_EXHAUSTED, UNIMPLEMENTED -> ImagePart.NotSent.DECLINED;
+                case NOT_FOUND, RESOURCE_EXHAUSTED -> ImagePart.NotSent.DECLINED;
                 default -> throw e;
             };
         }
@@ -397,7 +397,6 @@ public final class HomeClient implements HomeAnswers, AutoCloseable {
         return homeCalls.askPromptly(others, home -> home.ask(Wait.HOME_CALL, false, on -> bytes(on.inline(request))));
     }
 
-    /** A home that runs an earlier release does not implement this call. */
     @Override
     public Optional<Inline> small(Digest digest, Source source) throws InterruptedException {
         return whole(digest, ContentKind.BLOB, source);

@@ -58,13 +58,12 @@ final class Notices implements AutoCloseable {
         timer.start(retryPeriod, this::retry);
     }
 
-    /** Returns false instead of failing if the member's release cannot understand the notice, because a retry would not help. */
+    /** Returns false instead of failing if the member rejects the notice, because a retry would not help. */
     static boolean announce(SwarmGrpc.SwarmBlockingStub member, SwarmNotice notice) {
         try {
             var _ = member.announce(notice);
         } catch (StatusRuntimeException e) {
-            Status.Code code = e.getStatus().getCode();
-            if (code != Status.Code.UNIMPLEMENTED && code != Status.Code.INVALID_ARGUMENT) {
+            if (e.getStatus().getCode() != Status.Code.INVALID_ARGUMENT) {
                 throw e;
             }
             return false;

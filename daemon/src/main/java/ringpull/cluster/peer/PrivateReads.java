@@ -16,9 +16,8 @@ import ringpull.transport.TransferException;
 import ringpull.transport.Transport;
 
 /**
- * Keeps private blobs from members that run Ringpull 0.1.0, whose mirror serves any announced blob to any client. A private blob
- * is announced under its internal name, but read under its {@link Digest#readName}. Such a member only reads names that were
- * announced, so it gets nothing, over any transport.
+ * A private blob is announced under its internal name, but read under its {@link Digest#readName}. So a read of an announced name gets
+ * nothing, over any transport.
  */
 public final class PrivateReads {
     private PrivateReads() {}

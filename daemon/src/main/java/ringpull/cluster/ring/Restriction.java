@@ -5,7 +5,7 @@ import java.util.Locale;
 import ringpull.core.blob.Digest;
 
 /**
- * A member's request to be spared. The member announces it as a marker in its inventory, which earlier releases pass on and ignore.
+ * A member's request to be spared. The member announces it as a marker in its inventory.
  * Readers honor it. The member still answers every read, so no pull fails because of it.
  */
 public enum Restriction {

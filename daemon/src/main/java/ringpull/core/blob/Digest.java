@@ -37,7 +37,7 @@ public final class Digest implements Comparable<Digest> {
     /** The last eight bytes of a {@link #readName}. */
     private static final long READ_MARK = 0x70726976617465_82L;
 
-    /** The scope of a provisional name. The store deletes files with this suffix when it opens, as earlier releases do. */
+    /** The scope of a provisional name. The store deletes files with this suffix when it opens. */
     private static final String PROVISIONAL = "provisional";
 
     /**

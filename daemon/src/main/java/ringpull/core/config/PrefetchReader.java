@@ -25,7 +25,7 @@ final class PrefetchReader {
 
     private PrefetchReader() {}
 
-    /** @param environment may name the file, so that the chart's configuration suits daemons of earlier releases too */
+    /** @param environment may name the file, as the chart's does */
     static PrefetchConfig read(Keys keys, Map<String, String> environment) {
         PrefetchConfig prefetch = new PrefetchConfig(
                 lists(keys),

@@ -14,8 +14,8 @@ import java.util.function.BooleanSupplier;
 import java.util.regex.Pattern;
 
 /**
- * The incomplete files of {@code pull --to}. They exist on file systems without unnamed files, and where an earlier release was
- * killed. A running command holds a lock on its part file.
+ * The incomplete files of {@code pull --to}. They exist on file systems without unnamed files, and a killed command may have left
+ * some on any other. A running command holds a lock on its part file.
  */
 public final class PartFiles {
     private static final Pattern NAME = Pattern.compile("\\.ringpull-[0-9a-f-]{36}\\.part");

@@ -205,8 +205,8 @@ public enum ProblemType {
 
     /**
      * podman and CRI-O have a table or a setting for signatures that Ringpull's `ringpull.conf` overrides. A blocked
-     * registry may be open, a cache bypassed, or signed images refused. The rule was added after the setup, or release
-     * 0.7.0 or older wrote the file.
+     * registry may be open, a cache bypassed, or signed images refused. The rule was added after the setup, or the file
+     * is from before an update.
      *
      * <p>Fix: Run `ringpull setup podman` as root. It keeps the rule, or takes that registry out of its file.
      */
@@ -249,7 +249,7 @@ public enum ProblemType {
     VERIFIER_MISSING(Text.PUBLIC, "the image verifier is missing"),
 
     /**
-     * An earlier release installed the verifier. It does not record the pulls that it allows while the daemon is
+     * The verifier is from before an update. It does not record the pulls that it allows while the daemon is
      * down.
      *
      * <p>Fix: Run `ringpull setup containerd` as root.

@@ -21,7 +21,7 @@ import ringpull.core.config.Config;
 /**
  * The addresses at which other members reach this host.
  *
- * @param address the main address, the only one that members of earlier releases read blobs from
+ * @param address the main address
  * @param others further addresses, for members in another network or with another IP version
  * @param warning a message to log if the operator may not expect this address; empty otherwise
  */

@@ -18,8 +18,8 @@ import org.tomlj.TomlPosition;
 
 /**
  * Writes and parses {@code hosts.toml}. It writes only settings that containerd 1.6 and later support, because
- * containerd silently ignores a file with an unknown one. The marker comments identify Ringpull's files, including
- * those of earlier releases, and must not change.
+ * containerd silently ignores a file with an unknown one. The marker comments identify Ringpull's files on hosts, and
+ * must not change.
  *
  * @param mirror the host that containerd should try first
  * @param old whether this is containerd 1.x. Its parser rejects brackets, and so IPv6 addresses, in a table's header,

@@ -116,7 +116,7 @@ public final class PinKeeper implements AutoCloseable {
         failures = failed;
     }
 
-    /** Earlier releases left pinned images in containerd's content store, and so does a drain. */
+    /** A pinned image may be only in containerd's content store, for example after a drain. */
     private void copyImported(Pins.Pin pin) throws InterruptedException {
         try {
             if (pin.owner() != PinOwner.Kind.MOUNT && ImportedBlobs.copy(store, pin.content())) {

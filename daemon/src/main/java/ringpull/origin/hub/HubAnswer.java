@@ -59,7 +59,6 @@ public record HubAnswer(int status, SortedMap<String, String> headers, Optional<
         return own(502, UNVERIFIED_CODE, why);
     }
 
-    /** Members of earlier releases pass such an answer on as an error. */
     private static HubAnswer own(int status, String code, String message) {
         return new HubAnswer(
                 status,
@@ -138,7 +137,7 @@ public record HubAnswer(int status, SortedMap<String, String> headers, Optional<
                 : Optional.empty();
     }
 
-    /** The URL goes into the body, because earlier releases ignore that and reject an unknown header. */
+    /** The URL goes into the body, because members reject an unknown header. */
     HubAnswer withLocation(String url) {
         return new HubAnswer(status, headers, file, (LOCATION + url).getBytes(StandardCharsets.US_ASCII));
     }

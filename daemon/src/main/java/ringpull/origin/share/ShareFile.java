@@ -66,7 +66,7 @@ final class ShareFile implements RemoteFile, RemoteFile.Opener {
 
     /** Equal on all nodes. */
     static Digest version(Path root, ShareMount mount, Path path, FileStatus status) {
-        // Release 0.4.0 reads through the page cache, so its records and reads of such a file must not be used.
+        // The prefix keeps out the stored records of such a file that were made through the page cache.
         String type = mount.consistency() == Consistency.COHERENT ? mount.type() : "uncached " + mount.type();
         String text = "share " + type + " " + status.inode() + " " + status.owner() + " " + status.sizeBytes() + " "
                 + status.modified() + " " + status.changed() + " " + root + "\0" + path;

@@ -27,7 +27,7 @@ import ringpull.host.os.UnixSocket;
 public final class SharePort implements AutoCloseable {
     public static final String OPEN = "open";
 
-    /** Asks whether the path that follows is in a share. Release 0.4.0 refuses the question. */
+    /** Asks whether the path that follows is in a share. */
     public static final String LOCATE = "locate ";
 
     public static final String OUTSIDE = "outside";

@@ -52,7 +52,8 @@ public final class UrlNames {
     }
 
     /**
-     * The name of one version of the file, for the URL's user. A server may have another file for each user. The objects of us-east-1 are recorded under S3's global host, where earlier releases read them.
+     * The name of one version of the file, for the URL's user. A server may have another file for each user.
+     * The objects of us-east-1 are recorded under S3's global host.
      *
      * @param isOfBucket whether the URL was made for a bucket's name, and not typed by the user
      */

@@ -200,8 +200,8 @@ final class Records {
     }
 
     /**
-     * A refusal is stored in the format of an answer from 1970, which earlier releases keep and consider too old to use. Its media
-     * type names the verdict, and its size is the real time.
+     * A refusal is stored in the format of an answer from 1970. Its media type
+     * names the verdict, and its size is the real time.
      */
     static byte[] tag(ImageName tag, TagRecord record) {
         boolean isRefusal = record.verdict().isRefusal();

@@ -122,8 +122,7 @@ IFS= read -r -d '' -t $((SECONDS < 8 ? 9 - SECONDS : 1)) -u 4 answer
 
 case $answer in
   'HTTP/1.1 200 '*) code=0 ;;
-  # An earlier release does not know the question.
-  '' | 'HTTP/1.1 404 '*'"reason":"unsupported"'*)
+  '')
     printf %s "ringpull does not answer at $host:$port, so the signature was not checked"
     is_covered || exit 0
     if [[ $when_down == allow ]] || is_exempt; then

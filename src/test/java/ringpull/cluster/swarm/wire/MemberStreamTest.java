@@ -55,7 +55,6 @@ class MemberStreamTest {
     private final AtomicInteger failed = new AtomicInteger();
     private volatile Optional<Status> refusal = Optional.empty();
     private volatile boolean mute;
-    private volatile boolean takesQuiet = true;
     private volatile boolean open = true;
     private Server server;
     private ManagedChannel connection;
@@ -94,9 +93,7 @@ class MemberStreamTest {
                     envelopes.add(batch);
                     batch.getMessagesList().forEach(m -> heard.add(m.getProbe().getNonce()));
                     if (!mute && !batch.getQuiet()) {
-                        responses.onNext(SwarmHeard.newBuilder()
-                                .setTakesQuiet(takesQuiet)
-                                .build());
+                        responses.onNext(SwarmHeard.getDefaultInstance());
                     }
                 }
 
@@ -184,15 +181,6 @@ class MemberStreamTest {
         sendOneByOne(stream, 3, 5);
 
         assertThat(envelopes).extracting(SwarmTold::getQuiet).containsExactly(false, true, true, false, true);
-    }
-
-    @Test
-    void aMemberOfAnEarlierReleaseIsAskedForEveryAnswer() throws InterruptedException {
-        takesQuiet = false;
-
-        sendOneByOne(new MemberStream(ID, new Ring(), nanos::get, Timeouts.STANDARD), 0, 3);
-
-        assertThat(envelopes).extracting(SwarmTold::getQuiet).containsExactly(false, false, false);
     }
 
     @Test

@@ -13,7 +13,6 @@ import java.util.SplittableRandom;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.MethodSource;
 import ringpull.cluster.ring.MemberId;
@@ -69,22 +68,14 @@ class SwarmCodecTest {
     @ParameterizedTest
     @EnumSource
     void troubleSurvivesRoundTrip(PullMessage.Trouble trouble) {
-        messageSurvivesRoundTrip(report(RUNS, trouble, 429));
-    }
-
-    @ParameterizedTest
-    @CsvSource({"429, 1000000000", "500, 0", "503, 0"})
-    void onlyARateLimitStopsTheWholeRegistryAtHomesOfEarlierReleases(int status, long pauseNanos) {
-        SwarmMessage encoded = SwarmEncoder.encode(report(RUNS, PullMessage.Trouble.BUSY, status));
-
-        assertThat(encoded.getReport().getPauseNanos()).isEqualTo(pauseNanos);
+        messageSurvivesRoundTrip(report(RUNS, trouble));
     }
 
     private static Report report(List<ChunkRun> have) {
-        return report(have, PullMessage.Trouble.BUSY, 429);
+        return report(have, PullMessage.Trouble.BUSY);
     }
 
-    private static Report report(List<ChunkRun> have, PullMessage.Trouble trouble, int status) {
+    private static Report report(List<ChunkRun> have, PullMessage.Trouble trouble) {
         return new Report(
                 DIGEST,
                 new Report.Route("", A, "z/r", 2),
@@ -94,7 +85,7 @@ class SwarmCodecTest {
                 new Report.Upstream(
                         "registry.example/team/app",
                         trouble,
-                        Optional.of(new OriginPause(PAUSED, true, status, "a has failed", Duration.ofSeconds(1)))),
+                        Optional.of(new OriginPause(PAUSED, true, 429, "a has failed", Duration.ofSeconds(1)))),
                 new Report.Neighbours(20, List.of(A)));
     }
 

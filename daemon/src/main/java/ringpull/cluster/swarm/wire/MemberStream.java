@@ -185,7 +185,7 @@ final class MemberStream {
 
         private boolean closed;
         private long sentAtNanos;
-        private boolean takesQuiet;
+        private boolean hasAnswered;
         private long answeredAtNanos;
 
         /** Whether quiet envelopes were sent since the last acknowledgement. */
@@ -221,7 +221,7 @@ final class MemberStream {
                 }
                 sentAtNanos = nanoClock.getAsLong();
                 quiet = mayBeQuiet
-                        && takesQuiet
+                        && hasAnswered
                         && sentAtNanos - answeredAtNanos
                                 < QUIET_NANOS * timeouts.congestion().factor();
                 isUnanswered = !quiet;
@@ -244,7 +244,7 @@ final class MemberStream {
         /**
          * Records an acknowledgement. Per unacknowledged envelope, either this or {@link #close} returns true, once.
          */
-        private synchronized boolean takeAnswer(SwarmHeard heard) {
+        private synchronized boolean takeAnswer() {
             if (isUnanswered) {
                 timeouts.congestion()
                         .responded(
@@ -252,7 +252,7 @@ final class MemberStream {
                                 nanoClock.getAsLong() - sentAtNanos,
                                 answeredAtNanos != 0);
             }
-            takesQuiet = heard.getTakesQuiet();
+            hasAnswered = true;
             answeredAtNanos = nanoClock.getAsLong();
             isUnconfirmed = false;
             boolean counts = isUnanswered && !givenUp;
@@ -277,7 +277,7 @@ final class MemberStream {
 
         @Override
         public void onNext(SwarmHeard heard) {
-            if (takeAnswer(heard)) {
+            if (takeAnswer()) {
                 if (!network.mayStayOpen()) {
                     endCall();
                 }

@@ -40,11 +40,11 @@ public final class SwarmMembers implements Ranking {
         if (!rack.isEmpty() && !rack.equals(rackOf(self))) {
             return List.of(); // this node only ranks members of its own rack
         }
-        List<Member> order = swarmMembers(digest, rack, limit, limit);
-        if (order.size() < limit) {
-            order = swarmMembers(digest, rack, limit, Integer.MAX_VALUE);
+        if (rack.isEmpty()) {
+            return ids(rendezvous.order(digest, limit));
         }
-        return ids(order);
+        List<Member> order = inRack(digest, rack, limit, limit);
+        return ids(order.size() < limit ? inRack(digest, rack, limit, Integer.MAX_VALUE) : order);
     }
 
     private List<MemberId> ids(List<Member> order) {
@@ -54,39 +54,23 @@ public final class SwarmMembers implements Ranking {
 
     /** Returns the first members in a digest's rendezvous order, with all members weighted equally. */
     public List<MemberId> equalsOrder(Digest digest, int limit) {
-        List<Member> order = takingPart(rendezvous.orderOfEquals(digest, limit), limit);
-        if (order.size() < limit) {
-            order = takingPart(rendezvous.orderOfEquals(digest, Integer.MAX_VALUE), limit);
-        }
-        return ids(order);
+        return ids(rendezvous.orderOfEquals(digest, limit));
     }
 
-    private List<Member> swarmMembers(Digest digest, String rack, int limit, int among) {
+    private List<Member> inRack(Digest digest, String rack, int limit, int among) {
         Member self = ring.self();
-        List<Member> order = rack.isEmpty()
-                ? rendezvous.order(digest, among)
-                : rendezvous.orderInRack(digest, self.zone(), self.rack(), among).stream()
-                        .filter(member -> rackOf(member).equals(rack))
-                        .toList();
-        return takingPart(order, limit);
+        return rendezvous.orderInRack(digest, self.zone(), self.rack(), among).stream()
+                .filter(member -> rackOf(member).equals(rack))
+                .limit(limit)
+                .toList();
     }
 
-    private static List<Member> takingPart(List<Member> order, int limit) {
-        return order.stream().filter(SwarmMembers::takesPart).limit(limit).toList();
-    }
-
-    /** Returns whether another live member supports swarms, eligible or not. */
+    /** Returns whether there is another live member, eligible or not. */
     boolean hasOthers() {
         return ring.members().stream()
                 .filter(state -> state.status().counts())
                 .map(Membership.MemberState::member)
-                .anyMatch(member ->
-                        takesPart(member) && !member.id().equals(ring.self().id()));
-    }
-
-    /** Returns whether a member announces that it takes part in swarms. */
-    private static boolean takesPart(Member member) {
-        return member.transports().contains(SwarmNode.TRANSPORT);
+                .anyMatch(member -> !member.id().equals(ring.self().id()));
     }
 
     /** A ring in one zone needs no second level of homes. A member that is never a home may be the only one in its zone. */
