@@ -25,7 +25,7 @@ import ringpull.core.limits.FoldedLog;
 import ringpull.v1.StoredName;
 
 /**
- * A folder with one file for each record of a name or a pin. The records are not in the index, because earlier releases delete
+ * A folder with one file for each record of a name or a pin. The records are not in the index, because a rollback would delete
  * unknown records from it, and because pins must survive a damaged index. One thread at a time may write.
  */
 final class NameFolder {
@@ -115,7 +115,7 @@ final class NameFolder {
         }
     }
 
-    /** Durable. Earlier releases read every file but {@link #NEXT} as a record, so the temporary file has that name. */
+    /** Durable. Every file but {@link #NEXT} is read as a record, so the temporary file has that name. */
     void write(String id, StoredName record) throws IOException {
         WholeFile.write(file(id), create().resolve(NEXT), record.toByteArray());
     }

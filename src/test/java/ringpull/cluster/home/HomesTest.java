@@ -50,7 +50,7 @@ class HomesTest {
     private SwarmNode swarm;
     private HomeClient homes;
 
-    private volatile Status small = Status.UNIMPLEMENTED;
+    private volatile Status small = Status.NOT_FOUND;
 
     private final class Manifests extends SwarmGrpc.SwarmImplBase {
         @Override
@@ -125,9 +125,8 @@ class HomesTest {
         return Digest.parse(String.format("sha256:%064x", number));
     }
 
-    /** The release before small blobs were told takes part in swarms. */
     @Test
-    void anOlderOneIsAskedForAllElse() throws InterruptedException {
+    void oneThatLacksABlobIsAskedForAllElse() throws InterruptedException {
         Digest digest = ofTheOther();
 
         assertThat(homes.small(digest, REPOSITORY)).isEmpty();
@@ -137,7 +136,6 @@ class HomesTest {
 
     @ParameterizedTest
     @CsvSource({
-        "UNIMPLEMENTED, DECLINED",
         "RESOURCE_EXHAUSTED, DECLINED",
         "NOT_FOUND, DECLINED",
         "DEADLINE_EXCEEDED, TIMED_OUT"
@@ -154,7 +152,7 @@ class HomesTest {
     }
 
     @Test
-    void anOlderOneAnswersAPingUntilItIsDown() {
+    void aHomeAnswersAPingUntilItIsDown() {
         assertThat(Ping.isAnswered(ring.channel(other.self()), ring.timeouts())).isTrue();
         otherPort.close();
         assertThat(Ping.isAnswered(ring.channel(other.self()), ring.timeouts())).isFalse();

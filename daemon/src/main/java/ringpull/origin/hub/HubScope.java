@@ -111,7 +111,7 @@ public record HubScope(String repository, Part part) {
     /** The name under which members record the access to this scope. */
     public Source name() {
         String prefix = "access/" + part.name().toLowerCase(Locale.ROOT) + "/";
-        // Earlier releases use the same records, so a name that they cannot parse is replaced with its hash.
+        // A stored key has the limit of a repository's name, so a longer name is replaced with its hash.
         return Optional.of(prefix + repository)
                 .filter(path -> path.length() <= Repository.CHARS_MAX)
                 .map(Source.Hub::new)
