@@ -70,13 +70,17 @@ final class PreviousRelease {
 
     /** Runs the release's own command, which must succeed. */
     void ringpull(NodeProcess node, String... arguments) throws IOException, InterruptedException {
+        Programs.Outcome outcome = run(node, arguments);
+        assertThat(outcome.exit()).as(outcome.output()).isZero();
+    }
+
+    /** Like {@link #ringpull}, for a command that may fail. */
+    Programs.Outcome run(NodeProcess node, String... arguments) throws IOException, InterruptedException {
         List<String> words = new ArrayList<>(List.of(arguments));
         words.addAll(List.of("--socket", node.socket().toString()));
         List<String> command = new ArrayList<>(List.of("bash", "-c", SWAP, "-", current, old));
         command.addAll(NodeProcess.command(words));
-        Programs.Outcome outcome =
-                Programs.run(node.config().directory().resolve("command.out"), Cluster.CEILING, command);
-        assertThat(outcome.exit()).as(outcome.output()).isZero();
+        return Programs.run(node.config().directory().resolve("command.out"), Cluster.CEILING, command);
     }
 
     NodeProcess start(Cluster cluster, NodeConfig config) throws IOException, InterruptedException {

@@ -13,6 +13,7 @@ import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Instant;
 import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
@@ -26,6 +27,8 @@ import ringpull.core.manifest.ManifestJson;
 import ringpull.core.pki.RingSecret;
 import ringpull.demo.NodeConfig;
 import ringpull.demo.NodeProcess;
+import ringpull.demo.Programs;
+import ringpull.inprocess.SmallFileTree;
 import ringpull.store.BlobStore;
 import ringpull.store.TestBlob;
 import ringpull.store.rocksdb.FilledStore;
@@ -147,16 +150,18 @@ class PreviousReleaseTest extends ClusterFixture {
     }
 
     @Test
-    void aLargeStoreAndAPinnedListOfSeveralPagesSurviveARollback() throws IOException, InterruptedException {
+    void aLargeStoreAndPinnedListsOfSeveralPagesSurviveARollback() throws IOException, InterruptedException {
         NodeConfig config = config("n1", "127.0.0.1");
         int cached = BlobStore.CACHED_RECORDS + 1;
         FilledStore.fill(config.directory().resolve("state"), cached, 1, Instant.now());
         Path data = Files.createDirectory(temp.resolve("data"));
         for (int i = 0; i <= ManifestJson.LAYERS_MAX; i++) {
-            Files.writeString(data.resolve("f" + i), "file " + i % 100);
+            Files.createDirectory(data.resolve("d" + i));
         }
+        Files.writeString(data.resolve("file"), "content");
         NodeProcess node = cluster.start(config);
         Ran.against(node.socket(), "add", "--pin", data.toString());
+        Ran.against(node.socket(), "add", SmallFileTree.packed(temp.resolve("packed")).toString(), "--name", "env");
         JsonNode before = Ran.against(node.socket(), "ls", "--json").json();
         assertThat(before.findValuesAsText("unnamed_blobs")).containsExactly("" + cached);
         node.stop();
@@ -170,6 +175,40 @@ class PreviousReleaseTest extends ClusterFixture {
         for (String key : List.of("unnamed_blobs", "present_bytes", "complete", "pinned_by")) {
             assertThat(after.findValues(key)).as(key).isNotEmpty().isEqualTo(before.findValues(key));
         }
+    }
+
+    @Test
+    void theLastReleaseRefusesAPackedTreeAndGivesAnyOtherTheSameDigest() throws IOException, InterruptedException {
+        NodeProcess old = lastRelease.start(cluster, config("o1", "127.0.0.1"));
+        NodeProcess current = cluster.start(config("n1", "127.0.0.1").joining(old.control()));
+        Cluster.awaitAllEligible(List.of(old, current));
+        Path tree = SmallFileTree.packed(temp.resolve("tree"));
+        Path to = temp.resolve("to");
+        Path small = temp.resolve("small");
+        Files.createDirectories(small.resolve("empty"));
+        Files.createSymbolicLink(small.resolve("lib"), tree.resolve("lib/p1"));
+        Files.createSymbolicLink(small.resolve("lib64"), Path.of("lib"));
+        Files.createSymbolicLink(small.resolve("tool"), tree.resolve("bin/tool"));
+        String root = Ran.against(current.socket(), "add", "--json", "--name", "env", small.toString())
+                .json()
+                .path("root")
+                .asText();
+        assertThat(lastRelease.run(old, "add", small.toString()).output()).contains(root);
+        lastRelease.ringpull(old, "pull", "ring://env", "--to", to.toString());
+        Map<String, String> before = SmallFileTree.describe(to);
+
+        Ran.against(current.socket(), "add", "--name", "env", tree.toString());
+
+        for (String platform : List.of("linux/amd64", "ringpull/0.9.0-or-later")) {
+            Programs.Outcome refused =
+                    lastRelease.run(old, "pull", "ring://env", "--platform", platform, "--to", to.toString());
+            assertThat(refused.exit()).as(refused.output()).isNotZero();
+        }
+        assertThat(lastRelease.run(old, "pull", "ring://env").output()).contains("0.9.0-or-later");
+        assertThat(SmallFileTree.describe(to)).isEqualTo(before);
+        Ran.against(current.socket(), "pull", "ring://env", "--to", to.toString());
+        assertThat(SmallFileTree.describe(to).keySet())
+                .isEqualTo(SmallFileTree.describe(tree).keySet());
     }
 
     /** No registry has these blobs, so they can only come from the other node. */

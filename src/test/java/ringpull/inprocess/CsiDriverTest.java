@@ -303,6 +303,18 @@ class CsiDriverTest extends CsiFixture {
     }
 
     @Test
+    void aVolumeShowsAPackedTreeWithItsTimesAndLinks() throws Exception {
+        LocalNode node = grow(1).getFirst();
+        Path tree = SmallFileTree.packed(temp.resolve("tree"));
+        node.ringpull("add", tree.toString(), "--name", "team-a/env");
+        drive(node, "team-a=ring://team-a/*");
+
+        publish(Code.OK, kubelet.volume("a", "ring://team-a/env"));
+
+        assertThat(SmallFileTree.describe(kubelet.target("a"))).isEqualTo(SmallFileTree.describe(tree));
+    }
+
+    @Test
     void aSignaturePolicyHoldsForVolumes() throws Exception {
         TestSigner signer = new TestSigner();
         hub.with("model.sig", signer.bundle(TestSigner.statement(hub.files()))).with("unsigned.py", new byte[9]);

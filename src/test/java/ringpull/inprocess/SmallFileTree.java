@@ -51,7 +51,7 @@ public final class SmallFileTree {
     }
 
     /** All that a packed tree keeps, by path. */
-    static Map<String, String> describe(Path folder) throws IOException {
+    public static Map<String, String> describe(Path folder) throws IOException {
         Path top = folder.toRealPath();
         Map<String, String> entries = new TreeMap<>();
         try (Stream<Path> all = Files.walk(top)) {
