@@ -23,7 +23,7 @@ declare -A needs_of=(
   [cold-start]='nginx curl tc openssl'
   [hf]='nginx curl tc hf'
   [volume]='nginx curl hf'
-  [files]='curl tc rsync-3.2.4'
+  [files]='nginx curl tc rsync'
   [delta]='nginx curl tc'
   [crowd]='nginx curl tc'
   [stage]='openssl'
@@ -43,7 +43,7 @@ declare -A needs_of=(
 # The Debian package of each need that is not named after its package.
 declare -A package_of=(
   [mvn]=maven [cc]=build-essential [ip]=iproute2 [tc]=iproute2 [rdma]=iproute2 [ps]=procps [kill]=procps [nginx]=nginx-light
-  [ctr]=containerd [igzip]=isal [aria2c]=aria2 [mksquashfs]=squashfs-tools [setfattr]=attr [rsync-3.2.4]=rsync [pip]=python3-pip
+  [ctr]=containerd [igzip]=isal [aria2c]=aria2 [mksquashfs]=squashfs-tools [setfattr]=attr [pip]=python3-pip
   [qemu-system-x86_64]=qemu-system-x86 [depmod]=kmod [xz]=xz-utils [fincore]=util-linux-extra [mkfs.ext4]=e2fsprogs [losetup]=mount
   [/usr/include/openssl/ssl.h]=libssl-dev [/usr/include/fuse3/fuse.h]=libfuse3-dev [/usr/include/infiniband/verbs.h]=libibverbs-dev
   [/usr/include/rdma/rdma_cma.h]=librdmacm-dev [/etc/libibverbs.d/rxe.driver]=ibverbs-providers
@@ -70,7 +70,6 @@ has() {
     cc) type -P "${CC:-cc}" ;;
     go-1.21) packaging/go version ;;
     pip) python3 -m pip --version ;;
-    rsync-3.2.4) rsync --fsync --version ;;
     virtiofsd) PATH=/usr/lib/qemu:/usr/libexec type -P virtiofsd ;;
     containerd-*)
       read -r _ _ version _ < <(containerd --version) && printf '%s\n' "${1#*-}" "${version#v}" | sort --version-sort --check ;;
