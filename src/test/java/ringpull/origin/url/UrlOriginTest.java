@@ -4,12 +4,15 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.io.IOException;
+import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
@@ -17,17 +20,20 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 import ringpull.core.blob.ByteRange;
 import ringpull.core.blob.ContentKind;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.ImageName;
 import ringpull.core.blob.Source;
 import ringpull.core.limits.Timeouts;
+import ringpull.demo.LocalServer;
 import ringpull.origin.OriginContract;
 import ringpull.origin.OriginException;
 import ringpull.origin.OriginStream;
 import ringpull.origin.http.HostileServer;
 import ringpull.origin.http.HttpEnvironment;
+import ringpull.origin.http.HttpPool;
 import ringpull.origin.http.HttpPools;
 import ringpull.origin.http.HttpUrl;
 import ringpull.origin.http.Reach;
@@ -94,6 +100,30 @@ class UrlOriginTest {
         assertThat(file(url).digest()).contains(DIGEST);
         assertThat(file(url + "?signature=abc").digest()).isEmpty();
         assertThatThrownBy(() -> file(url + ".missing").digest()).isInstanceOf(OriginException.NotFound.class);
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void filesWithoutAChecksumFileShareOneConnection(boolean isChunked) throws Exception {
+        HttpPool pool = pools.named();
+        origin = new UrlOrigin((_, _) -> pool, HttpEnvironment.real().with(Timeouts.STRETCHED));
+        Set<InetSocketAddress> connections = ConcurrentHashMap.newKeySet();
+        try (LocalServer bucket = LocalServer.start("/", exchange -> {
+            connections.add(exchange.getRemoteAddress());
+            if (exchange.getRequestURI().getPath().endsWith(".sha256")) {
+                exchange.sendResponseHeaders(404, isChunked ? 0 : 10);
+                exchange.getResponseBody().write(new byte[10]);
+            } else {
+                ByteRange part = LocalServer.beginDownload(exchange, LocalServer.range(exchange), BYTES.length);
+                exchange.getResponseBody().write(BYTES, (int) part.offset(), (int) part.length());
+            }
+        })) {
+            for (int number = 0; number < 5; number++) {
+                assertThat(file(bucket.url() + "/" + number).digest()).isEmpty();
+            }
+        }
+
+        assertThat(connections).hasSize(1);
     }
 
     @Test

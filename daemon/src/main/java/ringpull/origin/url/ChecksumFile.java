@@ -17,6 +17,7 @@ import ringpull.origin.http.HttpAnswer;
  */
 final class ChecksumFile {
     private static final int BYTES_MAX = 256 << 10;
+    private static final int ERROR_BYTES_MAX = 16 << 10;
     private static final String SUFFIX = ".sha256";
     private static final String ABSENT = ".does-not-exist";
     private static final Pattern MARKUP = Pattern.compile("\\s*+<[!?A-Za-z]");
@@ -78,7 +79,20 @@ final class ChecksumFile {
             if (status == 408 || status == 429 || status >= 500) {
                 throw answer.failure(path + suffix + ". Try again, or download the file with ringpull pull --sha256");
             }
-            return status == 200 ? body(answer) : new Response(status, false, Optional.empty());
+            if (status == 200) {
+                return body(answer);
+            }
+            drain(answer);
+            return new Response(status, false, Optional.empty());
+        }
+    }
+
+    /** Otherwise each file would cost a new connection. S3 sends its errors without a length, so {@link HttpAnswer#discard} would not do. */
+    private static void drain(HttpAnswer error) throws InterruptedException {
+        try {
+            var _ = error.body(ERROR_BYTES_MAX);
+        } catch (OriginException e) {
+            // The status is all that is needed.
         }
     }
 
