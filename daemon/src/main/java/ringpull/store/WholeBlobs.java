@@ -1,7 +1,10 @@
 package ringpull.store;
 
+import com.google.common.util.concurrent.Striped;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.util.List;
+import java.util.concurrent.locks.Lock;
 import ringpull.core.blob.ByteRange;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.DigestMismatch;
@@ -10,9 +13,12 @@ import ringpull.core.blob.VerifiedBlob;
 
 /** Stores blobs that are in memory as a whole. */
 public final class WholeBlobs {
+    /** A writer waits for another one of the same content, so that its caller does not start a download beside that write. */
+    private static final Striped<Lock> WRITERS = Striped.lazyWeakLock(1_024);
+
     private WholeBlobs() {}
 
-    /** Does nothing if the blob is stored, or another thread is storing it. */
+    /** Does nothing if the blob is stored, or is being downloaded. */
     public static void put(BlobStore store, Digest digest, ByteBuffer content, String mediaType, String source)
             throws IOException, StoreFull, DigestMismatch {
 
@@ -28,6 +34,8 @@ public final class WholeBlobs {
             BlobStore store, VerifiedBlob verified, ByteBuffer content, String mediaType, String source)
             throws IOException, StoreFull {
         int sizeBytes = content.remaining();
+        Lock writer = WRITERS.get(List.of(store, verified.digest()));
+        writer.lock();
         try (PartialBlob blob = store.receive(verified.digest(), sizeBytes)) {
             if (blob.presentBytes() > 0) {
                 blob.reset(); // an earlier download has left unverified chunks, which a write would keep
@@ -39,7 +47,9 @@ public final class WholeBlobs {
             blob.complete(verified, mediaType, source);
             return true;
         } catch (IllegalStateException e) {
-            return false; // a download has the same blob
+            return false; // the blob is stored, or a download has it
+        } finally {
+            writer.unlock();
         }
     }
 }

@@ -53,6 +53,7 @@ public final class HubOrigin implements Origin {
     private final HttpPools pools;
     private final HttpEnvironment httpEnvironment;
     private final AnonymousAccess access;
+    private final Keeper keeper;
 
     private final RecentAnswers recent;
     private final StorageLinks links;
@@ -67,11 +68,11 @@ public final class HubOrigin implements Origin {
             Failover<HttpEndpoint> patient,
             HubRelay relay) {}
 
-    /** Stores the files that were downloaded to compute their digests. */
+    /** Stores the answers that paths resolve to, and the files that were downloaded to compute their digests. */
     public interface Keeper {
         Keeper NONE = (_, _, _, _) -> {};
 
-        /** A failure is not reported: the file is then downloaded again. */
+        /** A failure is not reported: the blob is then downloaded when it is needed. */
         void keep(Digest digest, ByteBuffer content, String mediaType, Source source);
     }
 
@@ -87,6 +88,7 @@ public final class HubOrigin implements Origin {
                 recent::keep,
                 httpEnvironment);
         this.access = access;
+        this.keeper = keeper;
         this.httpEnvironment = httpEnvironment;
         pools = new HttpPools("[hub]", httpEnvironment);
 
@@ -182,8 +184,10 @@ public final class HubOrigin implements Origin {
                     .filter(found -> path.isFixed() && found.isCacheable())
                     .orElse(answer);
         }
-        byte[] bytes = recent.keep(path, answer);
-        return new TagAnswer(Digest.of(bytes), HubAnswer.MEDIA_TYPE, bytes.length);
+        RecentAnswers.Document document = recent.keep(path, answer);
+        // Only this node has the document, so a download would first ask the home of its digest in vain.
+        keeper.keep(document.digest(), ByteBuffer.wrap(document.bytes()), HubAnswer.MEDIA_TYPE, source);
+        return new TagAnswer(document.digest(), HubAnswer.MEDIA_TYPE, document.bytes().length);
     }
 
     private static HubPath path(Source source) throws OriginException.Malformed {

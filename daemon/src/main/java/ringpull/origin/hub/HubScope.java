@@ -67,17 +67,18 @@ public record HubScope(String repository, Part part) {
     }
 
     private static String normalized(HubPath path) {
-        return path.text().replaceFirst("\\?.*", "").toLowerCase(Locale.ROOT);
+        int query = path.text().indexOf('?');
+        return (query < 0 ? path.text() : path.text().substring(0, query)).toLowerCase(Locale.ROOT);
     }
 
     /** The scopes that a response refuses; empty if it is no refusal, or concerns only this path. */
     public static List<HubScope> refusedBy(HubPath path, int status, Map<String, String> headers) {
-        Optional<HubScope> scope = of(path);
         String code = headers.getOrDefault("x-error-code", "");
         boolean deleted = status == 404
                 && code.isEmpty()
                 && WHOLE_REPOSITORY.matcher(normalized(path)).matches();
-        if (scope.isEmpty() || !(deleted || HubAnswer.isRefusal(status, headers))) {
+        Optional<HubScope> scope = deleted || HubAnswer.isRefusal(status, headers) ? of(path) : Optional.empty();
+        if (scope.isEmpty()) {
             return List.of();
         }
         HubScope files = scope.get().with(Part.FILES);

@@ -18,8 +18,9 @@ final class RecentAnswers {
     /** The lifetime of what may change even at a commit: a signed URL, masked hashes, or the need to relay. */
     private static final Duration SHORT_LIFETIME = Duration.ofMinutes(10);
 
+    /** An answer in its serialized form. */
     @SuppressWarnings("ArrayRecordComponent") // never compared
-    private record Document(HubPath path, Digest digest, HubAnswer answer, byte[] bytes, Instant expires) {
+    record Document(HubPath path, Digest digest, HubAnswer answer, byte[] bytes, Instant expires) {
         int memory() {
             return ENTRY_BYTES + path.text().length() + 2 * bytes.length;
         }
@@ -34,21 +35,21 @@ final class RecentAnswers {
         this.clock = clock;
     }
 
-    /** Returns the answer as a document. */
-    byte[] keep(HubPath path, HubAnswer answer) {
-        byte[] document = answer.toBytes();
-        Digest digest = Digest.of(document);
-        if (find(path, digest).isEmpty() || findCurrent(path).isEmpty()) {
-            boolean expires = answer.location().isPresent() || answer.isMasked() || answer.needsRelay();
-            documents.put(
-                    path,
-                    new Document(
-                            path,
-                            digest,
-                            answer,
-                            document,
-                            expires ? clock.instant().plus(SHORT_LIFETIME) : Instant.MAX));
+    /** Returns the answer as a document. An answer that is kept already is not hashed again, because it may include a file. */
+    Document keep(HubPath path, HubAnswer answer) {
+        Optional<Document> current = current(path);
+        if (current.isPresent() && current.get().answer.equals(answer)) {
+            return current.get();
         }
+        byte[] bytes = answer.toBytes();
+        Digest digest = Digest.of(bytes);
+        if (current.isPresent() && current.get().digest.equals(digest)) {
+            return current.get();
+        }
+        boolean expires = answer.location().isPresent() || answer.isMasked() || answer.needsRelay();
+        Document document =
+                new Document(path, digest, answer, bytes, expires ? clock.instant().plus(SHORT_LIFETIME) : Instant.MAX);
+        documents.put(path, document);
         return document;
     }
 
@@ -59,9 +60,12 @@ final class RecentAnswers {
 
     /** The latest answer, unless it has expired. */
     Optional<HubAnswer> findCurrent(HubPath path) {
+        return current(path).map(Document::answer);
+    }
+
+    private Optional<Document> current(HubPath path) {
         return Optional.ofNullable(documents.get(path))
-                .filter(document -> clock.instant().isBefore(document.expires))
-                .map(Document::answer);
+                .filter(document -> clock.instant().isBefore(document.expires));
     }
 
     /** The serialized answer for this path, if it has this digest. */
