@@ -45,6 +45,9 @@ final class NameFolder {
 
     private Path create() throws IOException {
         disk.require();
+        if (Files.isDirectory(folder)) {
+            return folder;
+        }
         return WholeFile.createDirectories(
                 folder, PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------")));
     }

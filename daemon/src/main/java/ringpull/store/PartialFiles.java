@@ -220,9 +220,10 @@ final class PartialFiles {
         synchronized (lock) {
             Quota.Load load = pins.loadFor(digest, load(), files.keySet());
             List<Quota.Candidate> idle = candidates(_ -> true);
-            EvictionQueue queue = quota.queueFor(digest, load);
-            replacements = quota.replacements(queue, load);
-            List<Quota.Candidate> forBytes = quota.victims(digest, sizeBytes, load, queue, idle);
+            Capacity capacity = quota.forBlobs(load);
+            EvictionQueue queue = quota.queueFor(digest, capacity);
+            replacements = quota.replacements(queue, capacity, load);
+            List<Quota.Candidate> forBytes = quota.victims(digest, sizeBytes, capacity, load, queue, idle);
             victims = Quota.Victims.of(forBytes, sizeBytes);
             forFile = Quota.Victims.of(
                     quota.victimsForFile(load, forBytes, isForUser ? queue : evictions.replaceable, idle), 1);

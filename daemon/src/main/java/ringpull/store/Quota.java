@@ -123,8 +123,7 @@ final class Quota {
     }
 
     /** The blobs that a new one may evict. */
-    EvictionQueue queueFor(Digest digest, Load load) throws IOException {
-        Capacity capacity = forBlobs(load);
+    EvictionQueue queueFor(Digest digest, Capacity capacity) {
         boolean isBeyond = capacity.exceedsDefaultQuota(pins.pinnedBytes());
         if ((isBeyond && pins.isExempt(digest)) || pins.downloadedFor.containsKey(digest)) {
             return evictions.withOrigin;
@@ -134,8 +133,8 @@ final class Quota {
     }
 
     /** The blobs that take the place of victims which were used after they were chosen from this queue. */
-    EvictionQueue replacements(EvictionQueue queue, Load load) throws IOException {
-        return isCrowded(forBlobs(load), load) ? evictions.withOrigin : queue;
+    EvictionQueue replacements(EvictionQueue queue, Capacity capacity, Load load) {
+        return isCrowded(capacity, load) ? evictions.withOrigin : queue;
     }
 
     /** Whether exempt pins, present or released, are why the store lacks space. Blobs without an origin must not pay for that. */
@@ -150,9 +149,9 @@ final class Quota {
      *
      * @throws StoreFull with the figures
      */
-    List<Candidate> victims(Digest what, long bytes, Load load, EvictionQueue queue, List<Candidate> partials)
-            throws StoreFull, IOException {
-        Capacity capacity = forBlobs(load);
+    List<Candidate> victims(
+            Digest what, long bytes, Capacity capacity, Load load, EvictionQueue queue, List<Candidate> partials)
+            throws StoreFull {
         long limitBytes = capacity.bytes();
         long totalBytes = load.promised.bytes() + bytes;
         long wantedBytes = totalBytes - limitBytes;
