@@ -326,6 +326,20 @@ public abstract class BlobStoreContract extends PartialBlobContract {
     }
 
     @Test
+    void theLatestVersionsOfUrlsEvictNoRecordOfAVersion() throws IOException, InterruptedException {
+        TagRecords tags = store(UNLIMITED).tags();
+        TagRecord old = new TagRecord(TestBlob.of(1, 1).digest(), "", 7, now.minusSeconds(1));
+        ImageName version = new ImageName(new Source.Url(old.digest().hex()), old.digest().hex());
+        tags.record(version, old);
+        IntFunction<ImageName> latest = number -> new ImageName(new Source.Url("%064x".formatted(number)), "latest");
+        for (int number = 0; number <= IndexedTags.TAGS_MAX; number++) {
+            tags.record(latest.apply(number), new TagRecord(old.digest(), "", 7, now.plusSeconds(number)));
+        }
+        Await.until("the oldest to go", () -> tags.find(latest.apply(0)).isEmpty());
+        assertThat(tags.find(version)).contains(old);
+    }
+
+    @Test
     void namesThatNeverExistedEvictNoTag() throws IOException, InterruptedException {
         TagRecords tags = store(UNLIMITED).tags();
         ImageName deleted = ImageName.parse("registry.test/a:deleted");

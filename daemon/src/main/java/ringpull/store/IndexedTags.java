@@ -33,6 +33,7 @@ final class IndexedTags implements TagRecords {
         TAG,
         DIGEST,
         SHARED,
+        LATEST,
         POINTS,
         ANONYMOUS,
         REPOSITORY,
@@ -48,6 +49,9 @@ final class IndexedTags implements TagRecords {
             }
             if (name.source() instanceof Source.Url && name.reference().equals(TagRecords.POINTS)) {
                 return POINTS;
+            }
+            if (name.source() instanceof Source.Url && name.reference().equals("latest")) {
+                return LATEST; // a file of a bucket has this record beside that of its version
             }
             if (name.source() instanceof Source.Url || name.isPublished()) {
                 return SHARED;

@@ -374,7 +374,9 @@ public final class NameRecorder implements Arrivals, AutoCloseable {
         writes += write();
         if (writes >= WRITES_PER_CLEANUP) {
             writes = 0;
-            new Holdings(store).forgetObsolete(clock.instant());
+            Holdings holdings = new Holdings(store);
+            holdings.forgetObsolete(clock.instant());
+            writes = -holdings.size() / 2; // a cleanup reads every record, so the next one waits in proportion
         }
     }
 
