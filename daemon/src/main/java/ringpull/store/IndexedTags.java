@@ -33,6 +33,7 @@ final class IndexedTags implements TagRecords {
         TAG,
         DIGEST,
         SHARED,
+        LATEST,
         ANONYMOUS,
         REPOSITORY,
         FILE_LIST,
@@ -44,6 +45,9 @@ final class IndexedTags implements TagRecords {
             }
             if (TagRecords.isAnonymousAnswer(name)) {
                 return ANONYMOUS;
+            }
+            if (name.source() instanceof Source.Url && name.reference().equals("latest")) {
+                return LATEST; // a file of a bucket has this record beside that of its version
             }
             if (name.source() instanceof Source.Url || name.isPublished()) {
                 return SHARED;
