@@ -19,11 +19,9 @@ final class OriginWait {
 
     private final BlobFetch fetch;
     private final Timeouts timeouts;
+    private final Retry retry;
     private @Nullable OriginException failure;
-    private int failures;
     private long receivedBytes;
-    private long sinceNanos;
-    private long untilNanos;
     private boolean hasAnswered;
 
     /** @param hasAnswered whether the server is known to be there, so that a failed connection is worth waiting for */
@@ -31,6 +29,7 @@ final class OriginWait {
         this.fetch = fetch;
         this.hasAnswered = hasAnswered;
         this.timeouts = timeouts;
+        this.retry = new Retry(timeouts);
     }
 
     /** Records that the origin has begun to send the blob. */
@@ -42,6 +41,7 @@ final class OriginWait {
     private void clear() {
         if (failure != null) {
             failure = null;
+            retry.reset();
             fetch.paused(Optional.empty());
         }
     }
@@ -58,21 +58,17 @@ final class OriginWait {
         return cause.retryAfter().isPositive() || (hasAnswered && cause.isUnanswered());
     }
 
-    synchronized void failed(OriginException cause) {
+    /** Records a failure, and returns the time until the next attempt. */
+    synchronized Duration failed(OriginException cause) {
         clearAfterProgress();
-        if (failure == null) {
-            failures = 0;
-            sinceNanos = now();
-        }
         failure = cause;
-        untilNanos = now()
-                + (cause.retryAfter().isPositive() ? cause.retryAfter() : Retry.pause(timeouts, failures++)).toNanos();
+        return retry.failed(cause.retryAfter());
     }
 
     /** Returns the failure if a download in a swarm should end. Other pullers get a moment to show that the origin serves them. */
     synchronized Optional<OriginException> givenUp() {
         clearAfterProgress();
-        boolean isLasting = now() - sinceNanos >= timeouts.nanos(Wait.ORIGIN_FAULT_BRIEF);
+        boolean isLasting = retry.hasFailedFor(Wait.ORIGIN_FAULT_BRIEF);
         if (isLasting) {
             publish();
         }
@@ -82,13 +78,13 @@ final class OriginWait {
     }
 
     private synchronized boolean isTooLate() {
-        return !fetch.isAwaited() || untilNanos - sinceNanos > timeouts.nanos(Wait.ORIGIN_FAULT);
+        return !fetch.isAwaited() || retry.exceeds(Wait.ORIGIN_FAULT);
     }
 
     private synchronized void publish() {
         if (failure != null && failure.retryAfter().isPositive()) {
             fetch.paused(Optional.of(new Fetch.Pause(
-                    failure.reason(), String.valueOf(failure.getMessage()), System.nanoTime() + untilNanos - now())));
+                    failure.reason(), String.valueOf(failure.getMessage()), System.nanoTime() + retry.remaining().toNanos())));
         }
     }
 
@@ -98,13 +94,8 @@ final class OriginWait {
      * @param hasNewSource ends the wait early
      */
     boolean await(OriginException cause, BooleanSupplier hasNewSource) throws InterruptedException {
-        long dueNanos;
-        synchronized (this) {
-            failed(cause);
-            publish();
-            dueNanos = now()
-                    + Math.min(untilNanos - now(), Retry.longestPause(timeouts).toNanos());
-        }
+        long dueNanos = now() + failed(cause).toNanos();
+        publish();
         while (!isTooLate()) {
             long leftNanos = dueNanos - now();
             if (leftNanos <= 0 || hasNewSource.getAsBoolean()) {

@@ -216,7 +216,7 @@ final class PartialDownload implements Arrival, AutoCloseable {
 
     @Override
     public void originFailed(OriginException failure) {
-        originWait.failed(failure);
+        var _ = originWait.failed(failure);
     }
 
     @Override

@@ -10,6 +10,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 class RetryTest {
@@ -59,5 +60,23 @@ class RetryTest {
     @Test
     void aFinalFailureIsNotRepeated() {
         assertThatThrownBy(() -> failUntil(ofSeconds(1), Optional.empty())).hasMessage("attempt 1");
+    }
+
+    @Test
+    void cutsWithoutProgressAreResumedThreeTimesInARow() {
+        Retry retry = new Retry(TestClock.showing(nanos));
+
+        assertThat(Stream.of(false, false, true, false, false, false, false).map(retry::mayResume))
+                .containsExactly(true, true, true, true, true, true, false);
+    }
+
+    @Test
+    void onlyTheFirstFailedConnectionIsRepeatedAtOnce() {
+        Retry retry = new Retry(TestClock.showing(nanos));
+
+        assertThat(Stream.generate(retry::unanswered).limit(3).map(Duration::toMillis))
+                .containsExactly(0L, 250L, 1000L);
+        retry.reset();
+        assertThat(retry.unanswered()).isZero();
     }
 }

@@ -1,15 +1,9 @@
 package ringpull.cluster.swarm;
 
-import java.util.random.RandomGenerator;
-
-/** The number of leases that a puller accepts and asks for while it reads from the origin, and its backoff. */
+/** The number of leases that a puller accepts and asks for while it reads from the origin. */
 final class LeaseCount {
     /** The leases that a puller accepts without a measurement. */
     static final int USUAL = 4;
-
-    static final long BACKOFF_NANOS = 200 * SwarmLimits.MILLIS;
-
-    private static final long BACKOFF_MAX_NANOS = SwarmLimits.SECONDS;
 
     /** After an origin has refused a stream, the puller keeps to the number that it accepted for this long. */
     private static final long OVERLOAD_NANOS = 4 * SwarmLimits.SECONDS;
@@ -17,7 +11,6 @@ final class LeaseCount {
     /** A single stream would get a lease that lasts far beyond that time. */
     private static final int OVERLOAD_LEASES_MIN = 2;
 
-    private int failures;
     private int accepted;
     private long overloadedUntilNanos = -SwarmLimits.NEVER;
     private StreamDemand demand = StreamDemand.NONE;
@@ -42,17 +35,6 @@ final class LeaseCount {
     void overloaded(int running, long nowNanos) {
         accepted = Math.max(OVERLOAD_LEASES_MIN, running);
         overloadedUntilNanos = nowNanos + OVERLOAD_NANOS;
-    }
-
-    /** Records a failure, and returns the pause before the next lease. It grows until a chunk arrives, and differs between pullers. */
-    long failed(RandomGenerator random) {
-        failures = Math.min(failures + 1, 5);
-        long pauseNanos = Math.min(BACKOFF_NANOS << failures, BACKOFF_MAX_NANOS);
-        return pauseNanos - random.nextLong(pauseNanos / 2);
-    }
-
-    void succeeded() {
-        failures = 0;
     }
 
     StreamDemand demand() {

@@ -11,6 +11,7 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.OriginPause;
+import ringpull.core.limits.Retry;
 import ringpull.core.limits.Wait;
 
 /**
@@ -38,7 +39,8 @@ import ringpull.core.limits.Wait;
  */
 final class OriginLeases {
 
-    private static final int FRUITLESS_READS_MAX = 3;
+    /** The shortest pause after an origin has asked for one. */
+    private static final long PAUSE_NANOS_MIN = 200 * SwarmLimits.MILLIS;
 
     private final SwarmContext context;
     private final Digest digest;
@@ -59,12 +61,12 @@ final class OriginLeases {
 
     /** A lease and this node's progress on it. */
     private static final class Task {
+        final Retry retry;
         RunLease lease;
         int next;
         int end;
         long progressedAtNanos;
         int lastReadFrom = -1;
-        int fruitlessReads;
         boolean isReading;
         boolean isAnswered;
         boolean isRevoked;
@@ -72,11 +74,16 @@ final class OriginLeases {
         /** How long the wait for a response does not count as a stall. */
         long extraNanos;
 
-        Task(RunLease lease, long nowNanos) {
+        Task(RunLease lease, Retry retry, long nowNanos) {
+            this.retry = retry;
             this.lease = lease;
             this.next = lease.next();
             this.end = lease.end();
             this.progressedAtNanos = nowNanos;
+        }
+
+        int firstMissing(@Nullable ChunkExchange exchange) {
+            return exchange == null ? next : exchange.here().nextClear(next);
         }
 
         boolean awaitsAnswer() {
@@ -261,7 +268,7 @@ final class OriginLeases {
         for (RunLease lease : leases) {
             lease.within(sizeBytes).ifPresent(inside -> granted.put(lease.id(), inside));
             if (lease.next() == lease.end() && ended.add(lease.id())) {
-                registration.reportCompletedLease(); // a home of 0.3.0 would keep it until it has stalled
+                registration.reportCompletedLease(); // or the home would keep it until it has stalled
             }
         }
         ended.retainAll(leases.stream().map(RunLease::id).toList());
@@ -284,7 +291,7 @@ final class OriginLeases {
         }
         for (RunLease lease : granted.values()) {
             if (!ended.contains(lease.id()) && tasks.size() < SwarmLimits.LEASES_PER_PULLER) {
-                Task task = new Task(lease, context.nowNanos());
+                Task task = new Task(lease, new Retry(context.timeouts()), context.nowNanos());
                 tasks.put(lease.id(), task);
                 read(task, exchange);
             }
@@ -311,13 +318,12 @@ final class OriginLeases {
 
     /** Starts the origin read for a lease. It skips leading chunks that were received, even if not yet attested. */
     private void read(Task task, @Nullable ChunkExchange exchange) {
-        int first = exchange == null ? task.next : exchange.here().nextClear(task.next);
+        int first = task.firstMissing(exchange);
         boolean isForOrigin = task.lease.kind() == RunLease.Kind.ORIGIN && !holders.servesLeases() && !source.isEmpty();
         if (isForOrigin && !task.isReading && first < task.end) {
             task.isReading = true;
             task.isAnswered = false;
             task.extraNanos = answers.extraNanos();
-            task.fruitlessReads = task.lastReadFrom == first ? task.fruitlessReads + 1 : 0;
             task.lastReadFrom = first;
             beforeRead.run();
             context.emit(new SwarmEffect.ReadOrigin(digest, task.lease.id(), new ChunkRun(first, task.end)));
@@ -375,7 +381,6 @@ final class OriginLeases {
             } else if (next > task.next) {
                 task.next = next;
                 task.progressedAtNanos = context.nowNanos();
-                count.succeeded();
             }
             if (task.next >= task.end && (!task.isReading || task.lease.kind() == RunLease.Kind.CROSS_RACK)) {
                 finish(task, exchange);
@@ -410,7 +415,7 @@ final class OriginLeases {
             }
             case CUT -> {
                 if (pauseNanos > 0) {
-                    giveBack(task, Math.max(pauseNanos, count.failed(context.random())), exchange);
+                    giveBack(task, pauseNanos, exchange);
                     count.overloaded(originTasks(), context.nowNanos());
                 } else if (count.isExceededBy(originTasks())) {
                     giveBack(task, 0, exchange);
@@ -419,14 +424,13 @@ final class OriginLeases {
                 }
             }
             case BUSY -> {
-                // A home of an earlier release stops all downloads from the registry for BUSY.
-                trouble = end.pause().isPresent() ? PullMessage.Trouble.BUSY : PullMessage.Trouble.NONE;
+                trouble = PullMessage.Trouble.BUSY;
                 end.pause().ifPresent(latest -> {
                     pause = latest;
                     pauseEndNanos = context.nowNanos() + latest.remaining().toNanos();
                 });
                 answers.restart();
-                giveBack(task, Math.max(pauseNanos, LeaseCount.BACKOFF_NANOS), exchange);
+                giveBack(task, Math.max(pauseNanos, PAUSE_NANOS_MIN), exchange);
                 count.overloaded(originTasks(), context.nowNanos());
             }
             case NOT_HELD, REFUSED -> {
@@ -444,12 +448,13 @@ final class OriginLeases {
     private void retry(Task task, @Nullable ChunkExchange exchange) {
         if (task.isRevoked) {
             finish(task, exchange);
-        } else if (task.fruitlessReads < FRUITLESS_READS_MAX) {
+        } else if (task.retry.mayResume(task.firstMissing(exchange) != task.lastReadFrom)) {
             read(task, exchange);
         } else {
 
             trouble = PullMessage.Trouble.NONE;
-            giveBack(task, count.failed(context.random()), exchange);
+            long pauseNanos = context.timeouts().nanos(Wait.ORIGIN_PAUSE);
+            giveBack(task, pauseNanos - context.random().nextLong(pauseNanos / 2), exchange); // pullers differ
         }
     }
 

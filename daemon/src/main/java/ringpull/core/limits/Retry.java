@@ -3,11 +3,12 @@ package ringpull.core.limits;
 import com.google.common.collect.Comparators;
 import java.time.Duration;
 import java.util.Optional;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 
 /**
  * The schedule on which failed requests to origins are repeated, and one caller's position in it. Callers choose only how long they wait. That
- * time counts from the first failure. Used by one thread at a time.
+ * time counts from the first failure. Thread-safe.
  */
 public final class Retry {
     /**
@@ -16,9 +17,14 @@ public final class Retry {
      */
     private static final int[] QUARTERS = {1, 4, 8, 10, 10, 20, 40};
 
+    /** How often in a row a cut response is resumed at once, although it has made no progress. */
+    private static final int RESUMES_MAX = 3;
+
     private final Timeouts timeouts;
+    private int cuts;
     private int failures;
     private long firstFailureNanos;
+    private long dueNanos;
 
     @FunctionalInterface
     public interface Call<T, E extends Exception> {
@@ -59,17 +65,60 @@ public final class Retry {
         return pause(timeouts, Integer.MAX_VALUE);
     }
 
-    /** Records a failure. Returns the time until the next attempt, or empty if that would be too late. */
-    public Optional<Duration> next(Temporary failure) {
+    /** Starts the schedule again, because a request has succeeded. */
+    public synchronized void reset() {
+        cuts = 0;
+        failures = 0;
+    }
+
+    /** Records a response that has ended early, and returns whether to request the rest. That needs no pause. */
+    public synchronized boolean mayResume(boolean hasAdvanced) {
+        if (hasAdvanced) {
+            reset();
+        }
+        return hasAdvanced || cuts++ < RESUMES_MAX;
+    }
+
+    /** Like {@link #failed}, for a request without a response. The first one is repeated at once. */
+    public synchronized Duration unanswered() {
+        return cuts++ == 0 ? Duration.ZERO : failed(Duration.ZERO);
+    }
+
+    /**
+     * Records a failure, and returns the time until the next attempt.
+     *
+     * @param retryAfter the rest of the origin's pause; zero if there is none
+     */
+    public synchronized Duration failed(Duration retryAfter) {
         long nowNanos = timeouts.clock().getAsLong();
         if (failures == 0) {
             firstFailureNanos = nowNanos;
         }
-        Duration pause = failure.retryAfter.isPositive() ? failure.retryAfter : pause(timeouts, failures);
+        Duration pause = retryAfter.isPositive() ? retryAfter : pause(timeouts, failures);
         failures++;
-        return pause.plusNanos(nowNanos - firstFailureNanos).compareTo(timeouts.of(failure.limit)) > 0
-                ? Optional.empty()
-                : Optional.of(Comparators.min(pause, longestPause(timeouts)));
+        dueNanos = nowNanos + Math.min(TimeUnit.NANOSECONDS.convert(pause), Long.MAX_VALUE / 2);
+        return Comparators.min(pause, longestPause(timeouts));
+    }
+
+    /** The rest of the pause after the last failure. */
+    public synchronized Duration remaining() {
+        return Duration.ofNanos(dueNanos - timeouts.clock().getAsLong());
+    }
+
+    /** Whether the pause after the last failure ends too late for a caller with this limit. */
+    public synchronized boolean exceeds(Wait limit) {
+        return dueNanos - firstFailureNanos > timeouts.nanos(limit);
+    }
+
+    /** Whether the first failure was at least so long ago. */
+    public synchronized boolean hasFailedFor(Wait time) {
+        return failures > 0 && timeouts.clock().getAsLong() - firstFailureNanos >= timeouts.nanos(time);
+    }
+
+    /** Records a failure. Returns the time until the next attempt, or empty if that would be too late. */
+    public synchronized Optional<Duration> next(Temporary failure) {
+        Duration pause = failed(failure.retryAfter);
+        return exceeds(failure.limit) ? Optional.empty() : Optional.of(pause);
     }
 
     /** Like {@link #next}, but sleeps until the next attempt. Returns false if there is none. */

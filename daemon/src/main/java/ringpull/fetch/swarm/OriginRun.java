@@ -1,15 +1,12 @@
 package ringpull.fetch.swarm;
 
-import com.google.common.collect.Comparators;
 import java.io.IOException;
 import java.nio.ByteBuffer;
-import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 import ringpull.cluster.swarm.StreamDemand;
@@ -43,11 +40,8 @@ final class OriginRun {
     private final PullEvents events;
     private final ExecutorService threads;
     private final BlobTrace trace;
-    private final Timeouts timeouts;
+    private final Retry retry;
     private final AtomicLong bytes = new AtomicLong();
-
-    /** The requests that have failed since the last response. */
-    private final AtomicInteger failures = new AtomicInteger();
 
     /**
      * Streams that were interrupted within a chunk, by chunk index. The next read of that chunk resumes at the same
@@ -74,7 +68,7 @@ final class OriginRun {
             ExecutorService threads,
             BlobTrace trace,
             Timeouts timeouts) {
-        this.timeouts = timeouts;
+        this.retry = new Retry(timeouts);
         this.repository = repository;
         this.handover = handover;
         this.origin = origin;
@@ -151,7 +145,7 @@ final class OriginRun {
         }
         try {
             OriginStream stream = origin.openRun(repository, trace.digest(), new ByteRange(offset, end - offset));
-            failures.set(0);
+            retry.reset();
             denial = null;
             if (offset == 0 && stream.goOn()) {
                 return downloadAll(stream, new WholeRead(read, stream.sizeBytes(), events))
@@ -317,17 +311,10 @@ final class OriginRun {
             return SwarmRead.Ended.of(Outcome.REFUSED);
         }
         arrival.originFailed(e);
-        int earlier = failures.getAndIncrement();
         if (!isPaused) {
-            return new SwarmRead.Ended(
-                    Outcome.CUT,
-                    earlier == 0 ? 0 : Retry.pause(timeouts, earlier - 1).toNanos());
+            return new SwarmRead.Ended(Outcome.CUT, retry.unanswered().toNanos());
         }
         events.moved(); // the swarm has not stalled
-        Duration pause = e.retryAfter().isPositive() ? e.retryAfter() : Retry.pause(timeouts, earlier);
-        return new SwarmRead.Ended(
-                Outcome.BUSY,
-                Comparators.min(pause, Retry.longestPause(timeouts)).toNanos(),
-                e.sharedPause());
+        return new SwarmRead.Ended(Outcome.BUSY, retry.failed(e.retryAfter()).toNanos(), e.sharedPause());
     }
 }
