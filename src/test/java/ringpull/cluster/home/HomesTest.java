@@ -37,6 +37,7 @@ import ringpull.core.limits.Timeouts;
 import ringpull.transport.Await;
 import ringpull.v1.SwarmBytes;
 import ringpull.v1.SwarmGrpc;
+import ringpull.v1.SwarmPing;
 import ringpull.v1.SwarmWish;
 
 /** Homes that tell manifests, and no small blobs. */
@@ -53,6 +54,12 @@ class HomesTest {
     private volatile Status small = Status.UNIMPLEMENTED;
 
     private final class Manifests extends SwarmGrpc.SwarmImplBase {
+        @Override
+        public void ping(SwarmPing request, StreamObserver<SwarmPing> responses) {
+            responses.onNext(request);
+            responses.onCompleted();
+        }
+
         @Override
         public void inline(SwarmWish request, StreamObserver<SwarmBytes> responses) {
             responses.onNext(SwarmBytes.newBuilder()
@@ -154,7 +161,7 @@ class HomesTest {
     }
 
     @Test
-    void anOlderOneAnswersAPingUntilItIsDown() {
+    void aMemberAnswersAPingUntilItIsDown() {
         assertThat(Ping.isAnswered(ring.channel(other.self()), ring.timeouts())).isTrue();
         otherPort.close();
         assertThat(Ping.isAnswered(ring.channel(other.self()), ring.timeouts())).isFalse();

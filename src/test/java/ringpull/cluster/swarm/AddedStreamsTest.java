@@ -73,7 +73,7 @@ class AddedStreamsTest {
     }
 
     @Test
-    void pullersOfAnOlderReleaseGetFourStreams() {
+    void pullersWithoutADemandGetFourStreams() {
         run(1, 0, 3, _ -> 100);
 
         assertThat(streamsMost).isEqualTo(4);

@@ -123,7 +123,7 @@ final class LeaseBook {
             } else if (lease.puller == puller) {
                 progress(lease, reported, nowNanos);
                 if (lease.next == lease.end) {
-                    end(lease, nowNanos); // a puller of 0.3.0 drops such a lease, and reports no end
+                    end(lease, nowNanos); // its read may still be ending
                 }
             }
         }

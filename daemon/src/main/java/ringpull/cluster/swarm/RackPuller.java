@@ -120,7 +120,7 @@ final class RackPuller {
 
     /**
      * Returns members of other racks for a puller: a small random sample, one of those in this zone, and one member of each rack that is new
-     * to it. Larger samples would cause many hellos, and make pullers of 0.3.0 replace their neighbours.
+     * to it. Larger samples would cause many hellos.
      */
     List<MemberId> contacts(PullerRecord puller) {
         List<MemberId> some = new ArrayList<>(contacts);

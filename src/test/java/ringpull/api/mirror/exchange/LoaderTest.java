@@ -81,7 +81,6 @@ class LoaderTest {
                 !file.contains("too large"),
                 !file.contains("another ETag"),
                 file.contains("must be verified"),
-                cuts.getOrDefault(file.replaceFirst(".*, ", ""), 0),
-                file.contains("streamed here"));
+                cuts.getOrDefault(file.replaceFirst(".*, ", ""), 0));
     }
 }

@@ -176,7 +176,7 @@ class XetTest extends XetFixture {
     }
 
     @Test
-    void aDownloadThatAnOlderReleaseGaveUnverifiedBytesCannotFinish() throws Exception {
+    void aTicketWithoutThePrefixIsRefused() throws Exception {
         store();
         String ticket = UUID.randomUUID() + " team/model/resolve/" + COMMIT + "/weights.bin";
         String token = Base64.getUrlEncoder().encodeToString(ticket.getBytes(StandardCharsets.US_ASCII));

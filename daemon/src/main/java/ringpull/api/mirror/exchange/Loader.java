@@ -42,9 +42,9 @@ public record Loader(long sizeBytes, KeepAlive keepAlive, boolean mayReadPart, E
 
     /**
      * @param isDownload whether the URL has the mark that the response to a HEAD puts into it
-     * @param mayResumeAtOldNode whether a resume could reach a node of release 0.5.0, which would continue it
+     * @param mayResumeElsewhere whether a resume could reach a node that continues it, and so lets the client keep early bytes
      */
-    public record Request(HubClient client, RequestedRange range, boolean isDownload, boolean mayResumeAtOldNode) {
+    public record Request(HubClient client, RequestedRange range, boolean isDownload, boolean mayResumeElsewhere) {
         /** Whether huggingface_hub itself has sent the request, and not hf_transfer or a proxy. */
         boolean isFromHub() {
             return client.kind() == HubClient.Kind.HUGGINGFACE_HUB && !client.isProxied();
@@ -52,7 +52,7 @@ public record Loader(long sizeBytes, KeepAlive keepAlive, boolean mayReadPart, E
 
         /** Version 1.18 is the first that discards a failed download, and 1.20 the first that retries after a cut. */
         public boolean canStartOver() {
-            return isFromHub() && client.isHubSince(1, 20) && !mayResumeAtOldNode;
+            return isFromHub() && client.isHubSince(1, 20) && !mayResumeElsewhere;
         }
     }
 
@@ -61,7 +61,6 @@ public record Loader(long sizeBytes, KeepAlive keepAlive, boolean mayReadPart, E
      * @param isNamedByDigest whether its ETag is its SHA-256. Otherwise another node may relay a resume to the hub
      * @param mustBeVerified whether a signature policy or the configuration forbids unverified bytes
      * @param cuts how often in a row this daemon's downloads of the file have been cut
-     * @param wasStreamed whether a stream of the file has recently begun at this daemon
      */
     public record File(
             long sizeBytes,
@@ -69,8 +68,7 @@ public record Loader(long sizeBytes, KeepAlive keepAlive, boolean mayReadPart, E
             boolean fits,
             boolean isNamedByDigest,
             boolean mustBeVerified,
-            int cuts,
-            boolean wasStreamed) {}
+            int cuts) {}
 
     public static Loader of(Request request, File file) {
         boolean mayReadPart = request.range.isBounded() && !readsAll(request, file.sizeBytes) && !file.mustBeVerified;
@@ -94,9 +92,8 @@ public record Loader(long sizeBytes, KeepAlive keepAlive, boolean mayReadPart, E
             return Early.NOTHING;
         }
         if (request.range.isResume()) {
-            // Release 0.6.0 sends early bytes without the mark, so a stream that began elsewhere may have unverified
-            // ones.
-            if (!request.isDownload && file.wasStreamed) {
+            // Only a download receives early bytes.
+            if (!request.isDownload) {
                 return Early.NOTHING;
             }
             return file.cuts < CUTS_MAX ? Early.START_OVER : Early.GIVE_UP;

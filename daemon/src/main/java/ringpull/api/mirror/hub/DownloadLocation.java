@@ -12,7 +12,7 @@ import ringpull.origin.hub.HubPath;
  * names the commit. It also has the mark of a download, which grants no right.
  */
 final class DownloadLocation {
-    /** Download links on the hub's web pages have this suffix, so nodes of all releases accept it. */
+    /** Download links on the hub's web pages have this suffix too. */
     static final String MARK = "?download=true";
 
     private DownloadLocation() {}

@@ -2,7 +2,6 @@ package ringpull.api.mirror.hub;
 
 import java.time.Duration;
 import java.util.Map;
-import java.util.Set;
 import ringpull.core.blob.Digest;
 import ringpull.core.limits.Caches;
 
@@ -16,7 +15,6 @@ final class EarlierResponses {
 
     private final Map<Digest, Integer> cuts = Caches.map(FILES_MAX, REMEMBERED, System::nanoTime);
     private final Map<Digest, Integer> restarts = Caches.map(FILES_MAX, REMEMBERED, System::nanoTime);
-    private final Set<Digest> streamed = Caches.set(FILES_MAX, REMEMBERED, System::nanoTime);
 
     /** How often in a row the downloads of a file were cut. */
     int cuts(Digest file) {
@@ -36,13 +34,5 @@ final class EarlierResponses {
 
     synchronized void restarted(Digest file) {
         restarts.merge(file, 1, Integer::sum);
-    }
-
-    void streamed(Digest file) {
-        streamed.add(file);
-    }
-
-    boolean wasStreamed(Digest file) {
-        return streamed.contains(file);
     }
 }

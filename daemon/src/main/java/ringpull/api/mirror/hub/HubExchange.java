@@ -275,25 +275,22 @@ record HubExchange(
         long sizeBytes = answer.file().orElseThrow().sizeBytes();
         Digest digest = blob.digest();
         EarlierResponses earlier = hub.earlier();
-        // Behind a Service, a request under /hf could reach a node of release 0.5.0.
-        boolean mayReachOldNode = !request.address().prefix().equals(HubAddress.ROOT)
+        // Behind a Service, a request under /hf could be resumed at a node of 0.8.0, which continues it.
+        boolean mayResumeElsewhere = !request.address().prefix().equals(HubAddress.ROOT)
                 && !exchange.reply().isClientOnLoopback();
         Loader.Request read =
-                new Loader.Request(request.client(), range, request.address().isDownload(), mayReachOldNode);
+                new Loader.Request(request.client(), range, request.address().isDownload(), mayResumeElsewhere);
         Loader.File file = new Loader.File(
                 sizeBytes,
                 request.path().isDatasetFile(),
                 sizeBytes <= hub.storeLimitBytes().getAsLong(),
                 answer.isNamedByDigest(),
                 mustBeVerified(),
-                earlier.cuts(digest),
-                earlier.wasStreamed(digest));
+                earlier.cuts(digest));
         Loader loader = Loader.of(read, file);
         boolean isRecorded = read.canStartOver() && !range.isRange();
         if (loader.early() == Loader.Early.START_OVER) {
             earlier.restarted(digest);
-        } else if (isRecorded && !read.isDownload()) {
-            earlier.streamed(digest);
         }
         try {
             exchange.sendToLoader(blob, loader, range, headers, from);

@@ -154,7 +154,7 @@ final class XetExchange {
             XetTicket ticket = authorization
                     .flatMap(XetTicket::parse)
                     .orElseThrow(() -> HubRefusals.expired(
-                            "the Xet token is not from this mirror, or from an older release: load the file again"));
+                            "the Xet token is not from this mirror: load the file again"));
             return Optional.of(new XetExchange(
                     request,
                     address.prefix(),

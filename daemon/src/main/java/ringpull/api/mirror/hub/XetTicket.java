@@ -12,7 +12,7 @@ import java.util.Optional;
  * @param authorization the client's header for the hub
  */
 record XetTicket(String path, Optional<String> authorization) {
-    /** Starts every ticket. Releases before 0.5.0 also issued others, whose clients may have unverified bytes. */
+    /** Starts every ticket. A token without it is refused. */
     static final String VERIFIED = "verified";
 
     private static final String BEARER = "Bearer ";

@@ -1,7 +1,6 @@
 package ringpull.cluster.swarm.wire;
 
 import io.grpc.Channel;
-import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import ringpull.core.limits.Timeouts;
 import ringpull.core.limits.Wait;
@@ -13,7 +12,6 @@ public final class Ping {
 
     private Ping() {}
 
-    /** Whether the member responds. Older releases do not implement the call, and that error is a response too. */
     public static boolean isAnswered(Channel member, Timeouts timeouts) {
         try {
             var _ = SwarmGrpc.newBlockingStub(member)
@@ -21,7 +19,7 @@ public final class Ping {
                     .ping(SwarmPing.getDefaultInstance());
             return true;
         } catch (StatusRuntimeException e) {
-            return e.getStatus().getCode() == Status.Code.UNIMPLEMENTED;
+            return false;
         }
     }
 }

@@ -36,7 +36,7 @@ public final class SwarmNode implements Closeable {
     /** The transport name that a member announces to indicate that it supports swarms. */
     public static final String TRANSPORT = "swarm";
 
-    /** Announced by a member that has a zone but no rack, and pulls together with its zone. Earlier releases ignore the zone. */
+    /** Announced by a member that has a zone but no rack, and pulls together with its zone. */
     public static final String ZONE_TRANSPORT = "swarm-zone";
 
     /** Capacity of the event queue of the swarm thread. */
