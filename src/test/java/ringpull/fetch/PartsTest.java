@@ -4,7 +4,6 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
-import java.nio.ByteBuffer;
 import java.time.InstantSource;
 import java.util.Arrays;
 import java.util.HashMap;
@@ -76,16 +75,7 @@ class PartsTest extends FetchFixture {
 
     /** What a client gets that asks for these bytes. */
     private byte[] get(BlobPart part) throws InterruptedException {
-        Delivery delivery = ask(part);
-        assertThat(delivery).isInstanceOf(Delivery.PassThrough.class);
-        try (var stream = ((Delivery.PassThrough) delivery).stream()) {
-            assertThat(stream.sizeBytes()).isEqualTo(LAYER_BYTES);
-            ByteBuffer all = ByteBuffer.allocate(LAYER_BYTES);
-            while (stream.read(all) >= 0) {}
-            return Arrays.copyOf(all.array(), all.position());
-        } catch (IOException e) {
-            throw new AssertionError(e);
-        }
+        return PlainBlobs.part(ask(part), LAYER_BYTES);
     }
 
     private void assertGets(int from, int end) throws InterruptedException {
@@ -162,7 +152,7 @@ class PartsTest extends FetchFixture {
         for (BlobPart part : List.of(new BlobPart.Bytes(0, 99), new BlobPart.End(99))) {
             assertThat(lazy.deliver(there.only(part)))
                     .isInstanceOfSatisfying(
-                            Delivery.PassThrough.class, given -> given.stream().close());
+                            Delivery.Part.class, Delivery::release);
         }
 
         assertGets(0, 100);
@@ -324,8 +314,8 @@ class PartsTest extends FetchFixture {
     @Test
     void whoReadsMostOfABlobPieceByPieceGetsItWhole() throws Exception {
         int at = 0;
-        while (ask(new BlobPart.Bytes(at, at + 2 * MIB - 1)) instanceof Delivery.PassThrough pass) {
-            pass.stream().close();
+        while (ask(new BlobPart.Bytes(at, at + 2 * MIB - 1)) instanceof Delivery.Part part) {
+            part.release();
             at += 2 * MIB;
         }
         assertThat(at).isEqualTo(20 * MIB);

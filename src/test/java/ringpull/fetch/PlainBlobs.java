@@ -1,16 +1,28 @@
 package ringpull.fetch;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.Map;
-import java.util.Optional;
-import ringpull.cluster.home.HomeAnswers.Piece;
 import ringpull.core.blob.ByteRange;
 import ringpull.core.blob.Digest;
-import ringpull.core.blob.Source;
+import ringpull.fetch.range.CachedPart;
 
 /** A base for a test's {@link Blobs}. It has no store, ring or origin, and so declines everything except {@link #deliver}. */
 public abstract class PlainBlobs implements Blobs {
+    /** Returns the bytes of a {@link Delivery.Part} of a blob of this size, and closes it. */
+    public static byte[] part(Delivery delivery, long sizeBytes) {
+        assertThat(delivery).isInstanceOf(Delivery.Part.class);
+        try (CachedPart part = ((Delivery.Part) delivery).part()) {
+            assertThat(part.sizeBytes()).isEqualTo(sizeBytes);
+            ByteBuffer all = ByteBuffer.allocate(
+                    part.bytes().stream().mapToInt(ByteBuffer::remaining).sum());
+            part.bytes().forEach(all::put);
+            return all.array();
+        }
+    }
+
     public static Blobs of(BlobSupplier supplier) {
         return new PlainBlobs() {
             @Override
@@ -34,28 +46,8 @@ public abstract class PlainBlobs implements Blobs {
     }
 
     @Override
-    public Optional<ByteBuffer> originPiece(BlobRequest request, long sizeBytes, long offset)
+    public boolean read(BlobRequest request, long sizeBytes, ByteRange bytes, Need need, Sink sink)
             throws IOException, InterruptedException {
-        return Optional.empty();
-    }
-
-    @Override
-    public Optional<Piece> piece(Digest digest, Source source, ByteRange piece) {
-        return Optional.empty();
-    }
-
-    @Override
-    public void stream(BlobRequest request, long sizeBytes, Sink sink) throws IOException {
-        throw new IOException("not enough space in the store for " + request.digest());
-    }
-
-    @Override
-    public boolean streamVerified(BlobRequest request, long sizeBytes, ByteRange bytes, Sink sink) {
-        return false;
-    }
-
-    @Override
-    public boolean relay(BlobRequest request, long sizeBytes, ByteRange bytes, boolean fits, Sink sink) {
         return false;
     }
 

@@ -3,6 +3,7 @@ package ringpull.fetch;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.nio.ByteBuffer;
+import java.util.Arrays;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -11,7 +12,6 @@ import ringpull.core.blob.ByteRange;
 import ringpull.core.blob.ContentKind;
 import ringpull.core.blob.Source;
 import ringpull.fetch.range.BlobPart;
-import ringpull.origin.OriginStream;
 
 /** Ranges of a hub's file that no member has. */
 class RangeRelayTest extends FetchFixture {
@@ -24,8 +24,14 @@ class RangeRelayTest extends FetchFixture {
 
     private boolean relays(int offset, boolean fits) throws Exception {
         ByteBuffer received = ByteBuffer.allocate(LENGTH);
-        boolean isWhole = fetcher.relay(
-                request, shard.length, new ByteRange(offset, LENGTH), fits, (bytes, _, _) -> received.put(bytes));
+        Blobs.Need need = fits ? Blobs.Need.RANGE : Blobs.Need.EVERY_RANGE;
+        boolean isWhole;
+        try {
+            isWhole = fetcher.read(
+                    request, shard.length, new ByteRange(offset, LENGTH), need, (bytes, _, _) -> received.put(bytes));
+        } catch (FetchFailed e) {
+            isWhole = false;
+        }
         assertThat(received.flip()).isEqualTo(ByteBuffer.wrap(shard, offset, isWhole ? LENGTH : 0));
         return isWhole;
     }
@@ -79,9 +85,7 @@ class RangeRelayTest extends FetchFixture {
         Delivery header = fetcher.deliver(request.only(new BlobPart.Bytes(0, 999)));
 
         origin.holdFrom(Long.MAX_VALUE);
-        try (OriginStream part = ((Delivery.PassThrough) header).stream()) {
-            assertThat(part.fill(ByteBuffer.allocate(2000)).flip()).isEqualTo(ByteBuffer.wrap(shard, 0, 1000));
-        }
+        assertThat(PlainBlobs.part(header, shard.length)).isEqualTo(Arrays.copyOf(shard, 1000));
         finished(download);
     }
 }

@@ -76,9 +76,9 @@ class SilentHoldersTest extends FetchFixture {
         transport.fault(SILENT, new Fault.HoldAfter(0));
     }
 
-    private byte[] streamed() throws IOException, InterruptedException {
+    private byte[] streamed() throws FetchFailed, IOException, InterruptedException {
         ByteBuffer all = ByteBuffer.allocate(BYTES);
-        hedging.stream(request(), BYTES, (bytes, _, _) -> all.put(bytes));
+        hedging.read(request(), BYTES, new ByteRange(0, BYTES), Blobs.Need.UNVERIFIED, (bytes, _, _) -> all.put(bytes));
         return all.array();
     }
 
@@ -103,11 +103,7 @@ class SilentHoldersTest extends FetchFixture {
         neighbour(2, content);
         Delivery delivery = hedging.deliver(request().only(new BlobPart.Bytes(100, 199)));
 
-        try (var stream = ((Delivery.PassThrough) delivery).stream()) {
-            ByteBuffer bytes = ByteBuffer.allocate(100);
-            stream.read(bytes);
-            assertThat(bytes.array()).isEqualTo(Arrays.copyOfRange(content, 100, 200));
-        }
+        assertThat(PlainBlobs.part(delivery, BYTES)).isEqualTo(Arrays.copyOfRange(content, 100, 200));
         assertThat(origin.opens()).isZero();
     }
 

@@ -5,7 +5,7 @@ package ringpull.fetch;
 public interface BlobSupplier {
     /**
      * Returns the blob from the store, or its shared download, which this call starts if none is running. Blocks only on the
-     * local disk, except for {@link Delivery.PassThrough} and the search for a blob without a source. Call it on a virtual thread.
+     * local disk, except for what bypasses the store, and the search for a blob without a source. Call it on a virtual thread.
      */
     Delivery deliver(BlobRequest request) throws InterruptedException;
 }

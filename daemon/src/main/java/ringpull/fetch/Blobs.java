@@ -3,12 +3,9 @@ package ringpull.fetch;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.Map;
-import java.util.Optional;
-import ringpull.cluster.home.HomeAnswers.Piece;
 import ringpull.cluster.ring.BatchReader;
 import ringpull.core.blob.ByteRange;
 import ringpull.core.blob.Digest;
-import ringpull.core.blob.Source;
 
 /**
  * The fetcher's interface for the mirror and the control service. It has no default methods, so that a wrapper that checks access
@@ -38,40 +35,28 @@ public interface Blobs extends BlobSupplier {
     Map<Digest, String> downloadBatch(Map<BlobRequest, Long> sizes) throws InterruptedException;
 
     /**
-     * Reads a few bytes at this offset from an authenticated origin, for a client that would time out before the blob is
-     * verified. Empty if there is no such origin, or only the last chunk is left. Waits for the origin without a timeout.
-     */
-    Optional<ByteBuffer> originPiece(BlobRequest request, long sizeBytes, long offset)
-            throws IOException, InterruptedException;
-
-    /** Reads a range from the origin for other members. Empty if no authenticated origin serves it. */
-    Optional<Piece> piece(Digest digest, Source source, ByteRange piece) throws InterruptedException;
-
-    /**
-     * Reads a blob that does not fit into the store, from its holders or its origin. The bytes are not verified.
+     * Passes a range of a blob to the sink without storing it. Waits for the sources without a timeout.
      *
-     * @throws IOException if no source delivers all of it
-     */
-    void stream(BlobRequest request, long sizeBytes, Sink sink) throws IOException, InterruptedException;
-
-    /**
-     * Reads a range of a blob that has recently not fit into the store, and passes only verified bytes. Returns false, and does nothing,
-     * for any other blob.
-     *
+     * @return false, before any byte, if such a read is not allowed or not worthwhile. The caller then uses {@link #deliver}
+     * @throws FetchFailed if no source delivers all of the range
      * @throws IOException only if the sink throws it
      */
-    boolean streamVerified(BlobRequest request, long sizeBytes, ByteRange bytes, Sink sink)
+    boolean read(BlobRequest request, long sizeBytes, ByteRange bytes, Need need, Sink sink)
             throws FetchFailed, IOException, InterruptedException;
 
-    /**
-     * Passes on an unverified range from an authenticated origin, unless a member has the blob or it is time to download it.
-     *
-     * @param fits whether the store could hold the blob
-     * @return false if the caller must get the range, or its rest, from {@link #deliver}
-     * @throws IOException only if the sink throws it
-     */
-    boolean relay(BlobRequest request, long sizeBytes, ByteRange bytes, boolean fits, Sink sink)
-            throws IOException, InterruptedException;
+    /** What the caller of {@link #read} can accept. */
+    enum Need {
+        /** Bytes from any source, because the caller verifies them. */
+        UNVERIFIED,
+        /** Verified bytes of a blob that has recently not fit into the store, or whose store fails. */
+        VERIFIED,
+        /** Unverified bytes from an authenticated origin, unless a member has the blob or it is time to download it. */
+        RANGE,
+        /** The same for a blob that is too large to download. */
+        EVERY_RANGE,
+        /** Unverified bytes from an authenticated origin, for a client that would time out. The last chunk is left out. */
+        KEEP_ALIVE
+    }
 
     /** Receives a blob's bytes in order. */
     interface Sink {

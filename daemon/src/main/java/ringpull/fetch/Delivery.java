@@ -1,8 +1,11 @@
 package ringpull.fetch;
 
+import java.io.IOException;
+import java.nio.ByteBuffer;
 import ringpull.core.blob.BlobFile;
-import ringpull.core.blob.OriginReason;
 import ringpull.core.blob.Reason;
+import ringpull.core.limits.FoldedLog;
+import ringpull.fetch.range.CachedPart;
 import ringpull.origin.OriginStream;
 
 /** The fetcher's result for a request. The mirror turns it into a response with an exhaustive switch. */
@@ -13,28 +16,21 @@ public sealed interface Delivery {
     /** The blob is being downloaded. All waiting clients share one download. */
     record Arriving(Fetch fetch) implements Delivery {}
 
+    /** Only the requested part, which may be sent as it is. The receiver must close it. */
+    record Part(CachedPart part) implements Delivery {}
+
+    /** A manifest that a holder has sent. It is verified, and not stored. */
+    record Manifest(ByteBuffer bytes) implements Delivery {}
+
     /**
-     * A stream that bypasses the store, and that the caller must close. There are two kinds. If the store is full or fails, the
-     * whole blob is streamed from an authenticated origin for this client alone: the caller must verify it while
-     * sending, and withhold the last chunk until the digest matches. A {@link ringpull.fetch.range.PartStream} contains
-     * only the requested part, and may be sent as it is.
+     * The whole blob from its origin, for this client alone. The receiver must verify it while sending, withhold the last chunk until the
+     * digest matches, and close the stream. Only {@link Blobs#peek} may return a stream without TLS.
+     *
+     * @param reason why the blob is not stored
      */
-    record PassThrough(OriginStream stream) implements Delivery {
-        /** Why a whole blob is not stored. */
-        public Reason reason() {
-            return cause().reason();
-        }
-
-        public String detail() {
-            return cause().detail();
-        }
-
-        public OriginReason originReason() {
-            return cause().forOrigin();
-        }
-
-        private StoreBypass.Cause cause() {
-            return stream instanceof UnstoredStream whole ? whole.cause() : StoreBypass.Cause.FULL;
+    record PassThrough(OriginStream stream, Reason reason, String detail) implements Delivery {
+        public PassThrough(OriginStream stream) {
+            this(stream, Reason.STORE_FULL, "the store is full");
         }
     }
 
@@ -42,5 +38,22 @@ public sealed interface Delivery {
      * The blob is not available from any source. The mirror responds with 404, so that the client falls back to the
      * registry.
      */
-    record Nowhere(Reason reason, String detail) implements Delivery {}
+    record Nowhere(Reason reason, String detail) implements Delivery {
+        public static final Nowhere NO_SOURCE =
+                new Nowhere(Reason.NOT_HELD, "no node in the ring has it, and no registry was named");
+    }
+
+    /** Closes the file, the part or the stream of a delivery that is not used. */
+    default void release() {
+        try {
+            switch (this) {
+                case Complete complete -> complete.file().close();
+                case Part(CachedPart part) -> part.close();
+                case PassThrough pass -> pass.stream().close();
+                case Arriving _, Manifest _, Nowhere _ -> {}
+            }
+        } catch (IOException e) {
+            FoldedLog.of(Delivery.class).warn("cannot close a stored blob: {}", e.toString());
+        }
+    }
 }

@@ -15,7 +15,7 @@ import ringpull.core.blob.VerifiedBlob;
 import ringpull.core.limits.FoldedLog;
 import ringpull.core.trace.BlobTrace;
 import ringpull.core.trace.OriginCause;
-import ringpull.fetch.swarm.SizeDiffers;
+import ringpull.fetch.origin.SizeDiffers;
 import ringpull.fetch.verify.VerificationResult;
 import ringpull.store.AlreadyComplete;
 import ringpull.store.PartialBlob;

@@ -9,7 +9,7 @@ public final class FetchFailed extends Exception {
     private final Reason reason;
     private final String detail;
 
-    FetchFailed(Reason reason, String detail) {
+    public FetchFailed(Reason reason, String detail) {
         this(reason, detail, null);
     }
 

@@ -14,9 +14,11 @@ import ringpull.cluster.home.HomeAnswers;
 import ringpull.cluster.ring.Holders.Holder;
 import ringpull.core.blob.BlobFile;
 import ringpull.core.blob.ByteRange;
+import ringpull.core.blob.Chunk;
 import ringpull.core.blob.ContentKind;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.DigestMismatch;
+import ringpull.core.blob.OriginReason;
 import ringpull.core.blob.PrivateSource;
 import ringpull.core.blob.Reason;
 import ringpull.core.blob.Repository;
@@ -32,14 +34,12 @@ import ringpull.core.manifest.ContentPart;
 import ringpull.core.metrics.Meters;
 import ringpull.core.trace.BlobTrace;
 import ringpull.core.trace.Journal;
-import ringpull.core.trace.OriginCause;
+import ringpull.fetch.origin.OriginRange;
 import ringpull.fetch.range.BlobPart;
-import ringpull.fetch.range.PartStream;
+import ringpull.fetch.range.CachedPart;
 import ringpull.fetch.range.Parts;
-import ringpull.fetch.range.RangeRelay;
+import ringpull.fetch.range.RangeCache;
 import ringpull.fetch.range.Wanted;
-import ringpull.origin.OriginException;
-import ringpull.origin.OriginStream;
 import ringpull.store.BlobStore;
 import ringpull.store.StoreFull;
 import ringpull.store.StoredBlob;
@@ -73,7 +73,7 @@ public final class Fetcher implements Blobs, AutoCloseable {
     private final Downloads downloads;
     private final Parts parts;
     private final BatchDownloads batches;
-    private final UnstoredBlobs unstored = new UnstoredBlobs();
+    private final UnstoredBlobs unstored;
     private final Map<Digest, BlobFetch> running = new ConcurrentHashMap<>();
 
     /**
@@ -117,6 +117,7 @@ public final class Fetcher implements Blobs, AutoCloseable {
                 sources.download(),
                 suspects,
                 timeouts);
+        this.unstored = new UnstoredBlobs(sources, bypass, this::choice, this::trace, timeouts);
         this.batches = new BatchDownloads(sources, this::choice, this::storeFromBatch, timeouts);
         this.downloads = new Downloads(store, sources, cases, swarm, manifestSizes, journal, meters, timeouts);
     }
@@ -174,19 +175,13 @@ public final class Fetcher implements Blobs, AutoCloseable {
             store.reportFault(e);
             return new Delivery.Nowhere(Reason.STORE_FAILED, FileProblem.describe(e));
         }
-        Optional<PartStream> part = part(asked);
+        Optional<CachedPart> part = part(asked);
         if (part.isPresent()) {
-            return new Delivery.PassThrough(part.get());
+            return new Delivery.Part(part.get());
         }
         Optional<StoreBypass.Cause> cause = bypass.cause(digest);
-        if (request.source().isPresent() && cause.isPresent()) {
-            return pastTheStore(request, cause.get());
-        }
-        if (request.kind() == ContentKind.MANIFEST && cause.isPresent()) {
-            Delivery held = peek(request);
-            return held instanceof Delivery.PassThrough(OriginStream stream)
-                    ? new Delivery.PassThrough(new UnstoredStream(stream, cause.get()))
-                    : held;
+        if (cause.isPresent() && (request.source().isPresent() || ManifestSizes.isManifest(request))) {
+            return unstored.deliver(request, cause.get());
         }
         return download(request, true);
     }
@@ -214,8 +209,7 @@ public final class Fetcher implements Blobs, AutoCloseable {
             if (fetch == null) {
                 if (request.source().isEmpty()
                         && sources.ring().find(digest, false).isEmpty()) {
-                    return new Delivery.Nowhere(
-                            Reason.NOT_HELD, "no node in the ring has it, and no registry was named");
+                    return Delivery.Nowhere.NO_SOURCE;
                 }
                 Optional<String> pause = pause(request);
                 if (pause.isPresent()) {
@@ -278,9 +272,7 @@ public final class Fetcher implements Blobs, AutoCloseable {
         } catch (IOException e) {
             return new Delivery.Nowhere(Reason.STORE_FAILED, FileProblem.describe(e));
         }
-        HolderChoice choice = choice(request);
-        choice.search();
-        return ManifestPeek.read(request, choice.withSpared(), sources, timeouts);
+        return unstored.peek(request);
     }
 
     /**
@@ -298,7 +290,7 @@ public final class Fetcher implements Blobs, AutoCloseable {
     }
 
     /** Empty if the client should use the download of the whole blob. */
-    private Optional<PartStream> part(BlobRequest request) throws InterruptedException {
+    private Optional<CachedPart> part(BlobRequest request) throws InterruptedException {
         Digest digest = request.digest();
         BlobPart part = request.part().orElse(null);
         if (part == null || request.kind() != ContentKind.BLOB) {
@@ -326,7 +318,7 @@ public final class Fetcher implements Blobs, AutoCloseable {
                 trace(digest));
     }
 
-    @Override
+    /** Reads a range from the origin for other members. Empty if no authenticated origin serves it. */
     public Optional<HomeAnswers.Piece> piece(Digest digest, Source source, ByteRange piece)
             throws InterruptedException {
         return isAllowed(digest, Optional.of(source))
@@ -399,76 +391,76 @@ public final class Fetcher implements Blobs, AutoCloseable {
     }
 
     @Override
-    public Optional<ByteBuffer> originPiece(BlobRequest request, long sizeBytes, long offset)
-            throws IOException, InterruptedException {
-        BlobFetch fetch = running.get(request.digest());
-        BlobRequest named = request.source().isPresent() || fetch == null
-                ? request
-                : fetch.origins().get(0).orElse(request);
-        return OriginPiece.read(named, sizeBytes, offset, sources.origin(), trace(request.digest()));
-    }
-
-    @Override
-    public void stream(BlobRequest request, long sizeBytes, Sink sink) throws IOException, InterruptedException {
-        if (!isAllowed(request.digest(), request.source())) {
-            throw new IOException("private blobs are served only by their own digest, with credentials");
-        }
-        try {
-            readUnstored(request, sizeBytes, new ByteRange(0, sizeBytes), true, sink);
-        } catch (FetchFailed e) {
-            throw new IOException(e.detail(), e.getCause());
-        }
-    }
-
-    @Override
-    public boolean streamVerified(BlobRequest request, long sizeBytes, ByteRange bytes, Sink sink)
+    public boolean read(BlobRequest request, long sizeBytes, ByteRange bytes, Need need, Sink sink)
             throws FetchFailed, IOException, InterruptedException {
-        Digest digest = request.digest();
-        if (!bypass.applies(digest) || isStored(digest) || !isAllowed(digest, request.source())) {
+        if (!isAllowed(request.digest(), request.source())) {
+            return false;
+        }
+        return switch (need) {
+            case UNVERIFIED -> {
+                unstored.read(request, sizeBytes, bytes, true, sink);
+                yield true;
+            }
+            case VERIFIED -> readVerified(request, sizeBytes, bytes, sink);
+            case RANGE, EVERY_RANGE -> relay(request, sizeBytes, bytes, need == Need.RANGE, sink);
+            case KEEP_ALIVE -> keepAlive(request, sizeBytes, bytes, sink);
+        };
+    }
+
+    private boolean readVerified(BlobRequest request, long sizeBytes, ByteRange bytes, Sink sink)
+            throws FetchFailed, IOException, InterruptedException {
+        if (!bypass.applies(request.digest()) || isStored(request.digest())) {
             return false;
         }
         Optional<String> pause = pause(request);
         if (pause.isPresent()) {
             throw new FetchFailed(Reason.ORIGIN_INCONSISTENT, pause.get());
         }
-        unstored.read(
-                trace(digest),
-                sizeBytes,
-                bytes,
-                (range, usesHolders, to) -> readUnstored(request, sizeBytes, range, usesHolders, to),
-                sink,
-                () -> refuted.add(request));
+        unstored.readVerified(request, sizeBytes, bytes, sink, () -> refuted.add(request));
         return true;
     }
 
-    @Override
-    public boolean relay(BlobRequest request, long sizeBytes, ByteRange bytes, boolean fits, Sink sink)
-            throws IOException, InterruptedException {
+    private boolean relay(BlobRequest request, long sizeBytes, ByteRange bytes, boolean fits, Sink sink)
+            throws FetchFailed, IOException, InterruptedException {
         Digest digest = request.digest();
-        return request.source().isPresent()
-                && isAllowed(digest, request.source())
-                && maySendEarly(digest)
-                && !isHeld(digest)
-                && parts.relay(
-                        new RangeRelay(sources.origin(), request.source().get(), sizeBytes, trace(digest)),
-                        bytes,
-                        fits && !bypass.didNotFit(digest),
-                        (piece, endpoint) -> sink.accept(piece, endpoint, false));
+        RangeCache cache = request.source()
+                .filter(_ -> maySendEarly(digest) && !isHeld(digest))
+                .flatMap(source -> parts.relay(digest, source, sizeBytes, bytes, fits && !bypass.didNotFit(digest)))
+                .orElse(null);
+        if (cache == null) {
+            return false;
+        }
+        try (var _ = ClientShare.current().acquire(ClientShare.Work.ORIGIN_CONNECTION)) {
+            unstored.readOverTls(request, sizeBytes, bytes, OriginReason.RANGE, (piece, endpoint, _) -> {
+                cache.relayed(piece.remaining());
+                sink.accept(piece, endpoint, false);
+            });
+            return true;
+        } catch (FetchFailed e) {
+            if (e.getCause() instanceof OriginRange.NoTls) {
+                cache.markOriginUnauthenticated();
+            }
+            throw e;
+        }
     }
 
-    private void readUnstored(BlobRequest request, long sizeBytes, ByteRange bytes, boolean usesHolders, Sink sink)
+    /** A client that has named no origin gets the bytes from the one that the download uses. */
+    private boolean keepAlive(BlobRequest request, long sizeBytes, ByteRange bytes, Sink sink)
             throws FetchFailed, IOException, InterruptedException {
-        BlobTrace trace = trace(request.digest());
-        trace.originBecause(new OriginCause(
-                bypass.cause(request.digest()).orElse(StoreBypass.Cause.FULL).forOrigin()));
-        UnstoredRead read = new UnstoredRead(request, sizeBytes, bytes, sources, trace, sink, timeouts);
-        if (usesHolders) {
-            HolderChoice choice = choice(request);
-            choice.search();
-            read.run(choice.inGoodStanding(), choice.sparedForParts());
-        } else {
-            read.run(List.of(), List.of());
+        BlobFetch fetch = running.get(request.digest());
+        BlobRequest named = request.source().isPresent() || fetch == null
+                ? request
+                : fetch.origins().get(0).orElse(request);
+        long lastChunk = Chunk.lastOffset(sizeBytes);
+        if (bytes.offset() >= lastChunk
+                || named.kind() != ContentKind.BLOB
+                || named.source().isEmpty()) {
+            return false;
         }
+        ByteRange early = bytes.upTo(lastChunk);
+        unstored.readOverTls(named, sizeBytes, early, OriginReason.KEEP_ALIVE, sink);
+        meters.keptAlive(early.length());
+        return true;
     }
 
     /**
@@ -522,23 +514,6 @@ public final class Fetcher implements Blobs, AutoCloseable {
     public void wrongBytesLeft(Digest digest, String why) {
         suspects.neverEarly(digest);
         wrongBytes.left(digest, why);
-    }
-
-    private Delivery pastTheStore(BlobRequest request, StoreBypass.Cause cause) throws InterruptedException {
-        BlobTrace trace = trace(request.digest());
-        try {
-            OriginStream stream = request.open(sources.origin(), 0);
-            if (stream.authentic()) {
-                trace.fallback(stream.endpoint(), cause.detail());
-                return new Delivery.PassThrough(new UnstoredStream(stream, cause));
-            }
-            stream.close();
-            return new Delivery.Nowhere(
-                    cause.reason(),
-                    "data received without TLS cannot be streamed before it is verified, and " + cause.detail());
-        } catch (OriginException e) {
-            return new Delivery.Nowhere(e.reason(), String.valueOf(e.getMessage()));
-        }
     }
 
     /** Cancels all downloads. Received chunks are kept for the next start. */

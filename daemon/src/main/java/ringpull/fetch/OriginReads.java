@@ -12,7 +12,6 @@ import ringpull.core.limits.Timeouts;
 import ringpull.core.trace.BlobTrace;
 import ringpull.origin.Origin;
 import ringpull.origin.OriginException;
-import ringpull.origin.OriginStream;
 import ringpull.store.PartialBlob;
 import ringpull.store.StoreFull;
 import ringpull.transport.Transport;
@@ -29,6 +28,7 @@ final class OriginReads implements AutoCloseable {
     private final OriginOpener opener;
     private final PartialDownload blob;
     private final BlobTrace trace;
+    private final Timeouts timeouts;
 
     /**
      * The number of origins that have failed since the last {@link #restart}, which is also the index of the current
@@ -55,6 +55,7 @@ final class OriginReads implements AutoCloseable {
         this.origin = origin;
         this.blob = blob;
         this.trace = trace;
+        this.timeouts = timeouts;
     }
 
     /** Sets what continues a long download from the first origin. */
@@ -146,19 +147,8 @@ final class OriginReads implements AutoCloseable {
 
     private void downloadFrom(BlobRequest request, Supplier<List<Holder>> holders)
             throws OriginException, StoreFull, IOException, InterruptedException {
-        OriginPull pull = new OriginPull(request, origin, trace, areFresh() ? successor : OriginPull.Successor.NONE);
-        Optional<PartialBlob> partial = blob.partial();
-        if (partial.isEmpty()) {
-            try (OriginStream stream = opener.open(request, 0, holders)) {
-                blob.mediaType(stream.mediaType());
-                partial = Optional.of(blob.open(stream.sizeBytes()));
-                blob.confirmSize();
-                if (partial.get().presentPrefixBytes() == 0) {
-                    pull.copy(stream, partial.get(), blob::cameFromOrigin);
-                }
-            }
-        }
-        pull.rest(partial.get(), offset -> opener.open(request, offset, holders), blob::cameFromOrigin);
+        new OriginPull(request, origin, blob, trace, areFresh() ? successor : OriginPull.Successor.NONE, timeouts)
+                .run(rest -> opener.open(request, rest.offset(), holders));
     }
 
     /** Cancels a request that was made ahead and not used. */

@@ -9,7 +9,7 @@ import ringpull.core.blob.Digest;
 import ringpull.core.limits.Hedge;
 import ringpull.core.limits.Timeouts;
 import ringpull.core.trace.BlobTrace;
-import ringpull.fetch.swarm.SizeDiffers;
+import ringpull.fetch.origin.SizeDiffers;
 import ringpull.origin.Origin;
 import ringpull.origin.OriginException;
 import ringpull.origin.OriginStream;

@@ -2,187 +2,202 @@ package ringpull.fetch;
 
 import java.io.IOException;
 import java.nio.ByteBuffer;
-import java.util.Map;
-import java.util.concurrent.locks.ReentrantLock;
-import org.jspecify.annotations.Nullable;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Function;
+import ringpull.cluster.ring.Holders.Holder;
 import ringpull.core.blob.ByteRange;
-import ringpull.core.blob.Chunk;
 import ringpull.core.blob.Digest;
-import ringpull.core.blob.DigestMismatch;
-import ringpull.core.blob.Ladder;
-import ringpull.core.blob.LadderVerification;
-import ringpull.core.blob.Reason;
-import ringpull.core.blob.Verification;
-import ringpull.core.limits.Caches;
-import ringpull.core.limits.ClientShare;
+import ringpull.core.blob.OriginReason;
+import ringpull.core.limits.Hedge;
+import ringpull.core.limits.Timeouts;
+import ringpull.core.limits.Wait;
+import ringpull.core.manifest.ManifestJson;
 import ringpull.core.metrics.Meters;
 import ringpull.core.trace.BlobTrace;
+import ringpull.core.trace.OriginCause;
+import ringpull.fetch.origin.OriginRange;
+import ringpull.origin.OriginException;
+import ringpull.origin.OriginStream;
+import ringpull.transport.TransferException;
 
 /**
- * Reads verified ranges of blobs that do not fit into the store. One pass over the blob verifies its digest, and keeps only its
- * ladder. Each range is then read again, and checked against that ladder chunk by chunk. Thread-safe.
+ * Serves blobs past the store: because it is full or fails, or because the caller wants nothing stored. Every range is an {@link UnstoredRead},
+ * and every read from an origin resumes. The {@link Fetcher} decides who may receive what. Thread-safe.
  */
 final class UnstoredBlobs {
-    /** Enough for the ladders of 1 TiB. */
-    private static final int LADDER_BYTES_MAX = 32 << 20;
+    private static final int MANIFEST_HOLDERS_MAX = 3;
 
-    private static final int ENTRY_BYTES = 1024;
+    private final Sources sources;
+    private final StoreBypass bypass;
+    private final Function<BlobRequest, HolderChoice> choices;
+    private final Function<Digest, BlobTrace> traces;
+    private final Timeouts timeouts;
+    private final VerifiedRanges verified = new VerifiedRanges();
 
-    /** A range fails after so many wrong chunks. */
-    private static final int MISMATCHES_MAX = 3;
+    UnstoredBlobs(
+            Sources sources,
+            StoreBypass bypass,
+            Function<BlobRequest, HolderChoice> choices,
+            Function<Digest, BlobTrace> traces,
+            Timeouts timeouts) {
+        this.sources = sources;
+        this.bypass = bypass;
+        this.choices = choices;
+        this.traces = traces;
+        this.timeouts = timeouts;
+    }
 
-    private final Map<Key, FirstPass> passes = Caches.mapOfBytes(
-            LADDER_BYTES_MAX,
-            pass -> Math.min(LADDER_BYTES_MAX, ENTRY_BYTES + Ladder.rungCount(pass.key.sizeBytes) * Ladder.RUNG_BYTES));
+    /** Opens a whole blob at an authenticated origin. A manifest comes from a holder, if one has it. */
+    Delivery deliver(BlobRequest request, StoreBypass.Cause cause) throws InterruptedException {
+        BlobTrace trace = traces.apply(request.digest());
+        return first(request, ManifestSizes.isManifest(request), Optional.of(trace), () -> {
+            trace.originBecause(new OriginCause(cause.forOrigin()));
+            OriginRange stream = range(request, OriginRange.toEnd(0), trace)
+                    .through(rest -> request.open(sources.origin(), rest.offset()))
+                    .onlyOverTls()
+                    .noted("origin", "not stored");
+            trace.fallback(stream.open().endpoint(), cause.detail());
+            // Only a resume waits, because the client can still be sent to the registry now.
+            return new Delivery.PassThrough(
+                    stream.waiting(Wait.ORIGIN_FAULT_RUNTIME, true), cause.reason(), cause.detail());
+        });
+    }
 
-    private record Key(Digest digest, long sizeBytes) {}
+    /** Opens a manifest at a holder or its origin, and records nothing. */
+    Delivery peek(BlobRequest request) throws InterruptedException {
+        return first(
+                request, true, Optional.empty(), () -> new Delivery.PassThrough(request.open(sources.origin(), 0)));
+    }
 
-    /** Reads unverified bytes with one client's credentials. */
-    interface Reader {
-        void read(ByteRange bytes, boolean usesHolders, Blobs.Sink sink)
-                throws FetchFailed, IOException, InterruptedException;
+    private interface FromOrigin {
+        Delivery open() throws OriginException, IOException, InterruptedException;
+    }
+
+    private Delivery first(BlobRequest request, boolean isManifest, Optional<BlobTrace> trace, FromOrigin origin)
+            throws InterruptedException {
+        List<Hedge.Attempt<Delivery, RuntimeException>> attempts = new ArrayList<>();
+        if (isManifest) {
+            search(request).withSpared().stream()
+                    .filter(holder -> holder.sizeBytes() <= ManifestJson.BYTES_MAX)
+                    .limit(MANIFEST_HOLDERS_MAX)
+                    .forEach(holder -> attempts.add(() -> manifest(request.digest(), holder, trace)));
+        }
+        AtomicReference<Delivery> failure = new AtomicReference<>(Delivery.Nowhere.NO_SOURCE);
+        if (request.source().isPresent()) {
+            attempts.add(() -> {
+                try {
+                    return Optional.of(origin.open());
+                } catch (OriginException e) {
+                    failure.set(new Delivery.Nowhere(e.reason(), String.valueOf(e.getMessage())));
+                } catch (IOException noTls) {
+                    StoreBypass.Cause cause = cause(request);
+                    failure.set(new Delivery.Nowhere(
+                            cause.reason(),
+                            "data received without TLS cannot be streamed before it is verified, and "
+                                    + cause.detail()));
+                }
+                return Optional.empty();
+            });
+        }
+        return Hedge.first(attempts, RuntimeException.class, Delivery::release, timeouts)
+                .orElseGet(() -> Objects.requireNonNull(failure.get()));
+    }
+
+    private Optional<Delivery> manifest(Digest digest, Holder holder, Optional<BlobTrace> traced)
+            throws InterruptedException {
+        ByteRange all = new ByteRange(0, holder.sizeBytes());
+        ByteBuffer bytes = ByteBuffer.allocate((int) all.length());
+        try {
+            sources.transport().read(holder.member().dataAddress(), digest, all, (_, piece) -> bytes.put(piece));
+        } catch (TransferException e) {
+            return Optional.empty();
+        }
+        if (!Digest.of(bytes.array()).equals(digest.content())) {
+            return Optional.empty();
+        }
+        traced.ifPresent(trace -> {
+            trace.received(Meters.Source.PEER, holder.member().name(), all.length());
+            trace.note("peer", holder.member().name(), all.length(), "not stored");
+        });
+        return Optional.of(new Delivery.Manifest(bytes.clear()));
     }
 
     /** @param refuted called for each pass over the whole blob that fails verification */
-    void read(BlobTrace trace, long sizeBytes, ByteRange bytes, Reader reader, Blobs.Sink sink, Runnable refuted)
+    void readVerified(BlobRequest request, long sizeBytes, ByteRange bytes, Blobs.Sink sink, Runnable refuted)
             throws FetchFailed, IOException, InterruptedException {
-        Ladder ladder = pass(new Key(trace.digest(), sizeBytes)).await(reader, trace, refuted);
-        ClientShare.Work work =
-                bytes.length() == sizeBytes ? ClientShare.Work.UNSTORED_FILE : ClientShare.Work.UNSTORED_READ;
-        try (var _ = ClientShare.current().acquire(work)) {
-            CheckedChunks chunks = new CheckedChunks(new LadderVerification(trace.digest(), ladder), bytes, sink);
-            for (int mismatches = 0; mismatches < MISMATCHES_MAX; mismatches++) {
-                try {
-                    reader.read(chunks.rest(), mismatches == 0, chunks);
-                    return;
-                } catch (WrongChunk e) {
-                    noteFailure(trace, e.isFromPeer, String.valueOf(e.getMessage()));
-                }
-            }
-        }
-        throw new FetchFailed(
-                Reason.ORIGIN_INCONSISTENT, "the origin repeatedly sent wrong bytes of " + trace.digest());
+        verified.read(
+                traces.apply(request.digest()),
+                sizeBytes,
+                bytes,
+                (range, usesHolders, to) -> read(request, sizeBytes, range, usesHolders, to),
+                sink,
+                refuted);
     }
 
-    private synchronized FirstPass pass(Key key) {
-        FirstPass pass = passes.get(key);
-        if (pass == null || pass.mismatch != null) {
-            pass = new FirstPass(key);
-            passes.put(key, pass);
+    /** Reads unverified bytes from any source, and waits for an origin that fails. */
+    void read(BlobRequest request, long sizeBytes, ByteRange bytes, boolean usesHolders, Blobs.Sink sink)
+            throws FetchFailed, IOException, InterruptedException {
+        BlobTrace trace = traces.apply(request.digest());
+        trace.originBecause(new OriginCause(cause(request).forOrigin()));
+        Function<ByteRange, OriginRange> origin = rest -> range(request, rest, trace)
+                .through(range -> open(request, sizeBytes, range))
+                .waiting(Wait.ORIGIN_FAULT, rest.offset() > bytes.offset())
+                .noted("origin", "not stored");
+        UnstoredRead read = new UnstoredRead(
+                request.source().isPresent() ? origin : null, sizeBytes, bytes, sources, trace, sink, timeouts);
+        if (usesHolders) {
+            HolderChoice choice = search(request);
+            read.run(choice.inGoodStanding(), choice.sparedForParts());
+        } else {
+            read.run(List.of(), List.of());
         }
-        return pass;
     }
 
-    private static void noteFailure(BlobTrace trace, boolean isFromPeer, String why) {
-        trace.meters().verificationFailed(isFromPeer ? Meters.Source.PEER : Meters.Source.ORIGIN);
-        trace.note("proof", "", 0, "failed: " + why);
-    }
-
-    /** One client at a time runs the pass. If that client disconnects or is refused, the next continues at the same offset. */
-    private static final class FirstPass {
-        private final ReentrantLock turn = new ReentrantLock();
-        private final Key key;
-        private Verification verification;
-        private boolean usesHolders = true;
-        private boolean hasPeerBytes;
-        private @Nullable Ladder ladder;
-        private volatile @Nullable DigestMismatch mismatch;
-
-        FirstPass(Key key) {
-            this.key = key;
-            this.verification = new Verification(key.digest);
-        }
-
-        Ladder await(Reader reader, BlobTrace trace, Runnable refuted)
-                throws FetchFailed, IOException, InterruptedException {
-            turn.lockInterruptibly();
+    private OriginStream open(BlobRequest request, long sizeBytes, ByteRange range)
+            throws OriginException, InterruptedException {
+        if (range.end() < sizeBytes) {
             try {
-                while (ladder == null) {
-                    DigestMismatch failure = mismatch;
-                    if (failure != null) {
-                        throw new FetchFailed(Reason.ORIGIN_INCONSISTENT, String.valueOf(failure.getMessage()));
-                    }
-                    run(reader, trace, refuted);
-                }
-                return ladder;
-            } finally {
-                turn.unlock();
+                return sources.origin().openRun(request.source().orElseThrow(), request.digest(), range);
+            } catch (OriginException e) {
+                // A request for the rest of the blob is retried, and also works with an origin that ignores ranges.
             }
         }
+        return request.open(sources.origin(), range.offset());
+    }
 
-        private void run(Reader reader, BlobTrace trace, Runnable refuted)
-                throws FetchFailed, IOException, InterruptedException {
-            try (var _ = ClientShare.current().acquire(ClientShare.Work.UNSTORED_READ)) {
-                reader.read(
-                        new ByteRange(0, key.sizeBytes).from(verification.hashedBytes()),
-                        usesHolders,
-                        (bytes, _, isPeer) -> {
-                            hasPeerBytes |= isPeer;
-                            verification.update(bytes);
-                        });
-                ladder = verification.finish().ladder();
-                trace.note("proof", "", key.sizeBytes, "verified, and not stored");
-            } catch (DigestMismatch e) {
-                noteFailure(trace, hasPeerBytes, String.valueOf(e.getMessage()));
-                refuted.run();
-                mismatch = hasPeerBytes ? null : e;
-                usesHolders = false;
-                hasPeerBytes = false;
+    /** Reads unverified bytes from an authenticated origin alone, and does not wait for one that fails. */
+    void readOverTls(BlobRequest request, long sizeBytes, ByteRange bytes, OriginReason why, Blobs.Sink sink)
+            throws FetchFailed, IOException, InterruptedException {
+        BlobTrace trace = traces.apply(request.digest());
+        trace.originBecause(new OriginCause(why));
+        String event = why == OriginReason.KEEP_ALIVE ? "keep-alive" : "origin";
+        Function<ByteRange, OriginRange> origin =
+                rest -> range(request, rest, trace).onlyOverTls().noted(event, "range from byte " + rest.offset());
+        try {
+            new UnstoredRead(origin, sizeBytes, bytes, sources, trace, sink, timeouts).run(List.of(), List.of());
+        } catch (FetchFailed e) {
+            if (!(e.getCause() instanceof OriginRange.NoTls)) {
+                trace.fallback("origin", "range read failed: " + e.detail());
             }
-            verification = new Verification(key.digest);
+            throw e;
         }
     }
 
-    private static final class WrongChunk extends IOException {
-        private final boolean isFromPeer;
-
-        WrongChunk(int index, String source, boolean isFromPeer) {
-            super("chunk " + index + " from " + source + " is wrong");
-            this.isFromPeer = isFromPeer;
-        }
+    private OriginRange range(BlobRequest request, ByteRange range, BlobTrace trace) {
+        return new OriginRange(sources.origin(), request.source().orElseThrow(), range, trace, timeouts);
     }
 
-    /** Collects whole chunks, and passes on the wanted bytes of those that match. */
-    private static final class CheckedChunks implements Blobs.Sink {
-        private final LadderVerification verification;
-        private final ByteRange wanted;
-        private final Blobs.Sink sink;
-        private final ByteBuffer buffer = ByteBuffer.allocate(Chunk.SIZE_BYTES);
-        private int index;
+    private HolderChoice search(BlobRequest request) throws InterruptedException {
+        HolderChoice choice = choices.apply(request);
+        choice.search();
+        return choice;
+    }
 
-        CheckedChunks(LadderVerification verification, ByteRange wanted, Blobs.Sink sink) {
-            this.verification = verification;
-            this.wanted = wanted;
-            this.sink = sink;
-            this.index = (int) (wanted.offset() / Chunk.SIZE_BYTES);
-        }
-
-        /** The chunks that are still needed. */
-        ByteRange rest() {
-            return new ByteRange(0, verification.ladder().sizeBytes())
-                    .upTo((long) Chunk.count(wanted.end()) * Chunk.SIZE_BYTES)
-                    .from((long) index * Chunk.SIZE_BYTES);
-        }
-
-        @Override
-        public void accept(ByteBuffer bytes, String source, boolean isPeer) throws IOException, InterruptedException {
-            while (bytes.hasRemaining()) {
-                ByteRange chunk = Chunk.range(index, verification.ladder().sizeBytes());
-                int length = (int) Math.min(bytes.remaining(), chunk.length() - buffer.position());
-                buffer.put(bytes.slice(bytes.position(), length));
-                bytes.position(bytes.position() + length);
-                if (buffer.position() == chunk.length()) {
-                    ByteBuffer whole = buffer.duplicate().flip();
-                    buffer.clear();
-                    if (!verification.holds(index, whole)) {
-                        throw new WrongChunk(index, source, isPeer);
-                    }
-                    index++;
-                    ByteRange part = chunk.upTo(wanted.end()).from(Math.max(chunk.offset(), wanted.offset()));
-                    sink.accept(
-                            whole.slice((int) (part.offset() - chunk.offset()), (int) part.length()), source, isPeer);
-                }
-            }
-        }
+    private StoreBypass.Cause cause(BlobRequest request) {
+        return bypass.cause(request.digest()).orElse(StoreBypass.Cause.FULL);
     }
 }

@@ -9,20 +9,21 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Function;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import ringpull.cluster.ring.Holders.Holder;
 import ringpull.cluster.ring.Member;
 import ringpull.core.blob.ByteRange;
 import ringpull.core.blob.Chunk;
+import ringpull.core.blob.Digest;
 import ringpull.core.blob.Reason;
 import ringpull.core.limits.Hedge;
-import ringpull.core.limits.Retry;
 import ringpull.core.limits.Timeouts;
-import ringpull.core.limits.Wait;
 import ringpull.core.manifest.ContentPart;
 import ringpull.core.metrics.Meters;
 import ringpull.core.trace.BlobTrace;
+import ringpull.fetch.origin.OriginRange;
 import ringpull.origin.OriginException;
 import ringpull.origin.OriginStream;
 import ringpull.origin.StreamCopy;
@@ -33,13 +34,9 @@ import ringpull.transport.TransferException;
  * is silent, the next one continues at the same offset. Used by one thread at a time.
  */
 final class UnstoredRead {
-    /** Consecutive origin streams that may end without a byte. */
-    private static final int RETRIES_MAX = 3;
-
-    private final BlobRequest request;
+    private final Digest digest;
     private final Timeouts timeouts;
     private final long sizeBytes;
-    private final long start;
     private final long end;
     private final Sources sources;
     private final BlobTrace trace;
@@ -52,19 +49,21 @@ final class UnstoredRead {
     private final List<Member> failed = new CopyOnWriteArrayList<>();
 
     private long offset;
-    private volatile int originRetries;
+    
+    /** Prepares the read of a range from the origin; null if there is none, or it has failed. */
+    private volatile @Nullable Function<ByteRange, OriginRange> origin;
+
     private volatile String failure = "no node in the ring has it";
-    private volatile @Nullable OriginException originFailure;
+    private volatile @Nullable Exception originFailure;
 
     private sealed interface Answer {}
 
     private record FromHolder(Member holder, ByteBuffer chunk) implements Answer {}
 
-    private record FromOrigin(OriginStream stream) implements Answer {}
+    private record FromOrigin(OriginRange range, OriginStream response) implements Answer {}
 
-    /** @param bytes ends at the end of a chunk */
     UnstoredRead(
-            BlobRequest request,
+            @Nullable Function<ByteRange, OriginRange> origin,
             long sizeBytes,
             ByteRange bytes,
             Sources sources,
@@ -72,9 +71,9 @@ final class UnstoredRead {
             Blobs.Sink sink,
             Timeouts timeouts) {
         this.timeouts = timeouts;
-        this.request = request;
+        this.origin = origin;
+        this.digest = trace.digest();
         this.sizeBytes = sizeBytes;
-        this.start = bytes.offset();
         this.offset = bytes.offset();
         this.end = bytes.end();
         this.sources = sources;
@@ -95,10 +94,11 @@ final class UnstoredRead {
                         first.remove(holder);
                         first.addFirst(holder);
                         bytesByHolder.merge(holder.name(), (long) chunk.position(), Long::sum);
-                        pass(chunk.flip(), Meters.Source.PEER, holder.name());
+                        trace.received(Meters.Source.PEER, holder.name(), chunk.position());
+                        pass(chunk.flip(), holder.name(), true);
                         idleBuffer.set(chunk);
                     }
-                    case FromOrigin(OriginStream stream) -> readOrigin(stream);
+                    case FromOrigin opened -> readOrigin(opened, !first.isEmpty() || !last.isEmpty());
                 }
             }
         } finally {
@@ -107,15 +107,15 @@ final class UnstoredRead {
     }
 
     private FetchFailed exhausted() {
-        OriginException cause = originFailure;
-        return new FetchFailed(cause == null ? Reason.UNREACHABLE : cause.reason(), failure, cause);
+        Exception cause = originFailure;
+        return new FetchFailed(cause instanceof OriginException e ? e.reason() : Reason.UNREACHABLE, failure, cause);
     }
 
     /** Without a digest the receiver cannot verify what a member sends. */
     private List<Member> usable(List<Holder> holders) {
         return holders.stream()
                 .filter(holder ->
-                        holder.sizeBytes() == sizeBytes && !request.digest().equals(ContentPart.UNKNOWN_DIGEST))
+                        holder.sizeBytes() == sizeBytes && !digest.equals(ContentPart.UNKNOWN_DIGEST))
                 .map(Holder::member)
                 .collect(Collectors.toCollection(ArrayList::new));
     }
@@ -126,16 +126,18 @@ final class UnstoredRead {
         ByteRange chunk = new ByteRange(offset, Math.min(Chunk.SIZE_BYTES, end - offset));
         List<Hedge.Attempt<Answer, RuntimeException>> attempts = new ArrayList<>();
         first.forEach(holder -> attempts.add(attempt(holder, chunk)));
-        if (request.source().isPresent() && originRetries < RETRIES_MAX) {
-            attempts.add(() -> openOrigin(chunk.offset()));
+        Function<ByteRange, OriginRange> prepare = origin;
+        if (prepare != null) {
+            OriginRange rest = prepare.apply(new ByteRange(offset, end - offset)).ofSize(sizeBytes);
+            attempts.add(() -> open(rest).map(response -> new FromOrigin(rest, response)));
         }
         last.forEach(holder -> attempts.add(attempt(holder, chunk)));
         return Hedge.first(
                 attempts,
                 RuntimeException.class,
                 answer -> {
-                    if (answer instanceof FromOrigin(OriginStream stream)) {
-                        stream.close();
+                    if (answer instanceof FromOrigin unused) {
+                        unused.range.close();
                     }
                 },
                 timeouts);
@@ -147,7 +149,7 @@ final class UnstoredRead {
             try {
                 sources.download().take(chunk.length(), () -> {});
                 sources.transport()
-                        .read(holder.dataAddress(), request.digest(), chunk, (_, bytes) -> buffer.put(bytes));
+                        .read(holder.dataAddress(), digest, chunk, (_, bytes) -> buffer.put(bytes));
                 return Optional.of(new FromHolder(holder, buffer));
             } catch (TransferException e) {
                 failed.add(holder);
@@ -163,73 +165,35 @@ final class UnstoredRead {
         return idle == null ? ByteBuffer.allocate(Chunk.SIZE_BYTES) : idle.clear();
     }
 
-    private Optional<Answer> openOrigin(long from) throws InterruptedException {
+    private Optional<OriginStream> open(OriginRange range) throws InterruptedException {
         try {
-            OriginStream stream = open(from);
-            if (stream.sizeBytes() == sizeBytes) {
-                return Optional.of(new FromOrigin(stream));
-            }
-            stream.close();
-            failure = stream.endpoint() + " has " + stream.sizeBytes() + " bytes instead of " + sizeBytes;
-        } catch (OriginException e) {
+            return Optional.of(range.open());
+        } catch (OriginException | IOException e) {
+            origin = null;
             originFailure = e;
             failure = String.valueOf(e.getMessage());
+            return Optional.empty();
         }
-        originRetries = RETRIES_MAX;
-        return Optional.empty();
     }
 
-    private OriginStream open(long from) throws OriginException, InterruptedException {
-        if (end < sizeBytes) {
-            try {
-                return sources.origin()
-                        .openRun(request.source().orElseThrow(), request.digest(), new ByteRange(from, end - from));
-            } catch (OriginException e) {
-                // A request for the rest of the blob is retried, and also works with an origin that ignores ranges.
+    /** @param hasHolders whether they are asked again after a cut, because the origin may then be silent */
+    private void readOrigin(FromOrigin opened, boolean hasHolders) throws IOException, InterruptedException {
+        long from = offset;
+        try (OriginRange range = opened.range) {
+            Optional<OriginStream> response = Optional.of(opened.response);
+            while (response.isPresent()) {
+                StreamCopy.run(
+                        response.get(),
+                        offset,
+                        StreamCopy.STEP_BYTES,
+                        (_, step) -> pass(step, range.endpoint(), false));
+                response = range.hasMore() && !(hasHolders && offset > from) ? open(range) : Optional.empty();
             }
         }
-        boolean hasBegun = from > start;
-        return new Retry(timeouts)
-                .call(
-                        Thread::sleep,
-                        () -> request.open(sources.origin(), from),
-                        failure -> failure instanceof OriginException e
-                                        && (e.retryAfter().isPositive() || (hasBegun && e.isUnanswered()))
-                                ? Optional.of(new Retry.Temporary(Wait.ORIGIN_FAULT, e.retryAfter()))
-                                : Optional.empty());
     }
 
-    private void readOrigin(OriginStream stream) throws IOException, InterruptedException {
-        try (stream) {
-            failure = stream.endpoint() + " ended the download early";
-            long bytes = StreamCopy.run(stream, offset, Chunk.SIZE_BYTES, new StreamCopy.Sink() {
-                @Override
-                public boolean wants(long at) {
-                    return at < end;
-                }
-
-                @Override
-                public void write(long at, ByteBuffer step) throws IOException, InterruptedException {
-                    pass(step, Meters.Source.ORIGIN, stream.endpoint());
-                }
-
-                @Override
-                public void broke(long at, IOException e) {
-                    failure = stream.endpoint() + ": " + e.getMessage();
-                }
-            });
-            trace.note("origin", stream.endpoint(), bytes, "not stored");
-            int retries = originRetries;
-            originRetries = bytes > 0 ? 0 : retries + 1;
-        }
-    }
-
-    private void pass(ByteBuffer buffer, Meters.Source from, String name) throws IOException, InterruptedException {
-        int length = buffer.remaining();
-        if (length > 0) {
-            trace.received(from, name, length);
-            offset += length;
-            sink.accept(buffer, name, from == Meters.Source.PEER);
-        }
+    private void pass(ByteBuffer bytes, String source, boolean isPeer) throws IOException, InterruptedException {
+        offset += bytes.remaining();
+        sink.accept(bytes, source, isPeer);
     }
 }

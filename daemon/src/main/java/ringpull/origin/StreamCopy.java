@@ -29,7 +29,7 @@ public final class StreamCopy {
         void write(long offset, ByteBuffer bytes) throws IOException, InterruptedException;
 
         /** Called last if the stream fails, also if it was closed because the caller was interrupted. */
-        void broke(long offset, IOException failure) throws IOException;
+        default void broke(long offset, IOException failure) throws IOException {}
     }
 
     /**

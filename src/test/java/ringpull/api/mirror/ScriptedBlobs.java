@@ -90,9 +90,13 @@ public final class ScriptedBlobs extends PlainBlobs implements ExchangeContext.D
     }
 
     @Override
-    public Optional<ByteBuffer> originPiece(BlobRequest request, long sizeBytes, long offset)
-            throws InterruptedException {
-        return origin.piece(offset);
+    public boolean read(BlobRequest request, long sizeBytes, ByteRange bytes, Need need, Sink sink)
+            throws IOException, InterruptedException {
+        ByteBuffer piece = need == Need.KEEP_ALIVE ? origin.piece(bytes.offset()).orElse(null) : null;
+        if (piece != null) {
+            sink.accept(piece.limit((int) Math.min(piece.limit(), bytes.length())), "origin", false);
+        }
+        return piece != null;
     }
 
     @Override

@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.io.IOException;
-import java.nio.ByteBuffer;
 import java.time.InstantSource;
 import java.util.Arrays;
 import java.util.List;
@@ -28,6 +27,7 @@ import ringpull.fetch.BlobRequest;
 import ringpull.fetch.Delivery;
 import ringpull.fetch.Fetch;
 import ringpull.fetch.Fetcher;
+import ringpull.fetch.PlainBlobs;
 import ringpull.fetch.Sources;
 import ringpull.fetch.TestFetchers;
 import ringpull.fetch.TestHolders;
@@ -123,14 +123,8 @@ class GrantedPartTest {
         try (GrantedBlob granted = open("ours")) {
             Delivery delivery = granted.deliver(request.only(new BlobPart.End(500)));
 
-            assertThat(delivery).isInstanceOf(Delivery.PassThrough.class);
-            try (OriginStream part = ((Delivery.PassThrough) delivery).stream()) {
-                assertThat(part.sizeBytes()).isEqualTo(LAYER_BYTES);
-                ByteBuffer bytes = ByteBuffer.allocate(1_000);
-                while (part.read(bytes) >= 0) {}
-                assertThat(Arrays.copyOf(bytes.array(), bytes.position()))
-                        .isEqualTo(Arrays.copyOfRange(layer, LAYER_BYTES - 500, LAYER_BYTES));
-            }
+            assertThat(PlainBlobs.part(delivery, LAYER_BYTES))
+                    .isEqualTo(Arrays.copyOfRange(layer, LAYER_BYTES - 500, LAYER_BYTES));
             assertThat(registry.bytesRead()).isEqualTo(500);
         }
     }
@@ -150,7 +144,7 @@ class GrantedPartTest {
 
             assertThat(second.get())
                     .isInstanceOfSatisfying(
-                            Delivery.PassThrough.class, read -> read.stream().close());
+                            Delivery.Part.class, Delivery::release);
         }
     }
 

@@ -1,17 +1,14 @@
 package ringpull.catalog.grant;
 
 import java.io.IOException;
-import java.nio.ByteBuffer;
 import java.util.Map;
 import java.util.Optional;
-import ringpull.cluster.home.HomeAnswers.Piece;
 import ringpull.core.blob.BlobFile;
 import ringpull.core.blob.ByteRange;
 import ringpull.core.blob.ContentKind;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.Grant;
 import ringpull.core.blob.PrivateSource;
-import ringpull.core.blob.Source;
 import ringpull.core.layer.Sink;
 import ringpull.fetch.BlobRequest;
 import ringpull.fetch.Blobs;
@@ -67,39 +64,16 @@ public final class GrantedBlob implements Blobs, AutoCloseable {
         return blobs.peek(internal());
     }
 
-    @Override
-    public Optional<ByteBuffer> originPiece(BlobRequest request, long sizeBytes, long offset)
-            throws IOException, InterruptedException {
-        return blobs.originPiece(internal(), sizeBytes, offset);
-    }
-
     /** A grant is for one blob, so there is nothing to batch. */
     @Override
     public Map<Digest, String> downloadBatch(Map<BlobRequest, Long> sizes) {
         return Map.of();
     }
 
-    /** A client's credentials never serve another member's request. */
     @Override
-    public Optional<Piece> piece(Digest digest, Source from, ByteRange piece) {
-        return Optional.empty();
-    }
-
-    @Override
-    public void stream(BlobRequest request, long sizeBytes, Sink sink) throws IOException, InterruptedException {
-        blobs.stream(internal(), sizeBytes, sink);
-    }
-
-    @Override
-    public boolean streamVerified(BlobRequest request, long sizeBytes, ByteRange bytes, Sink sink)
+    public boolean read(BlobRequest request, long sizeBytes, ByteRange bytes, Need need, Sink sink)
             throws FetchFailed, IOException, InterruptedException {
-        return blobs.streamVerified(internal(), sizeBytes, bytes, sink);
-    }
-
-    @Override
-    public boolean relay(BlobRequest request, long sizeBytes, ByteRange bytes, boolean fits, Sink sink)
-            throws IOException, InterruptedException {
-        return blobs.relay(internal(), sizeBytes, bytes, fits, sink);
+        return blobs.read(internal(), sizeBytes, bytes, need, sink);
     }
 
     @Override

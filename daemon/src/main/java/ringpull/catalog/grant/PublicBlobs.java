@@ -17,7 +17,6 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import ringpull.catalog.tag.RepositoryAccess;
 import ringpull.cluster.home.HomeAnswers;
-import ringpull.cluster.home.HomeAnswers.Piece;
 import ringpull.core.blob.ByteRange;
 import ringpull.core.blob.ContentKind;
 import ringpull.core.blob.Digest;
@@ -134,24 +133,12 @@ public final class PublicBlobs implements Blobs {
         return blobs.downloadBatch(sizes);
     }
 
+    /** Keep-alive bytes belong to a response that is already allowed, and cannot wait for a check. */
     @Override
-    public void stream(BlobRequest request, long sizeBytes, Sink sink) throws IOException, InterruptedException {
-        if (withdrawnFrom(request).isPresent()) {
-            throw new IOException("the origin no longer gives this node access to the repository of this blob");
-        }
-        blobs.stream(request, sizeBytes, sink);
-    }
-
-    @Override
-    public boolean streamVerified(BlobRequest request, long sizeBytes, ByteRange bytes, Sink sink)
+    public boolean read(BlobRequest request, long sizeBytes, ByteRange bytes, Need need, Sink sink)
             throws FetchFailed, IOException, InterruptedException {
-        return withdrawnFrom(request).isEmpty() && blobs.streamVerified(request, sizeBytes, bytes, sink);
-    }
-
-    @Override
-    public boolean relay(BlobRequest request, long sizeBytes, ByteRange bytes, boolean fits, Sink sink)
-            throws IOException, InterruptedException {
-        return withdrawnFrom(request).isEmpty() && blobs.relay(request, sizeBytes, bytes, fits, sink);
+        return (need == Need.KEEP_ALIVE || withdrawnFrom(request).isEmpty())
+                && blobs.read(request, sizeBytes, bytes, need, sink);
     }
 
     /** The withdrawn repository that rules out this request. */
@@ -370,17 +357,6 @@ public final class PublicBlobs implements Blobs {
         Optional<Boolean> answer = Optional.ofNullable(answers.get(place));
         answer.ifPresent(has -> lastAnswers.put(place, has));
         return answer;
-    }
-
-    @Override
-    public Optional<ByteBuffer> originPiece(BlobRequest request, long sizeBytes, long offset)
-            throws IOException, InterruptedException {
-        return blobs.originPiece(request, sizeBytes, offset);
-    }
-
-    @Override
-    public Optional<Piece> piece(Digest digest, Source repository, ByteRange piece) throws InterruptedException {
-        return blobs.piece(digest, repository, piece);
     }
 
     @Override

@@ -16,6 +16,7 @@ import java.util.function.BiPredicate;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import ringpull.catalog.tag.Tags;
+import ringpull.core.blob.ByteRange;
 import ringpull.core.blob.ContentKind;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.Grant;
@@ -35,7 +36,7 @@ import ringpull.fetch.BlobRequest;
 import ringpull.fetch.BlobSupplier;
 import ringpull.fetch.Blobs;
 import ringpull.fetch.Delivery;
-import ringpull.origin.OriginException;
+import ringpull.fetch.FetchFailed;
 
 /** Reads manifests, and downloads the blobs of images, models and files. Thread-safe. Calls block, so use virtual threads. */
 public final class ContentPulls {
@@ -286,11 +287,14 @@ public final class ContentPulls {
         long sizeBytes = file.sizeBytes();
         PartProgress end;
         try (SourceInUse used = new SourceInUse(source)) {
-            blobs.stream(used.request(file.digest()), sizeBytes, (bytes, sender, isPeer) -> {
-                sources.add(sender);
+            ByteRange all = new ByteRange(0, sizeBytes);
+            if (!blobs.read(used.request(file.digest()), sizeBytes, all, Blobs.Need.UNVERIFIED, (bytes, from, isPeer) -> {
+                sources.add(from);
                 peerBytes.addAndGet(isPeer ? bytes.remaining() : 0);
                 sink.accept(bytes);
-            });
+            })) {
+                throw new FetchFailed(Reason.DENIED, "this node no longer has access to the repository of this blob");
+            }
             end = new PartProgress(
                     file,
                     sizeBytes,
@@ -299,9 +303,10 @@ public final class ContentPulls {
                     peerBytes.get(),
                     sizeBytes - peerBytes.get(),
                     "not cached: the store cannot take it");
+        } catch (FetchFailed e) {
+            end = PartProgress.failed(file, e.reason(), e.detail());
         } catch (IOException e) {
-            Reason reason = e.getCause() instanceof OriginException cause ? cause.reason() : Reason.UNREACHABLE;
-            end = PartProgress.failed(file, reason, String.valueOf(e.getMessage()));
+            end = PartProgress.failed(file, Reason.UNREACHABLE, String.valueOf(e.getMessage()));
         }
         progress.accept(end);
         return pulledFile(end);

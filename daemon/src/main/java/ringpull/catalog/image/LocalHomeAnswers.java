@@ -17,7 +17,7 @@ import ringpull.core.blob.Source;
 import ringpull.core.limits.RateLimiter;
 import ringpull.core.limits.Timeouts;
 import ringpull.core.metrics.Meters;
-import ringpull.fetch.Blobs;
+import ringpull.fetch.Fetcher;
 import ringpull.store.BlobStore;
 import ringpull.store.StoredBlob;
 
@@ -27,7 +27,7 @@ public final class LocalHomeAnswers implements HomeAnswers {
 
     private final SharedTags tags;
     private final ManifestReader manifests;
-    private final Blobs blobs;
+    private final Fetcher blobs;
     private final SmallBlobs smallBlobs;
     private final BlobStore store;
     private final Meters meters;
@@ -36,7 +36,7 @@ public final class LocalHomeAnswers implements HomeAnswers {
     /** @param upload limits the rate of responses to other members */
     public LocalHomeAnswers(
             SharedTags tags,
-            Blobs blobs,
+            Fetcher blobs,
             SmallBlobs smallBlobs,
             BlobStore store,
             Meters meters,

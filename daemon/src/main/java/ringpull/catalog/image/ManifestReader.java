@@ -105,8 +105,13 @@ public final class ManifestReader {
                                             digest, running.sizeBytes().orElse(0)));
                     yield new Manifest(readAndClose(digest, fetch.open()), false, "");
                 }
-                case Delivery.PassThrough(OriginStream stream) ->
+                case Delivery.PassThrough(OriginStream stream, var _, var _) ->
                     new Manifest(verifyAndClose(digest, stream), false, stream.endpoint());
+                case Delivery.Manifest(ByteBuffer bytes) -> {
+                    checkSize(digest, bytes.remaining());
+                    yield new Manifest(bytes, false, "");
+                }
+                case Delivery.Part _ -> throw new IllegalStateException("all of " + digest + " was requested");
                 case Delivery.Nowhere(Reason reason, String detail) -> throw PullFailed.of(what, reason, detail);
             };
         } catch (IOException e) {

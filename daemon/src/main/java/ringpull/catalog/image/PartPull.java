@@ -96,6 +96,8 @@ final class PartPull {
                 String noSpace = "the store has no space for its " + part.sizeBytes() + " bytes";
                 throw PullFailed.of(what, pass.reason(), pass.reason() == Reason.STORE_FULL ? noSpace : pass.detail());
             }
+            case Delivery.Manifest _, Delivery.Part _ ->
+                throw PullFailed.of(what, Reason.STORE_FULL, "the store cannot take it");
             case Delivery.Nowhere(Reason reason, String detail) -> throw PullFailed.of(what, reason, detail);
         };
     }

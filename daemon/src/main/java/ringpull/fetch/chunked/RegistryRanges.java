@@ -2,7 +2,6 @@ package ringpull.fetch.chunked;
 
 import java.io.IOException;
 import java.nio.ByteBuffer;
-import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -12,12 +11,11 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongSupplier;
 import ringpull.core.blob.ByteRange;
 import ringpull.core.blob.Source;
-import ringpull.core.limits.Retry;
 import ringpull.core.limits.Tasks;
 import ringpull.core.limits.Timeouts;
 import ringpull.core.limits.Wait;
-import ringpull.core.metrics.Meters;
 import ringpull.core.trace.BlobTrace;
+import ringpull.fetch.origin.OriginRange;
 import ringpull.origin.Origin;
 import ringpull.origin.OriginException;
 import ringpull.origin.OriginStream;
@@ -115,7 +113,9 @@ final class RegistryRanges implements AutoCloseable {
         return threads.submit(() -> {
             byte[] bytes = new byte[(int) range.length()];
             ByteBuffer missing = copyFromTail(range, ByteBuffer.wrap(bytes));
-            var _ = new Retry(timeouts).call(Thread::sleep, () -> resume(range, missing), this::classify);
+            if (missing.hasRemaining()) {
+                read(new ByteRange(range.offset(), missing.remaining()), missing);
+            }
             return bytes;
         });
     }
@@ -145,34 +145,12 @@ final class RegistryRanges implements AutoCloseable {
         return bytes.limit(missing);
     }
 
-    private ByteBuffer resume(ByteRange range, ByteBuffer bytes)
-            throws OriginException, IOException, InterruptedException {
-        if (bytes.hasRemaining()) {
-            request(new ByteRange(range.offset() + bytes.position(), bytes.remaining()), bytes);
-        }
-        return bytes;
-    }
-
-    private Optional<Retry.Temporary> classify(Exception failure) {
-        if (failure instanceof OriginException.Busy busy) {
-            limited.run();
-            return Optional.of(new Retry.Temporary(Wait.ORIGIN_FAULT_RUNTIME, busy.retryAfter()));
-        }
-        boolean isCut = failure instanceof OriginException.Unreachable || failure instanceof IOException;
-        Duration retryAfter = failure instanceof OriginException e ? e.retryAfter() : Duration.ZERO;
-        return isCut ? Optional.of(new Retry.Temporary(Wait.ORIGIN_FAULT_BRIEF, retryAfter)) : Optional.empty();
-    }
-
-    private void request(ByteRange range, ByteBuffer into) throws OriginException, IOException, InterruptedException {
-        long start = nanoTime.getAsLong();
-        requests.incrementAndGet();
-        try (OriginStream stream = origin.openRun(source, trace.digest(), range)) {
-            requestNanos.accumulateAndGet(nanoTime.getAsLong() - start, Math::min);
-            endpoint = stream.endpoint();
-            if (stream.sizeBytes() != sizeBytes) {
-                throw new OriginException.Malformed(
-                        endpoint + " has " + stream.sizeBytes() + " bytes instead of " + sizeBytes);
-            }
+    private void read(ByteRange range, ByteBuffer into) throws OriginException, IOException, InterruptedException {
+        try (OriginRange stream = new OriginRange(origin, source, range, trace, timeouts)
+                .through(this::request)
+                .ofSize(sizeBytes)
+                .waiting(Wait.ORIGIN_FAULT_RUNTIME, true)) {
+            endpoint = stream.open().endpoint();
             if (range.length() > SHORT_BYTES) {
                 StreamThreads.call(stream, () -> receive(stream, into));
             } else {
@@ -181,14 +159,22 @@ final class RegistryRanges implements AutoCloseable {
         }
     }
 
-    private ByteBuffer receive(OriginStream stream, ByteBuffer into) throws IOException {
-        while (into.hasRemaining()) {
-            int length = stream.read(into);
-            if (length < 0) {
-                throw new IOException(stream.endpoint() + " ended a range early");
-            }
+    private OriginStream request(ByteRange range) throws OriginException, InterruptedException {
+        long start = nanoTime.getAsLong();
+        requests.incrementAndGet();
+        try {
+            OriginStream stream = origin.openRun(source, trace.digest(), range);
+            requestNanos.accumulateAndGet(nanoTime.getAsLong() - start, Math::min);
+            return stream;
+        } catch (OriginException.Busy e) {
+            limited.run();
+            throw e;
+        }
+    }
+
+    private ByteBuffer receive(OriginRange stream, ByteBuffer into) throws IOException {
+        for (int length = stream.read(into); length >= 0; length = stream.read(into)) {
             receivedBytes.addAndGet(length);
-            trace.received(Meters.Source.ORIGIN, stream.endpoint(), length);
         }
         return into;
     }

@@ -18,6 +18,7 @@ import ringpull.cluster.ring.Ladders;
 import ringpull.core.blob.ByteRange;
 import ringpull.core.blob.Chunk;
 import ringpull.core.blob.Digest;
+import ringpull.core.blob.OriginReason;
 import ringpull.core.blob.Source;
 import ringpull.core.hash.HashThreads;
 import ringpull.core.limits.FoldedLog;
@@ -27,8 +28,11 @@ import ringpull.core.limits.RateLimiter;
 import ringpull.core.limits.Timeouts;
 import ringpull.core.limits.Wait;
 import ringpull.core.trace.BlobTrace;
+import ringpull.core.trace.OriginCause;
+import ringpull.fetch.origin.OriginRange;
 import ringpull.origin.Origin;
 import ringpull.origin.OriginException;
+import ringpull.origin.StreamThreads;
 import ringpull.transport.Transport;
 
 /**
@@ -53,7 +57,7 @@ public final class Parts implements AutoCloseable {
     /** A read is retried if the blob's size changes, or the data is evicted before it is used. */
     private static final int ATTEMPTS_MAX = 4;
 
-    private final OriginParts origin;
+    private final Origin origin;
     private final Timeouts timeouts;
     private final HomePieces home;
     private final NeighbourChunks neighbours;
@@ -81,18 +85,18 @@ public final class Parts implements AutoCloseable {
             Suspects suspects,
             Timeouts timeouts) {
         this.timeouts = timeouts;
-        this.origin = new OriginParts(origin);
+        this.origin = origin;
         this.home = new HomePieces(homes, download);
         this.neighbours = new NeighbourChunks(ladders, transport, download, suspects, hashing, threads, timeouts);
     }
 
-    /** Returns a range from the cache, or empty if it is not fully cached. The caller closes the stream. */
-    public Optional<PartStream> kept(Digest digest, Optional<Source> source, BlobPart part) {
+    /** Returns a range from the cache, or empty if it is not fully cached. The caller closes it. */
+    public Optional<CachedPart> kept(Digest digest, Optional<Source> source, BlobPart part) {
         if (part.mostBytes() > PART_BYTES_MAX) {
             return Optional.empty();
         }
         Optional<MemoryBudget.Reservation> room = MemoryBudget.current().tryReserve(heldBytes(part));
-        Optional<PartStream> kept = room.flatMap(own -> kept(cache(new Key(digest, source)), part, own));
+        Optional<CachedPart> kept = room.flatMap(own -> kept(cache(new Key(digest, source)), part, own));
         if (kept.isEmpty()) {
             room.ifPresent(MemoryBudget.Reservation::close);
         }
@@ -100,12 +104,12 @@ public final class Parts implements AutoCloseable {
     }
 
     /**
-     * Reads a range, unless it is cached. Blocks on the network. The caller closes the stream.
+     * Reads a range, unless it is cached. Blocks on the network. The caller closes it.
      *
      * @return empty if the whole blob should be downloaded: clients have requested most of it, or the range cannot be verified
      *     otherwise
      */
-    public Optional<PartStream> read(Wanted wanted, BlobTrace trace) throws InterruptedException {
+    public Optional<CachedPart> read(Wanted wanted, BlobTrace trace) throws InterruptedException {
         if (wanted.part().mostBytes() > PART_BYTES_MAX) {
             return Optional.empty();
         }
@@ -115,7 +119,7 @@ public final class Parts implements AutoCloseable {
         } catch (MemoryBudget.Exhausted e) {
             return Optional.empty();
         }
-        Optional<PartStream> part = Optional.empty();
+        Optional<CachedPart> part = Optional.empty();
         try {
             RangeCache cache = cache(new Key(wanted.digest(), wanted.source()));
             boolean comes = true;
@@ -164,17 +168,15 @@ public final class Parts implements AutoCloseable {
     }
 
     /**
-     * Relays a range, unless {@link #read} or a download serves it better. Blocks on the network.
+     * Lets a range be passed on from the origin, unless {@link #read} or a download serves it better.
      *
      * @param fits whether the blob can be downloaded into the store
-     * @return whether the sink has the whole range
+     * @return the blob's cache, which the caller tells what it has passed on
      */
-    public boolean relay(RangeRelay relay, ByteRange range, boolean fits, RangeRelay.Sink sink)
-            throws IOException, InterruptedException {
-        RangeCache cache = cache(new Key(relay.trace().digest(), Optional.of(relay.source())));
-        boolean hasBetterWay =
-                fits && (range.length() <= PART_BYTES_MAX || cache.isMostlyRelayed(range, relay.sizeBytes()));
-        return !hasBetterWay && !cache.isOriginUnauthenticated() && relay.run(cache, range, sink);
+    public Optional<RangeCache> relay(Digest digest, Source source, long sizeBytes, ByteRange range, boolean fits) {
+        RangeCache cache = cache(new Key(digest, Optional.of(source)));
+        boolean hasBetterWay = fits && (range.length() <= PART_BYTES_MAX || cache.isMostlyRelayed(range, sizeBytes));
+        return hasBetterWay || cache.isOriginUnauthenticated() ? Optional.empty() : Optional.of(cache);
     }
 
     private static long heldBytes(BlobPart part) {
@@ -186,13 +188,13 @@ public final class Parts implements AutoCloseable {
         return 1 + (int) Math.min(bytes, PART_BYTES_MAX) / Chunk.SIZE_BYTES;
     }
 
-    private Optional<PartStream> kept(RangeCache cache, BlobPart part, MemoryBudget.Reservation room) {
+    private Optional<CachedPart> kept(RangeCache cache, BlobPart part, MemoryBudget.Reservation room) {
         OptionalLong size = cache.size();
         if (size.isEmpty()) {
             return Optional.empty();
         }
         ByteRange range = part.in(size.getAsLong());
-        return cache.take(range).map(bytes -> new PartStream(size.getAsLong(), bytes, room::close));
+        return cache.take(range).map(bytes -> new CachedPart(size.getAsLong(), bytes, room));
     }
 
     /** Loads the missing data of a part into the cache, or at least the blob's size. False on failure. */
@@ -265,14 +267,37 @@ public final class Parts implements AutoCloseable {
         cache.failed(run);
     }
 
+    /** Reads a run, truncated at the end of the blob. The size that the origin reports is recorded even without TLS. */
     private Optional<byte[]> readOrigin(RangeCache cache, Source source, Run run, BlobTrace trace)
             throws InterruptedException {
-        try {
-            return origin.read(cache, source, run, trace);
+        ByteRange range = run.range();
+        trace.originBecause(new OriginCause(OriginReason.RANGE));
+        try (OriginRange stream = new OriginRange(origin, source, range, trace, timeouts)
+                .onlyOverTls()
+                .noted("origin", "range from byte " + range.offset())) {
+            long sizeBytes = stream.open().sizeBytes();
+            run.begun();
+            if (acceptSize(cache, sizeBytes, trace)) {
+                ByteBuffer bytes = ByteBuffer.allocate(Math.clamp(sizeBytes - range.offset(), 0, (int) range.length()));
+                return Optional.of(StreamThreads.call(stream, () -> stream.fill(bytes)).array());
+            }
+        } catch (OriginRange.NoTls e) {
+            if (acceptSize(cache, e.sizeBytes(), trace)) {
+                cache.markOriginUnauthenticated();
+            }
         } catch (OriginException | IOException e) {
             trace.fallback("origin", "range read failed: " + e.getMessage());
-            return Optional.empty();
         }
+        return Optional.empty();
+    }
+
+    private static boolean acceptSize(RangeCache cache, long sizeBytes, BlobTrace trace) {
+        if (!trace.digest().canHave(sizeBytes) || cache.size().orElse(sizeBytes) != sizeBytes) {
+            trace.fallback("origin", "range read failed: the origin reports a size of " + sizeBytes + " bytes");
+            return false;
+        }
+        cache.sizeIs(sizeBytes);
+        return true;
     }
 
     private RangeCache cache(Key key) {

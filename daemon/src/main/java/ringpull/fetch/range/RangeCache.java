@@ -18,7 +18,7 @@ import ringpull.core.blob.Chunk;
 /**
  * The ranges of one blob that are cached in memory or being read, for clients that need only parts of it. Thread-safe.
  */
-final class RangeCache {
+public final class RangeCache {
     /** Keyed by start offset. Runs do not overlap. */
     private final NavigableMap<Long, Run> runs = new TreeMap<>();
 
@@ -45,7 +45,7 @@ final class RangeCache {
     }
 
     /** Records that the origin is not authenticated, so its bytes can be verified only as part of the whole blob. */
-    void markOriginUnauthenticated() {
+    public void markOriginUnauthenticated() {
         unverified = true;
     }
 
@@ -83,7 +83,7 @@ final class RangeCache {
     }
 
     /** Counts bytes that went to a client without being cached. */
-    synchronized void relayed(long bytes) {
+    public synchronized void relayed(long bytes) {
         relayedBytes += bytes;
     }
 

@@ -20,6 +20,7 @@ import ringpull.core.limits.StreamLimit;
 import ringpull.core.limits.Timeouts;
 import ringpull.core.metrics.Meters;
 import ringpull.core.trace.BlobTrace;
+import ringpull.fetch.origin.SizeDiffers;
 import ringpull.origin.Origin;
 import ringpull.origin.OriginException;
 import ringpull.origin.OriginStream;

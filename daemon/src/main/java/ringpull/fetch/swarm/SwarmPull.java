@@ -32,6 +32,7 @@ import ringpull.core.blob.Source;
 import ringpull.core.limits.FoldedLog;
 import ringpull.core.trace.BlobTrace;
 import ringpull.core.trace.OriginCause;
+import ringpull.fetch.origin.SizeDiffers;
 import ringpull.fetch.verify.LadderSearch;
 import ringpull.origin.OriginException;
 import ringpull.origin.RequestKind;

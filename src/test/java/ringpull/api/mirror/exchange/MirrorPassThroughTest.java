@@ -3,6 +3,7 @@ package ringpull.api.mirror.exchange;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.net.http.HttpResponse;
+import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -188,6 +189,22 @@ class MirrorPassThroughTest {
             for (HttpResponse<byte[]> response : List.of(get, head)) {
                 assertThat(response.headers().firstValue("Content-Type")).contains(Content.OCI_MANIFEST);
             }
+        }
+    }
+
+    @Test
+    void aHoldersManifestIsSentWithItsOwnType() throws Exception {
+        Content manifest = Content.manifest(",\"config\":{},\"layers\":[]");
+        try (TestMirror mirror = new TestMirror(directory)) {
+            mirror.blobs.put(manifest.digest(), _ -> new Delivery.Manifest(ByteBuffer.wrap(manifest.bytes())));
+            String path = "/v2/team/image/manifests/" + manifest.digest() + "?ns=reg.test";
+
+            HttpResponse<byte[]> get = mirror.get(path);
+
+            assertThat(get.body()).isEqualTo(manifest.bytes());
+            assertThat(get.headers().firstValue("Content-Type")).contains(Content.OCI_MANIFEST);
+            assertThat(mirror.get(path, "Range", "bytes=5-").body())
+                    .isEqualTo(manifest.slice(5, manifest.bytes().length));
         }
     }
 

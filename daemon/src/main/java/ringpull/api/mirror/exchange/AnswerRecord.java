@@ -22,7 +22,6 @@ import ringpull.core.metrics.Deliveries;
 import ringpull.core.text.SafeText;
 import ringpull.fetch.Delivery;
 import ringpull.fetch.Fetch;
-import ringpull.fetch.range.PartStream;
 import ringpull.origin.OriginStream;
 
 /**
@@ -199,11 +198,11 @@ public final class AnswerRecord {
                 }
                 yield fetch.isVerified() ? "digest" : "pending";
             }
-            case Delivery.PassThrough(PartStream _) -> {
+            case Delivery.Part _, Delivery.Manifest _ -> {
                 addRangeSources(sources);
-                yield "range";
+                yield delivery instanceof Delivery.Part ? "range" : "digest";
             }
-            case Delivery.PassThrough(OriginStream stream) -> {
+            case Delivery.PassThrough(OriginStream stream, var _, var _) -> {
                 add(sources, "origin", stream.endpoint(), reply.sentBytes());
                 yield result == Reason.OK && reply.sentBytes() == stream.sizeBytes() ? "digest" : "tls";
             }

@@ -17,7 +17,7 @@ import ringpull.core.limits.FoldedLog;
 import ringpull.core.limits.Tasks;
 import ringpull.core.limits.Wait;
 import ringpull.fetch.Delivery;
-import ringpull.fetch.range.PartStream;
+import ringpull.fetch.range.CachedPart;
 
 /** Sends a blob, or ranges of it, to a client from any source. */
 public record BlobAnswer(ExchangeContext context) {
@@ -57,7 +57,7 @@ public record BlobAnswer(ExchangeContext context) {
             throw Refusal.manyRanges();
         }
         if (ranges.size() > RANGE_READS_MAX) {
-            release(deliver(wanted)); // starts the download of the whole blob
+            deliver(wanted).release(); // starts the download of the whole blob
         }
         ManyRanges multipart = new ManyRanges(reply, ranges);
         try {
@@ -69,8 +69,8 @@ public record BlobAnswer(ExchangeContext context) {
                         + wanted.timeoutNanos(context.handoff().headerWait());
                 WantedBlob one = wanted.only(range, reply.started() ? dueNanos : wanted.headersDueNanos());
                 Delivery delivery = deliver(one);
-                if (delivery instanceof Delivery.PassThrough(var stream) && !(stream instanceof PartStream)) {
-                    stream.close();
+                if (delivery instanceof Delivery.PassThrough) {
+                    delivery.release();
                     throw Refusal.manyRanges(); // each would begin at the blob's first byte
                 }
                 sendFrom(delivery, one, multipart);
@@ -89,7 +89,7 @@ public record BlobAnswer(ExchangeContext context) {
                 wanted.headersDueNanos() + context.overloadNanos(wanted) - System.nanoTime(),
                 context.timeouts().nanos(Wait.CLIENT_CALL_MIN));
         return Tasks.inTime(
-                        "mirror-deliver", () -> context.blobs().deliver(wanted.blob()), BlobAnswer::release, leftNanos)
+                        "mirror-deliver", () -> context.blobs().deliver(wanted.blob()), Delivery::release, leftNanos)
                 .orElseThrow(() -> wanted.refusal(Reason.STALLED, "timeout while waiting for the store or the origin"));
     }
 
@@ -110,23 +110,31 @@ public record BlobAnswer(ExchangeContext context) {
             case Delivery.PassThrough pass -> {
                 try (var stream = pass.stream()) {
                     log.debug("streaming {} from {} without caching it", wanted.digest(), stream.endpoint());
-                    new PassThroughAnswer(wanted, pass, reply, context).send();
+                    new PassThroughAnswer(wanted, stream, reply, context).send();
                 }
+            }
+            case Delivery.Part(CachedPart part) -> {
+                try (part) {
+                    send(part.bytes(), part.sizeBytes(), BlobHeaders.UNKNOWN_TYPE, wanted, reply);
+                }
+            }
+            case Delivery.Manifest(ByteBuffer all) -> {
+                ByteRange range = wanted.select(all.remaining()).bytes();
+                ByteBuffer bytes = all.slice((int) range.offset(), (int) range.length());
+                send(List.of(bytes), all.remaining(), wanted.type("", all.array()), wanted, reply);
             }
             case Delivery.Nowhere(Reason reason, String detail) -> throw wanted.refusal(reason, detail);
         }
     }
 
-    /** Closes the file or the stream of a delivery that is not sent. */
-    public static void release(Delivery delivery) {
-        try {
-            switch (delivery) {
-                case Delivery.Complete(BlobFile file, String _) -> file.close();
-                case Delivery.PassThrough pass -> pass.stream().close();
-                case Delivery.Arriving _, Delivery.Nowhere _ -> {}
+    /** Sends the selected bytes from memory. */
+    private static void send(List<ByteBuffer> bytes, long sizeBytes, String type, WantedBlob wanted, ResponseSink reply)
+            throws Refusal, IOException, InterruptedException {
+        wanted.start(reply, type, sizeBytes, wanted.select(sizeBytes));
+        if (!wanted.head()) {
+            for (ByteBuffer piece : bytes) {
+                reply.send(piece);
             }
-        } catch (IOException e) {
-            log.warn("cannot close a file that was opened after the timeout: {}", e.toString());
         }
     }
 

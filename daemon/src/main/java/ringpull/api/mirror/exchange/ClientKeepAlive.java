@@ -13,6 +13,8 @@ import ringpull.core.limits.ClientShare;
 import ringpull.core.limits.FoldedLog;
 import ringpull.core.limits.Tasks;
 import ringpull.core.limits.Wait;
+import ringpull.fetch.Blobs;
+import ringpull.fetch.FetchFailed;
 
 /**
  * Provides small pieces from the origin for a client that would time out before verification.
@@ -23,6 +25,9 @@ final class ClientKeepAlive {
 
     /** The origin's timeout is the client's timeout divided by this. */
     private static final int ORIGIN_TIMEOUT_DIVISOR = 4;
+
+    /** Large enough to count as progress for the client, small enough to be negligible for the origin. */
+    private static final int PIECE_BYTES = 64 << 10;
 
     private final WantedBlob wanted;
     private final ExchangeContext context;
@@ -56,9 +61,10 @@ final class ClientKeepAlive {
     Optional<ByteBuffer> originPiece(long sizeBytes, long offset, long end, Duration timeout)
             throws InterruptedException {
         long timeoutNanos = Math.max(timeout.toNanos(), context.timeouts().nanos(Wait.CLIENT_CALL_MIN));
+        ByteRange range = new ByteRange(offset, Math.min(PIECE_BYTES, end - offset));
         Optional<ByteBuffer> piece = Optional.empty();
         try {
-            piece = Tasks.inTime("mirror-keep-alive", () -> readOrigin(sizeBytes, offset), _ -> {}, timeoutNanos)
+            piece = Tasks.inTime("mirror-keep-alive", () -> readOrigin(sizeBytes, range), _ -> {}, timeoutNanos)
                     .flatMap(bytes -> bytes);
         } catch (IllegalStateException e) {
             log.info(
@@ -66,16 +72,19 @@ final class ClientKeepAlive {
                     wanted.digest(),
                     String.valueOf(e.getCause()));
         }
-        piece.ifPresent(bytes -> {
-            bytes.limit((int) Math.min(bytes.limit(), end - offset));
-            sent.add(new Piece(offset, bytes.remaining(), Digest.of(bytes.duplicate())));
-        });
+        piece.ifPresent(bytes -> sent.add(new Piece(offset, bytes.remaining(), Digest.of(bytes.duplicate()))));
         return piece;
     }
 
-    private Optional<ByteBuffer> readOrigin(long sizeBytes, long offset) throws IOException, InterruptedException {
+    private Optional<ByteBuffer> readOrigin(long sizeBytes, ByteRange range) throws IOException, InterruptedException {
+        ByteBuffer piece = ByteBuffer.allocate((int) range.length());
         try (var _ = ClientShare.current().acquire(ClientShare.Work.ORIGIN_CONNECTION)) {
-            return context.blobs().originPiece(wanted.blob(), sizeBytes, offset);
+            return context.blobs()
+                            .read(wanted.blob(), sizeBytes, range, Blobs.Need.KEEP_ALIVE, (bytes, _, _) -> piece.put(bytes))
+                    ? Optional.of(piece.flip())
+                    : Optional.empty();
+        } catch (FetchFailed e) {
+            return Optional.empty(); // the trace has the cause
         }
     }
 

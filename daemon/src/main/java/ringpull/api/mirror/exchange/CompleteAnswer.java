@@ -56,11 +56,10 @@ record CompleteAnswer(WantedBlob wanted, ResponseSink reply, ExchangeContext con
                     }
                 }
             }
-            case Delivery.PassThrough(var stream) -> {
-                stream.close();
+            case Delivery.PassThrough _, Delivery.Part _, Delivery.Manifest _, Delivery.Nowhere _ -> {
+                repair.release();
                 throw damaged();
             }
-            case Delivery.Nowhere _ -> throw damaged();
         }
     }
 

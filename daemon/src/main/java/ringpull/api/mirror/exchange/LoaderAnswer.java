@@ -10,10 +10,11 @@ import ringpull.core.blob.BlobFile;
 import ringpull.core.blob.ByteRange;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.Reason;
+import ringpull.fetch.Blobs;
 import ringpull.fetch.Delivery;
 import ringpull.fetch.Fetch;
 import ringpull.fetch.FetchFailed;
-import ringpull.fetch.range.PartStream;
+import ringpull.fetch.range.CachedPart;
 
 /** Sends a {@link VerifiedFile} over plain HTTP. */
 final class LoaderAnswer {
@@ -87,14 +88,18 @@ final class LoaderAnswer {
 
     /** Returns whether the hub has sent all of the range. */
     private boolean relay(LoaderBody body) throws IOException, InterruptedException {
-        boolean fits = loader.early() == Loader.Early.RANGE;
-        return (fits || loader.early() == Loader.Early.EVERY_RANGE)
-                && body.rest().length() > 0
-                && context.blobs().relay(wanted.blob(), loader.sizeBytes(), body.rest(), fits, (bytes, _, _) -> {
-                    exchange.record().relayedRange();
-                    body.begin("");
-                    body.send(bytes);
-                });
+        Blobs.Need need = loader.early() == Loader.Early.RANGE ? Blobs.Need.RANGE : Blobs.Need.EVERY_RANGE;
+        try {
+            return (loader.early() == Loader.Early.RANGE || loader.early() == Loader.Early.EVERY_RANGE)
+                    && body.rest().length() > 0
+                    && context.blobs().read(wanted.blob(), loader.sizeBytes(), body.rest(), need, (bytes, _, _) -> {
+                        exchange.record().relayedRange();
+                        body.begin("");
+                        body.send(bytes);
+                    });
+        } catch (FetchFailed e) {
+            return false; // the download has other sources for the rest
+        }
     }
 
     private final class BodySender implements VerifiedFile.Sender {
@@ -107,12 +112,12 @@ final class LoaderAnswer {
         @Override
         public boolean intercept(Delivery delivery) throws Refusal, IOException, InterruptedException {
             body.from(delivery);
-            if (!(delivery instanceof Delivery.PassThrough(PartStream part))) {
+            if (!(delivery instanceof Delivery.Part(CachedPart part))) {
                 return false;
             }
             try (part) {
                 verified.checkSize(part.sizeBytes());
-                body.begin(part.mediaType());
+                body.begin(BlobHeaders.UNKNOWN_TYPE);
                 for (ByteBuffer bytes : part.bytes()) {
                     body.send(bytes);
                 }
@@ -206,7 +211,7 @@ final class LoaderAnswer {
     /** Several ranges in one response come only from the store. */
     private void sendMany() throws Refusal, Abort, IOException, InterruptedException {
         Delivery delivery = context.blobs().deliver(wanted.blob().whole());
-        BlobAnswer.release(delivery);
+        delivery.release();
         if (!(delivery instanceof Delivery.Complete
                 || (delivery instanceof Delivery.Arriving(Fetch fetch)
                         && verified.awaitStored(fetch, Optional.empty())))) {

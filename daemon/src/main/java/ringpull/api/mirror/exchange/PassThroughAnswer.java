@@ -15,12 +15,7 @@ import ringpull.core.blob.Verification;
 import ringpull.core.limits.MemoryBudget;
 import ringpull.core.limits.Tasks;
 import ringpull.core.manifest.ManifestJson;
-import ringpull.core.manifest.ManifestType;
 import ringpull.core.metrics.Meters;
-import ringpull.core.trace.BlobTrace;
-import ringpull.core.trace.OriginCause;
-import ringpull.fetch.Delivery;
-import ringpull.fetch.range.PartStream;
 import ringpull.origin.OriginStream;
 import ringpull.origin.StreamThreads;
 
@@ -33,10 +28,8 @@ final class PassThroughAnswer {
 
     private final WantedBlob wanted;
     private final OriginStream stream;
-    private final OriginCause cause;
     private final ResponseSink reply;
     private final ExchangeContext context;
-    private final BlobTrace trace;
     private final long sizeBytes;
     private final RequestedRange.Selection selection;
     private final String sourceType;
@@ -44,14 +37,12 @@ final class PassThroughAnswer {
     private final long withheldFrom;
     private long lastByteAt;
 
-    PassThroughAnswer(WantedBlob wanted, Delivery.PassThrough pass, ResponseSink reply, ExchangeContext context)
+    PassThroughAnswer(WantedBlob wanted, OriginStream stream, ResponseSink reply, ExchangeContext context)
             throws Refusal {
         this.wanted = wanted;
-        this.stream = pass.stream();
-        this.cause = new OriginCause(pass.originReason());
+        this.stream = stream;
         this.reply = reply;
         this.context = context;
-        trace = new BlobTrace(wanted.digest(), context.journal(), context.meters());
         boolean manifest = wanted.blob().kind() == ContentKind.MANIFEST;
         sizeBytes = stream.sizeBytes();
         long limitBytes = manifest ? ManifestJson.BYTES_MAX : Chunk.BLOB_BYTES_MAX;
@@ -63,15 +54,10 @@ final class PassThroughAnswer {
         selection = wanted.select(sizeBytes);
         sourceType = stream.mediaType();
         verification = new Verification(wanted.digest());
-        boolean part = stream instanceof PartStream;
-        withheldFrom = part ? sizeBytes : manifest ? 0 : Chunk.lastOffset(sizeBytes);
+        withheldFrom = manifest ? 0 : Chunk.lastOffset(sizeBytes);
     }
 
     void send() throws Refusal, Abort, IOException, InterruptedException {
-        if (stream instanceof PartStream part) {
-            sendPart(part);
-            return;
-        }
         if (wanted.resumesAborted(context.aborted())) {
             throw wanted.refusal(Reason.STALLED, "a response for this blob was just aborted");
         }
@@ -116,23 +102,13 @@ final class PassThroughAnswer {
         verification.update(withheld.flip().duplicate());
         verify();
         if (!reply.started()) {
-            start(wanted.typeIsKnown(sourceType) ? wanted.type(sourceType) : typeOf(bytes));
+            start(wanted.type(sourceType, bytes));
         }
         emit(withheldFrom, withheld);
     }
 
     private MemoryBudget.Reservation reserve(long bytes) throws MemoryBudget.Exhausted, InterruptedException {
         return MemoryBudget.current().reserve(bytes, Duration.ofNanos(maxWaitNanos()));
-    }
-
-    /** Sends a part that is already in memory, and needs no further verification. */
-    private void sendPart(PartStream part) throws IOException, InterruptedException {
-        start(wanted.type(sourceType));
-        if (!wanted.head()) {
-            for (ByteBuffer bytes : part.bytes()) {
-                reply.send(bytes);
-            }
-        }
     }
 
     /** Reads some bytes. While it waits, it sends the headers at the header timeout, and fails at the body timeout. */
@@ -151,7 +127,6 @@ final class PassThroughAnswer {
             if (length.get() <= 0) {
                 throw wanted.failure(reply, Reason.UNREACHABLE, stream.endpoint() + " ended the blob early");
             }
-            trace.fromOrigin(stream.endpoint(), length.get(), cause);
         } catch (ExecutionException e) {
             throw wanted.failure(
                     reply, Reason.UNREACHABLE, stream.endpoint() + " interrupted the transfer: " + e.getCause());
@@ -185,11 +160,6 @@ final class PassThroughAnswer {
             context.journal().note(wanted.digest(), "proof", stream.endpoint(), 0, "failed: " + e.getMessage());
             throw wanted.failure(reply, Reason.ORIGIN_INCONSISTENT, String.valueOf(e.getMessage()));
         }
-    }
-
-    private String typeOf(byte[] manifest) throws Refusal {
-        return ManifestType.of(manifest)
-                .orElseThrow(() -> wanted.refusal(Reason.NOT_MANIFEST, wanted.digest() + " is not a manifest"));
     }
 
     private void start(String type) throws IOException, InterruptedException {

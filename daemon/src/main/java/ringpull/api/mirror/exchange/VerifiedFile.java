@@ -76,7 +76,7 @@ public final class VerifiedFile {
         this.context = context;
     }
 
-    /** @param mayReadPart whether the first delivery may be a {@link PartStream} */
+    /** @param mayReadPart whether the first delivery may be a {@link Delivery.Part} */
     public void send(Sender sender, boolean mayReadPart) throws Refusal, Abort, IOException, InterruptedException {
         try {
             Optional<Refusal> failure = attempt(sender, mayReadPart);
@@ -160,6 +160,10 @@ public final class VerifiedFile {
                 pass.stream().close();
                 yield retryOrFail(pass.reason(), pass.detail());
             }
+            case Delivery.Part _, Delivery.Manifest _ -> {
+                delivery.release();
+                yield retryOrFail(Reason.STORE_FULL, "the store cannot take it");
+            }
             case Delivery.Nowhere(Reason reason, String detail) -> retryOrFail(reason, detail);
         };
     }
@@ -229,7 +233,7 @@ public final class VerifiedFile {
     /** Reads verified bytes past a full or failing store. Returns false, and reads nothing, if the store may take the file. */
     public boolean readUnstored(ByteRange bytes, Blobs.Sink sink)
             throws FetchFailed, IOException, InterruptedException {
-        return context.blobs().streamVerified(blob.whole(), sizeBytes, bytes, sink);
+        return context.blobs().read(blob.whole(), sizeBytes, bytes, Blobs.Need.VERIFIED, sink);
     }
 
     void checkSize(long actualBytes) throws Refusal {

@@ -112,6 +112,13 @@ record WantedBlob(
                 .orElseThrow(() -> refusal(Reason.NOT_MANIFEST, digest() + " is in the store, but is not a manifest"));
     }
 
+    /** The Content-Type of a verified blob. The bytes are all of it, if it is a manifest. */
+    String type(String sourceType, byte[] bytes) throws Refusal {
+        return typeIsKnown(sourceType)
+                ? type(sourceType)
+                : ManifestType.of(bytes).orElseThrow(() -> refusal(Reason.NOT_MANIFEST, digest() + " is not a manifest"));
+    }
+
     /** Sends the status and the headers. */
     void start(ResponseSink reply, String type, long sizeBytes, RequestedRange.Selection selection)
             throws ClientGone, InterruptedException {
