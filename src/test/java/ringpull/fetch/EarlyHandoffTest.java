@@ -366,4 +366,24 @@ class EarlyHandoffTest extends FetchFixture {
         @Override
         public void close() {}
     }
+
+    /** A chunk that two responses have sent is released early only if both had TLS. */
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void aResumedChunkNeedsTlsForBothHalves(boolean firstHasTls) throws Exception {
+        origin.authentic(firstHasTls);
+        origin.breakOffAfter(Chunk.SIZE_BYTES / 2);
+        origin.holdFrom(1);
+        Delivery delivery = fetcher.deliver(request());
+        Fetch fetch = ((Delivery.Arriving) delivery).fetch();
+        origin.awaitReader();
+
+        origin.authentic(true);
+        origin.holdFrom(3L * Chunk.SIZE_BYTES);
+        Await.until("the second chunk", () -> fetch.releasedEnd(Chunk.SIZE_BYTES) > Chunk.SIZE_BYTES);
+
+        assertThat(fetch.releasedEnd(0) > 0).isEqualTo(firstHasTls);
+        origin.holdFrom(Long.MAX_VALUE);
+        assertThat(finished(delivery).state()).isEqualTo(Fetch.State.VERIFIED);
+    }
 }

@@ -73,7 +73,7 @@ final class BatchDownloads {
     /** Picks one of the nearest holders. */
     private Optional<Member> holder(BlobRequest request) {
         HolderChoice choice = choices.apply(request);
-        choice.search();
+        var _ = choice.search();
         List<Member> holders =
                 choice.inGoodStanding().stream().map(Holder::member).toList();
         List<Member> nearest = holders.stream()

@@ -125,7 +125,7 @@ final class Download {
 
     private void downloadWithRetries(WrongBytes wrongBytes, Runnable mismatch)
             throws FetchFailed, StoreFull, IOException, InterruptedException {
-        choice.search();
+        var _ = choice.search();
         SourceOrder order = choice.order();
         trace.originBecause(choice.whyNone());
         boolean hadMismatch = false;

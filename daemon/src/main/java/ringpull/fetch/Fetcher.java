@@ -266,13 +266,10 @@ public final class Fetcher implements Blobs, AutoCloseable {
         }
         try {
             Optional<BlobFile> here = store.open(request.digest());
-            if (here.isPresent()) {
-                return new Delivery.Complete(here.get(), "");
-            }
+            return here.isPresent() ? new Delivery.Complete(here.get(), "") : unstored.peek(request);
         } catch (IOException e) {
             return new Delivery.Nowhere(Reason.STORE_FAILED, FileProblem.describe(e));
         }
-        return unstored.peek(request);
     }
 
     /**
@@ -304,9 +301,7 @@ public final class Fetcher implements Blobs, AutoCloseable {
                 && (request.source().isEmpty() || request.repository().isPresent())) {
             return parts.kept(digest, request.source(), part);
         }
-        HolderChoice choice = choice(request);
-        choice.search();
-        List<Holder> holders = choice.inGoodStanding();
+        List<Holder> holders = choice(request).search().inGoodStanding();
         return parts.read(
                 new Wanted(
                         digest,

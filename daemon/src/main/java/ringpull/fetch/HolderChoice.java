@@ -46,13 +46,14 @@ final class HolderChoice {
     }
 
     /** Asks other members for holders, if this node knows none and may have missed some. Blocks. */
-    void search() {
+    HolderChoice search() {
         if (!request.digest().isProvisional()) {
             long startNanos = System.nanoTime(); // the ring waits in real time
             var _ = ring.find(
                     request.digest(), request.source().flatMap(Source::known).isPresent());
             hasSearchTimedOut = System.nanoTime() - startNanos >= timeouts.nanos(Wait.HOLDER_SEARCH);
         }
+        return this;
     }
 
     /** Why no holder is tried before the origin. If one is, only the swarm can tell why it was not enough. */

@@ -30,6 +30,10 @@ final class OriginPull {
     private final Successor successor;
     private final PartialDownload blob;
     private final Timeouts timeouts;
+    private boolean isForSuccessor;
+
+    /** Whether all bytes of the incomplete chunk came from an authenticated origin. */
+    private boolean isAuthentic;
 
     OriginPull(
             BlobRequest request,
@@ -51,18 +55,19 @@ final class OriginPull {
     void run(OriginRange.Opener opener) throws OriginException, StoreFull, IOException, InterruptedException {
         while (!blob.isWhole()) {
             long from = blob.partial().map(PartialBlob::presentPrefixBytes).orElse(0L);
-            Writer writer;
+            isAuthentic = true;
+            isForSuccessor = false;
             try (OriginRange range = new OriginRange(
                             origin, request.source().orElseThrow(), OriginRange.toEnd(from), trace, timeouts)
                     .through(opener)
                     .noted("origin", "")) {
-                writer = new Writer(openFile(range), from);
-                while (range.hasMore() && writer.wants(range.offset())) {
-                    writer.copy(range.open(), range.offset());
+                PartialBlob partial = openFile(range);
+                while (range.hasMore() && wants(partial, range.offset())) {
+                    copy(range.open(), range.offset(), partial);
                 }
             }
-            if (writer.isForSuccessor) {
-                successor.takeOver(writer.partial.sizeBytes(), streams);
+            if (isForSuccessor) {
+                successor.takeOver(blob.partial().orElseThrow().sizeBytes(), streams);
             }
         }
     }
@@ -72,7 +77,7 @@ final class OriginPull {
         if (blob.partial().isEmpty()) {
             OriginStream first = range.open();
             blob.mediaType(first.mediaType());
-            blob.open(first.sizeBytes());
+            var _ = blob.open(first.sizeBytes());
             blob.confirmSize();
         }
         PartialBlob partial = blob.partial().orElseThrow();
@@ -92,58 +97,39 @@ final class OriginPull {
         return allowed.wanted() > 1 && leftBytes >= allowed.streamRate();
     }
 
-    /** Writes responses to the file up to the next byte that is already present, and records each chunk when it is complete. */
-    private final class Writer {
-        private final PartialBlob partial;
-        private long recorded;
-        private boolean isForSuccessor;
+    private boolean wants(PartialBlob partial, long offset) {
+        return !isForSuccessor && partial.presentPrefixBytes() <= offset;
+    }
 
-        /** Whether all bytes after {@link #recorded} came from an authenticated origin. */
-        private boolean isAuthentic = true;
+    /** Writes a response to the file up to the next byte that is already present, and records each chunk when it is complete. */
+    private void copy(OriginStream response, long from, PartialBlob partial) throws IOException, InterruptedException {
+        try (StreamLimit.Stream measured = streams.open(response.endpoint(), response.streamsMax())) {
+            StreamCopy.run(response, from, StreamCopy.STEP_BYTES, new StreamCopy.Sink() {
+                @Override
+                public boolean wants(long offset) {
+                    return OriginPull.this.wants(partial, offset);
+                }
 
-        Writer(PartialBlob partial, long from) {
-            this.partial = partial;
-            this.recorded = from;
-        }
-
-        boolean wants(long offset) {
-            return !isForSuccessor && partial.presentPrefixBytes() <= offset;
-        }
-
-        void copy(OriginStream response, long from) throws IOException, InterruptedException {
-            try (StreamLimit.Stream measured = streams.open(response.endpoint(), response.streamsMax())) {
-                StreamCopy.run(response, from, StreamCopy.STEP_BYTES, new StreamCopy.Sink() {
-                    @Override
-                    public boolean wants(long offset) {
-                        return Writer.this.wants(offset);
+                @Override
+                public void write(long offset, ByteBuffer bytes) throws IOException {
+                    int length = bytes.remaining();
+                    partial.write(offset, bytes);
+                    measured.received(length);
+                    isAuthentic &= response.authentic();
+                    ByteRange chunk = Chunk.range((int) (offset / Chunk.SIZE_BYTES), partial.sizeBytes());
+                    if (offset + length == chunk.end()) {
+                        partial.received(chunk);
+                        blob.cameFromOrigin(chunk, isAuthentic);
+                        isAuthentic = true;
+                        isForSuccessor = shouldHandOver(response, partial.sizeBytes() - partial.presentBytes());
                     }
+                }
 
-                    @Override
-                    public void write(long offset, ByteBuffer bytes) throws IOException {
-                        int length = bytes.remaining();
-                        partial.write(offset, bytes);
-                        measured.received(length);
-                        written(response, offset + length);
-                    }
-
-                    @Override
-                    public void broke(long offset, IOException failure) {
-                        streams.backOff();
-                    }
-                });
-            }
-        }
-
-        private void written(OriginStream response, long end) throws IOException {
-            isAuthentic &= response.authentic();
-            if (end - recorded >= Chunk.SIZE_BYTES || end == partial.sizeBytes()) {
-                ByteRange range = new ByteRange(recorded, end - recorded);
-                partial.received(range);
-                recorded = end;
-                blob.cameFromOrigin(range, isAuthentic);
-                isAuthentic = true;
-                isForSuccessor = shouldHandOver(response, partial.sizeBytes() - partial.presentBytes());
-            }
+                @Override
+                public void broke(long offset, IOException failure) {
+                    streams.backOff();
+                }
+            });
         }
     }
 

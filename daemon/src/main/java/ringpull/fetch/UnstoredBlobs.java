@@ -81,7 +81,7 @@ final class UnstoredBlobs {
             throws InterruptedException {
         List<Hedge.Attempt<Delivery, RuntimeException>> attempts = new ArrayList<>();
         if (isManifest) {
-            search(request).withSpared().stream()
+            choices.apply(request).search().withSpared().stream()
                     .filter(holder -> holder.sizeBytes() <= ManifestJson.BYTES_MAX)
                     .limit(MANIFEST_HOLDERS_MAX)
                     .forEach(holder -> attempts.add(() -> manifest(request.digest(), holder, trace)));
@@ -150,7 +150,7 @@ final class UnstoredBlobs {
         UnstoredRead read = new UnstoredRead(
                 request.source().isPresent() ? origin : null, sizeBytes, bytes, sources, trace, sink, timeouts);
         if (usesHolders) {
-            HolderChoice choice = search(request);
+            HolderChoice choice = choices.apply(request).search();
             read.run(choice.inGoodStanding(), choice.sparedForParts());
         } else {
             read.run(List.of(), List.of());
@@ -191,11 +191,6 @@ final class UnstoredBlobs {
         return new OriginRange(sources.origin(), request.source().orElseThrow(), range, trace, timeouts);
     }
 
-    private HolderChoice search(BlobRequest request) throws InterruptedException {
-        HolderChoice choice = choices.apply(request);
-        choice.search();
-        return choice;
-    }
 
     private StoreBypass.Cause cause(BlobRequest request) {
         return bypass.cause(request.digest()).orElse(StoreBypass.Cause.FULL);

@@ -16,7 +16,6 @@ import ringpull.cluster.ring.Holders.Holder;
 import ringpull.cluster.ring.Member;
 import ringpull.core.blob.ByteRange;
 import ringpull.core.blob.Chunk;
-import ringpull.core.blob.Digest;
 import ringpull.core.blob.Reason;
 import ringpull.core.limits.Hedge;
 import ringpull.core.limits.Timeouts;
@@ -34,7 +33,6 @@ import ringpull.transport.TransferException;
  * is silent, the next one continues at the same offset. Used by one thread at a time.
  */
 final class UnstoredRead {
-    private final Digest digest;
     private final Timeouts timeouts;
     private final long sizeBytes;
     private final long end;
@@ -49,12 +47,11 @@ final class UnstoredRead {
     private final List<Member> failed = new CopyOnWriteArrayList<>();
 
     private long offset;
-    
+
     /** Prepares the read of a range from the origin; null if there is none, or it has failed. */
     private volatile @Nullable Function<ByteRange, OriginRange> origin;
 
-    private volatile String failure = "no node in the ring has it";
-    private volatile @Nullable Exception originFailure;
+    private volatile FetchFailed failure = new FetchFailed(Reason.UNREACHABLE, "no node in the ring has it");
 
     private sealed interface Answer {}
 
@@ -72,7 +69,6 @@ final class UnstoredRead {
             Timeouts timeouts) {
         this.timeouts = timeouts;
         this.origin = origin;
-        this.digest = trace.digest();
         this.sizeBytes = sizeBytes;
         this.offset = bytes.offset();
         this.end = bytes.end();
@@ -88,7 +84,7 @@ final class UnstoredRead {
         Map<String, Long> bytesByHolder = new LinkedHashMap<>();
         try {
             while (offset < end) {
-                switch (next(first, last).orElseThrow(this::exhausted)) {
+                switch (next(first, last).orElseThrow(() -> failure)) {
                     case FromHolder(Member holder, ByteBuffer chunk) -> {
                         last.remove(holder);
                         first.remove(holder);
@@ -106,16 +102,11 @@ final class UnstoredRead {
         }
     }
 
-    private FetchFailed exhausted() {
-        Exception cause = originFailure;
-        return new FetchFailed(cause instanceof OriginException e ? e.reason() : Reason.UNREACHABLE, failure, cause);
-    }
-
     /** Without a digest the receiver cannot verify what a member sends. */
     private List<Member> usable(List<Holder> holders) {
         return holders.stream()
                 .filter(holder ->
-                        holder.sizeBytes() == sizeBytes && !digest.equals(ContentPart.UNKNOWN_DIGEST))
+                        holder.sizeBytes() == sizeBytes && !trace.digest().equals(ContentPart.UNKNOWN_DIGEST))
                 .map(Holder::member)
                 .collect(Collectors.toCollection(ArrayList::new));
     }
@@ -149,11 +140,11 @@ final class UnstoredRead {
             try {
                 sources.download().take(chunk.length(), () -> {});
                 sources.transport()
-                        .read(holder.dataAddress(), digest, chunk, (_, bytes) -> buffer.put(bytes));
+                        .read(holder.dataAddress(), trace.digest(), chunk, (_, bytes) -> buffer.put(bytes));
                 return Optional.of(new FromHolder(holder, buffer));
             } catch (TransferException e) {
                 failed.add(holder);
-                failure = holder.name() + ": " + e.getMessage();
+                failure = new FetchFailed(failure.reason(), holder.name() + ": " + e.getMessage());
                 trace.fallback(holder.name(), String.valueOf(e.getMessage()));
                 return Optional.empty();
             }
@@ -170,8 +161,8 @@ final class UnstoredRead {
             return Optional.of(range.open());
         } catch (OriginException | IOException e) {
             origin = null;
-            originFailure = e;
-            failure = String.valueOf(e.getMessage());
+            Reason reason = e instanceof OriginException known ? known.reason() : Reason.UNREACHABLE;
+            failure = new FetchFailed(reason, String.valueOf(e.getMessage()), e);
             return Optional.empty();
         }
     }

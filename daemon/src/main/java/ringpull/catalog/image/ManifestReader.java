@@ -138,10 +138,7 @@ public final class ManifestReader {
             throws IOException, PullFailed, DigestMismatch {
         try (stream) {
             checkSize(digest, stream.sizeBytes());
-            ByteBuffer bytes = ByteBuffer.allocate((int) stream.sizeBytes());
-            while (bytes.hasRemaining() && stream.read(bytes) >= 0) {
-                // Fills the buffer.
-            }
+            ByteBuffer bytes = stream.fill(ByteBuffer.allocate((int) stream.sizeBytes()));
             Verification.of(digest, bytes.flip());
             return bytes;
         }

@@ -92,7 +92,7 @@ final class PartPull {
                 yield PartProgress.done(part, before, journal.of(part.digest().content()), "");
             }
             case Delivery.PassThrough pass -> {
-                pass.stream().close();
+                pass.release();
                 String noSpace = "the store has no space for its " + part.sizeBytes() + " bytes";
                 throw PullFailed.of(what, pass.reason(), pass.reason() == Reason.STORE_FULL ? noSpace : pass.detail());
             }

@@ -192,18 +192,7 @@ public final class OriginRange implements OriginStream {
     @Override
     public int read(ByteBuffer into) throws IOException {
         while (hasMore()) {
-            if (isClosed || Thread.currentThread().isInterrupted()) {
-                throw new InterruptedIOException("the read from the origin was cancelled");
-            }
-            OriginStream stream;
-            try {
-                stream = open();
-            } catch (OriginException e) {
-                throw new IOException(e.getMessage(), e);
-            } catch (InterruptedException e) {
-                Thread.currentThread().interrupt();
-                continue;
-            }
+            OriginStream stream = resume();
             try {
                 int length = stream.read(into);
                 if (length >= 0) {
@@ -214,6 +203,19 @@ public final class OriginRange implements OriginStream {
             }
         }
         return -1;
+    }
+
+    private OriginStream resume() throws IOException {
+        try {
+            if (!isClosed && !Thread.currentThread().isInterrupted()) {
+                return open();
+            }
+        } catch (OriginException e) {
+            throw new IOException(e.getMessage(), e);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+        throw new InterruptedIOException("the read from the origin was cancelled");
     }
 
     private Response latest() {
