@@ -31,6 +31,7 @@ import ringpull.core.blob.Repository;
 import ringpull.core.blob.Verification;
 import ringpull.core.metrics.Meters;
 import ringpull.core.trace.Journal;
+import ringpull.fetch.service.Fetcher;
 import ringpull.origin.Origin;
 import ringpull.origin.memory.MemoryOrigin;
 import ringpull.store.BlobStore;
@@ -41,23 +42,23 @@ import ringpull.transport.ChunkSource;
 import ringpull.transport.memory.MemoryTransport;
 
 /** A fetcher over the in-memory adapters that ship, and a blob that its origin has. */
-abstract class FetchFixture {
-    static final Repository REPOSITORY = new Repository("registry.test", "team/model");
-    static final int BYTES = 5 * Chunk.SIZE_BYTES + 17;
+public abstract class FetchFixture {
+    public static final Repository REPOSITORY = new Repository("registry.test", "team/model");
+    public static final int BYTES = 5 * Chunk.SIZE_BYTES + 17;
 
-    final byte[] content = bytes(BYTES, 1);
-    final MemoryOrigin origin = new MemoryOrigin();
-    final Digest digest = origin.put(REPOSITORY, ContentKind.BLOB, "application/x-layer", content);
-    final MemoryBlobStore store = MemoryBlobStore.create();
-    final MemoryTransport transport = new MemoryTransport();
-    final TestHolders ring = new TestHolders();
-    final Journal journal = new Journal(InstantSource.system());
-    final SimpleMeterRegistry metrics = new SimpleMeterRegistry();
-    final List<AutoCloseable> toClose = new ArrayList<>();
-    final Fetcher fetcher = fetcher(store);
+    protected final byte[] content = bytes(BYTES, 1);
+    protected final MemoryOrigin origin = new MemoryOrigin();
+    protected final Digest digest = origin.put(REPOSITORY, ContentKind.BLOB, "application/x-layer", content);
+    protected final MemoryBlobStore store = MemoryBlobStore.create();
+    protected final MemoryTransport transport = new MemoryTransport();
+    protected final TestHolders ring = new TestHolders();
+    protected final Journal journal = new Journal(InstantSource.system());
+    protected final SimpleMeterRegistry metrics = new SimpleMeterRegistry();
+    protected final List<AutoCloseable> toClose = new ArrayList<>();
+    protected final Fetcher fetcher = fetcher(store);
 
     @TempDir
-    Path directory;
+    protected Path directory;
 
     @AfterEach
     void close() throws Exception {
@@ -68,23 +69,23 @@ abstract class FetchFixture {
         store.close();
     }
 
-    Fetcher fetcher(BlobStore into) {
+    protected final Fetcher fetcher(BlobStore into) {
         return fetcher(into, origin);
     }
 
-    Fetcher fetcher(BlobStore into, Origin from) {
+    protected final Fetcher fetcher(BlobStore into, Origin from) {
         return TestFetchers.of(into, Sources.of(ring, transport, from), journal, new Meters(metrics));
     }
 
-    BlobRequest request() {
+    protected BlobRequest request() {
         return new BlobRequest(digest, ContentKind.BLOB, Optional.of(REPOSITORY));
     }
 
-    BlobRequest bare() {
+    protected BlobRequest bare() {
         return new BlobRequest(digest, ContentKind.BLOB, Optional.empty());
     }
 
-    static Fetch finished(Delivery delivery) throws InterruptedException {
+    public static Fetch finished(Delivery delivery) throws InterruptedException {
         assertThat(delivery).isInstanceOf(Delivery.Arriving.class);
         Fetch fetch = ((Delivery.Arriving) delivery).fetch();
         CountDownLatch ended = new CountDownLatch(1);
@@ -100,11 +101,11 @@ abstract class FetchFixture {
         return fetch;
     }
 
-    byte[] stored() throws IOException {
+    protected byte[] stored() throws IOException {
         return stored(digest);
     }
 
-    byte[] stored(Digest blob) throws IOException {
+    protected byte[] stored(Digest blob) throws IOException {
         try (BlobFile file = store.open(blob).orElseThrow()) {
             ByteBuffer all = ByteBuffer.allocate((int) file.sizeBytes());
             while (all.hasRemaining()) {
@@ -114,15 +115,15 @@ abstract class FetchFixture {
         }
     }
 
-    double count(String meter, String source) {
+    protected double count(String meter, String source) {
         return metrics.get(meter).tag("source", source).counter().count();
     }
 
-    void neighbour(int number, byte[] blob) throws IOException, StoreFull, DigestMismatch {
+    protected void neighbour(int number, byte[] blob) throws IOException, StoreFull, DigestMismatch {
         neighbour(TestHolders.member(number), TestHolders.address(number), blob);
     }
 
-    void neighbour(Member member, InetSocketAddress address, byte[] blob)
+    protected void neighbour(Member member, InetSocketAddress address, byte[] blob)
             throws IOException, StoreFull, DigestMismatch {
         MemoryBlobStore theirs = MemoryBlobStore.create();
         toClose.add(theirs);
@@ -131,7 +132,7 @@ abstract class FetchFixture {
         ring.announce(digest, member, blob.length);
     }
 
-    static void store(BlobStore into, Digest digest, byte[] blob) throws IOException, StoreFull, DigestMismatch {
+    public static void store(BlobStore into, Digest digest, byte[] blob) throws IOException, StoreFull, DigestMismatch {
         PartialBlob partial = into.receive(digest, blob.length);
         partial.write(0, ByteBuffer.wrap(blob));
         partial.received(new ByteRange(0, blob.length));
@@ -139,7 +140,7 @@ abstract class FetchFixture {
     }
 
     /** Serves zeros, as many as it announces. */
-    void liar(int number, long sizeBytes) throws IOException {
+    protected void liar(int number, long sizeBytes) throws IOException {
         Path zeros = Files.createTempFile(directory, "liar", "");
         try (FileChannel channel = FileChannel.open(zeros, StandardOpenOption.WRITE)) {
             channel.write(ByteBuffer.allocate(1), Math.min(sizeBytes, 4L * BYTES) - 1);
@@ -151,18 +152,18 @@ abstract class FetchFixture {
     }
 
     /** Says of any blob that it is these bytes. */
-    ChunkSource serving(byte[] bytes) throws IOException {
+    protected ChunkSource serving(byte[] bytes) throws IOException {
         Path file = Files.write(Files.createTempFile(directory, "holder", ""), bytes);
         return wanted -> Optional.of(new BlobFile(wanted, bytes.length, FileChannel.open(file)));
     }
 
-    static Ladder ladderOf(byte[] bytes) throws DigestMismatch {
+    public static Ladder ladderOf(byte[] bytes) throws DigestMismatch {
         Verification verification = new Verification(Digest.of(bytes));
         verification.update(ByteBuffer.wrap(bytes));
         return verification.finish().ladder();
     }
 
-    static byte[] bytes(int length, long seed) {
+    public static byte[] bytes(int length, long seed) {
         byte[] bytes = new byte[length];
         new Random(seed).nextBytes(bytes);
         return bytes;

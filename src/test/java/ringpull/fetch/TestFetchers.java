@@ -10,6 +10,8 @@ import ringpull.cluster.home.SmallBlobs;
 import ringpull.core.limits.Timeouts;
 import ringpull.core.metrics.Meters;
 import ringpull.core.trace.Journal;
+import ringpull.fetch.download.SwarmServices;
+import ringpull.fetch.service.Fetcher;
 import ringpull.origin.memory.MemoryOrigin;
 import ringpull.store.BlobStore;
 

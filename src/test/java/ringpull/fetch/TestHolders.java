@@ -16,7 +16,7 @@ import ringpull.core.blob.Ladder;
 /** What members announced, as the test says it. */
 public final class TestHolders implements Holders {
     /** Members that name this rack are far away; the others are near. */
-    static final String FAR_RACK = "far";
+    public static final String FAR_RACK = "far";
 
     private static final int DATA_PORT = 7747;
 
@@ -55,7 +55,7 @@ public final class TestHolders implements Holders {
         disowned.add(member);
     }
 
-    synchronized Set<MemberId> disowned() {
+    public synchronized Set<MemberId> disowned() {
         return Set.copyOf(disowned);
     }
 

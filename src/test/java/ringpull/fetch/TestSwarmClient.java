@@ -17,6 +17,7 @@ import ringpull.cluster.swarm.Swarm;
 import ringpull.cluster.swarm.SwarmEffect;
 import ringpull.cluster.swarm.SwarmEvent;
 import ringpull.core.blob.Digest;
+import ringpull.fetch.download.SwarmServices;
 import ringpull.fetch.swarm.SwarmClient;
 import ringpull.fetch.swarm.SwarmPulls;
 import ringpull.store.BlobStore;
@@ -27,7 +28,7 @@ public class TestSwarmClient implements SwarmClient {
     private final Swarm swarm = new Swarm(new MemberId("a".repeat(32)), new NoHomes(), new Random());
     private @Nullable SwarmPulls pulls;
     private boolean isTickDue;
-    boolean home;
+    public boolean home;
 
     public TestSwarmClient(HomeAnswers homes, boolean home) {
         this.homes = homes;

@@ -30,7 +30,7 @@ public record BlobRequest(Digest digest, ContentKind kind, Optional<Source> sour
     }
 
     /** Opens the blob at this offset. The request must name a source. */
-    OriginStream open(Origin origin, long offset) throws OriginException, InterruptedException {
+    public OriginStream open(Origin origin, long offset) throws OriginException, InterruptedException {
         return origin.open(source.orElseThrow(), kind, digest, offset);
     }
 

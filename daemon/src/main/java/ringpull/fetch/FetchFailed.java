@@ -13,13 +13,13 @@ public final class FetchFailed extends Exception {
         this(reason, detail, null);
     }
 
-    FetchFailed(Reason reason, String detail, @Nullable Throwable cause) {
+    public FetchFailed(Reason reason, String detail, @Nullable Throwable cause) {
         super(reason + ": " + detail, cause, false, false);
         this.reason = reason;
         this.detail = detail;
     }
 
-    static FetchFailed notHeld() {
+    public static FetchFailed notHeld() {
         return new FetchFailed(Reason.NOT_HELD, "no reachable node has the complete blob");
     }
 

@@ -1,4 +1,4 @@
-/** Downloads blobs to this node from members and origins, and decides when their bytes may be sent to clients. */
+/** What callers use to get a blob: the request, the ways in which it is delivered, and a running download. */
 @NullMarked
 package ringpull.fetch;
 

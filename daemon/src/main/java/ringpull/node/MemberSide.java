@@ -55,7 +55,7 @@ import ringpull.core.limits.Timeouts;
 import ringpull.core.metrics.Meters;
 import ringpull.core.text.Problem;
 import ringpull.core.tls.PeerTls;
-import ringpull.fetch.SwarmServices;
+import ringpull.fetch.download.SwarmServices;
 import ringpull.fetch.swarm.SwarmClient;
 import ringpull.fetch.swarm.SwarmPulls;
 import ringpull.host.os.HostAddress;

@@ -14,7 +14,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
 import ringpull.core.blob.Digest;
 import ringpull.core.limits.Tasks;
-import ringpull.fetch.VerificationHook;
+import ringpull.fetch.download.VerificationHook;
 
 /** Delays the verification of some blobs in the daemons that have its {@link #jvmFlag}. */
 final class DelayedVerification implements Closeable {

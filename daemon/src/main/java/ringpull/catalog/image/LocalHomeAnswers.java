@@ -17,7 +17,7 @@ import ringpull.core.blob.Source;
 import ringpull.core.limits.RateLimiter;
 import ringpull.core.limits.Timeouts;
 import ringpull.core.metrics.Meters;
-import ringpull.fetch.Fetcher;
+import ringpull.fetch.service.Fetcher;
 import ringpull.store.BlobStore;
 import ringpull.store.StoredBlob;
 

@@ -22,7 +22,7 @@ import ringpull.core.blob.Digest;
 import ringpull.core.blob.ImageName;
 import ringpull.core.limits.Timeouts;
 import ringpull.core.limits.Wait;
-import ringpull.fetch.ProvisionalDownload;
+import ringpull.fetch.download.ProvisionalDownload;
 import ringpull.origin.OriginException;
 import ringpull.store.StoreFull;
 

@@ -21,11 +21,11 @@ import ringpull.core.limits.FoldedLog;
 import ringpull.core.limits.Timeouts;
 import ringpull.core.trace.BlobTrace;
 import ringpull.fetch.BlobRequest;
-import ringpull.fetch.ChunkedLayer;
-import ringpull.fetch.Fetcher;
 import ringpull.fetch.Recipe;
 import ringpull.fetch.Recipes;
 import ringpull.fetch.Sources;
+import ringpull.fetch.service.Fetcher;
+import ringpull.fetch.source.ChunkedLayer;
 import ringpull.store.FileBlobStore;
 import ringpull.store.StoredBlob;
 
