@@ -9,17 +9,17 @@ public final class FetchFailed extends Exception {
     private final Reason reason;
     private final String detail;
 
-    FetchFailed(Reason reason, String detail) {
+    public FetchFailed(Reason reason, String detail) {
         this(reason, detail, null);
     }
 
-    FetchFailed(Reason reason, String detail, @Nullable Throwable cause) {
+    public FetchFailed(Reason reason, String detail, @Nullable Throwable cause) {
         super(reason + ": " + detail, cause, false, false);
         this.reason = reason;
         this.detail = detail;
     }
 
-    static FetchFailed notHeld() {
+    public static FetchFailed notHeld() {
         return new FetchFailed(Reason.NOT_HELD, "no reachable node has the complete blob");
     }
 

@@ -92,10 +92,12 @@ final class PartPull {
                 yield PartProgress.done(part, before, journal.of(part.digest().content()), "");
             }
             case Delivery.PassThrough pass -> {
-                pass.stream().close();
+                pass.release();
                 String noSpace = "the store has no space for its " + part.sizeBytes() + " bytes";
                 throw PullFailed.of(what, pass.reason(), pass.reason() == Reason.STORE_FULL ? noSpace : pass.detail());
             }
+            case Delivery.Manifest _, Delivery.Part _ ->
+                throw PullFailed.of(what, Reason.STORE_FULL, "the store cannot take it");
             case Delivery.Nowhere(Reason reason, String detail) -> throw PullFailed.of(what, reason, detail);
         };
     }
