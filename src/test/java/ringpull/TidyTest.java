@@ -103,8 +103,9 @@ class TidyTest {
             "LeasedContent", "containerd has no code of its own for a locked ingest");
 
     /** The number of a release before 0.8.0, or a phrase for such releases. */
-    private static final Pattern OLD_RELEASE = Pattern.compile(
-            "(?i)(?<![\\w.-])0\\.[1-7]\\.0(?!\\.?\\d)|\\b(release|ringpull) 0\\.[1-7]\\b|(earlier|older)[\\s*/#]+release");
+    private static final Pattern OLD_RELEASE =
+            Pattern.compile("(?i)(?<![\\w.-])0\\.[1-7]\\.0(?!\\.?\\d)|\\b(release|ringpull)"
+                    + " 0\\.[1-7]\\b|(earlier|older)[\\s*/#]+release");
 
     /** The files that may name one, by the reason. */
     private static final Map<String, String> MAY_NAME_OLD_RELEASES = Map.of(

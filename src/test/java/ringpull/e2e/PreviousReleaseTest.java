@@ -161,7 +161,12 @@ class PreviousReleaseTest extends ClusterFixture {
         Files.writeString(data.resolve("file"), "content");
         NodeProcess node = cluster.start(config);
         Ran.against(node.socket(), "add", "--pin", data.toString());
-        Ran.against(node.socket(), "add", SmallFileTree.packed(temp.resolve("packed")).toString(), "--name", "env");
+        Ran.against(
+                node.socket(),
+                "add",
+                SmallFileTree.packed(temp.resolve("packed")).toString(),
+                "--name",
+                "env");
         JsonNode before = Ran.against(node.socket(), "ls", "--json").json();
         assertThat(before.findValuesAsText("unnamed_blobs")).containsExactly("" + cached);
         node.stop();

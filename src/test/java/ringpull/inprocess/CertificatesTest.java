@@ -54,7 +54,8 @@ class CertificatesTest extends LocalRingFixture {
             ring.join(node("b", issued("b")));
             String url = "http://" + web.host() + "/data.bin?signature=1";
 
-            Ran ran = first.run("pull", "--everywhere", "--sha256", Digest.of(web.file).hex(), url);
+            Ran ran = first.run(
+                    "pull", "--everywhere", "--sha256", Digest.of(web.file).hex(), url);
 
             assertThat(ran.exitCode()).as(ran.toString()).isNotZero();
             assertThat(ran.toString()).contains("secret_file");

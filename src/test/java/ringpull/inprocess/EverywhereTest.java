@@ -203,7 +203,7 @@ class EverywhereTest extends LocalRingFixture {
                 "",
                 "",
                 List.of("tcp", "v=0.8.0"),
-                    0); // never a home
+                0); // never a home
         try (RingNode _ = FixedBlobs.start(
                 port, self, TestConfig.ring(LocalRing.CLUSTER, first.control()), Map.of(), Timeouts.STRETCHED)) {
             first.awaitEligible(3);

@@ -57,7 +57,8 @@ class HubLimitsTest extends HubRingFixture {
             return true;
         });
 
-        // Directly, a loader asks for the revision and the list, sends a HEAD for each file, and a GET for each small one.
+        // Directly, a loader asks for the revision and the list, sends a HEAD for each file, and a GET for each small
+        // one.
         int direct = 2 + hub.files().size() + 9;
         assertThat(hub.requests()).hasSizeLessThanOrEqualTo(nodes.size() * direct / 2);
         assertThat(hub.count("GET /api/models/" + ModelHub.MODEL + "/revision/main"))

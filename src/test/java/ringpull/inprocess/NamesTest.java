@@ -161,8 +161,7 @@ class NamesTest extends LocalRingFixture {
             assertEnds(node.run("pin", url), 0, "pinned " + url);
 
             node.stop();
-            MoreFiles.deleteRecursively(
-                    node.config().directory().resolve("state/names")); // as a power cut could
+            MoreFiles.deleteRecursively(node.config().directory().resolve("state/names")); // as a power cut could
             LocalNode updated = ring.join(node.config());
             assertThat(names(updated)).containsExactly(model, url, APP + ":v1", root);
             assertThat(ls(updated, model).getFirst().path("version").asText()).isEqualTo(ModelHub.COMMIT);

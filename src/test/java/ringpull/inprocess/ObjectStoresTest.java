@@ -558,7 +558,9 @@ class ObjectStoresTest extends LocalRingFixture {
             LocalNode.write(node.config().more(node.config().more() + "\n[prefetch]\nmodels = ['" + FOLDER + "']"));
             node.ringpull("reload");
 
-            Await.until("the prefetch to wait", () -> node.run("status", "--json").out().contains("is joining its ring"));
+            Await.until(
+                    "the prefetch to wait",
+                    () -> node.run("status", "--json").out().contains("is joining its ring"));
             assertThat(store.requests).isEmpty();
         }
     }

@@ -122,8 +122,8 @@ class OldStoresTest extends LocalRingFixture {
         Path oldFile = state().resolve("blobs/sha256/" + old.hex());
         assertThat(oldFile).exists();
 
-        try (RocksBlobStore store =
-                        RocksBlobStore.open(state(), () -> Config.Store.UNLIMITED, names, InstantSource.fixed(WRITTEN));
+        try (RocksBlobStore store = RocksBlobStore.open(
+                        state(), () -> Config.Store.UNLIMITED, names, InstantSource.fixed(WRITTEN));
                 BlobFile file = store.open(names.name(LocalRing.REGISTRY, Digest.of(PRIVATE)))
                         .orElseThrow()) {
             assertThat(file.read()).isEqualTo(PRIVATE);
@@ -225,7 +225,9 @@ class OldStoresTest extends LocalRingFixture {
             LocalNode node = ring.join(ring.config("old").more("[hub]\nendpoints = ['" + hub.url() + "']"));
             String files = "/hf/" + ModelHub.MODEL + "/resolve/main/";
 
-            assertThat(node.send("GET", files + "config.json").body()).asString().isEqualTo("{}");
+            assertThat(node.send("GET", files + "config.json").body())
+                    .asString()
+                    .isEqualTo("{}");
             assertThat(node.send("GET", files + "weights").body()).isEqualTo(new byte[MIB + 1]);
             assertThat(node.send("GET", files + "missing").statusCode()).isEqualTo(404);
         }

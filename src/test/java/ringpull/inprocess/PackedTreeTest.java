@@ -121,7 +121,8 @@ class PackedTreeTest extends LocalRingFixture {
         LocalNode node = ring.grow(1).getFirst();
         Path small = temp.resolve("small");
         SmallFileTree.writePackage(small, 0, "first", 3);
-        for (String name : List.of("removed", "lib64/deep/becomes-a-link", "lib64/file", "bin/native", "lib/p1/m1.py")) {
+        for (String name :
+                List.of("removed", "lib64/deep/becomes-a-link", "lib64/file", "bin/native", "lib/p1/m1.py")) {
             SmallFileTree.write(small, name, "of the small tree");
         }
         Path packed = SmallFileTree.packed(temp.resolve("packed"));
@@ -165,8 +166,13 @@ class PackedTreeTest extends LocalRingFixture {
         LocalNode third = nodes.get(1).equals(second) ? nodes.get(2) : nodes.get(1);
         second.ringpull("drain");
         second.stop();
-        Path pack = third.storedFile(Digest.parse(third.ringpull("pull", NAME, "--json").json().path("blobs").valueStream()
-                .filter(blob -> blob.path("role").asText().equals("layer") && blob.path("size_bytes").asInt() < 100_000 && blob.path("size_bytes").asInt() > 0)
+        Path pack = third.storedFile(Digest.parse(third.ringpull("pull", NAME, "--json")
+                .json()
+                .path("blobs")
+                .valueStream()
+                .filter(blob -> blob.path("role").asText().equals("layer")
+                        && blob.path("size_bytes").asInt() < 100_000
+                        && blob.path("size_bytes").asInt() > 0)
                 .findFirst()
                 .orElseThrow()
                 .path("digest")

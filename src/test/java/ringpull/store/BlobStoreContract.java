@@ -310,12 +310,12 @@ public abstract class BlobStoreContract extends PartialBlobContract {
         assertThat(tags.find(list)).contains(old);
     }
 
-
     @Test
     void theLatestVersionsOfUrlsEvictNoRecordOfAVersion() throws IOException, InterruptedException {
         TagRecords tags = store(UNLIMITED).tags();
         TagRecord old = new TagRecord(TestBlob.of(1, 1).digest(), "", 7, now.minusSeconds(1));
-        ImageName version = new ImageName(new Source.Url(old.digest().hex()), old.digest().hex());
+        ImageName version =
+                new ImageName(new Source.Url(old.digest().hex()), old.digest().hex());
         tags.record(version, old);
         IntFunction<ImageName> latest = number -> new ImageName(new Source.Url("%064x".formatted(number)), "latest");
         for (int number = 0; number <= IndexedTags.TAGS_MAX; number++) {

@@ -66,17 +66,18 @@ record FileTree(Path top, long files, long bytes) {
 
         Path tar = blobs.resolve("new");
         run.seconds("tar", "-cf", tar.toString(), "-C", run.directory().toString(), name());
-        String layer = "sha256:" + run.measured(List.of("sha256sum", tar.toString())).split(" ", 2)[0];
+        String layer =
+                "sha256:" + run.measured(List.of("sha256sum", tar.toString())).split(" ", 2)[0];
         long layerBytes = Files.size(Files.move(tar, blobs.resolve(layer)));
 
         byte[] config = "{}".getBytes(StandardCharsets.UTF_8);
         Files.write(blobs.resolve(Digest.of(config).toString()), config);
         byte[] manifest = Bench.format("""
-                    {"schemaVersion": 2, "mediaType": "application/vnd.oci.image.manifest.v1+json",
-                     "config": {"mediaType": "application/vnd.oci.empty.v1+json", "digest": "%s", "size": %d},
-                     "layers": [{"mediaType": "application/vnd.oci.image.layer.v1.tar", "digest": "%s", "size": %d,
-                       "annotations": {"org.opencontainers.image.title": "%s", "io.deis.oras.content.unpack": "true"}}]}
-                    """, Digest.of(config), config.length, layer, layerBytes, name())
+            {"schemaVersion": 2, "mediaType": "application/vnd.oci.image.manifest.v1+json",
+             "config": {"mediaType": "application/vnd.oci.empty.v1+json", "digest": "%s", "size": %d},
+             "layers": [{"mediaType": "application/vnd.oci.image.layer.v1.tar", "digest": "%s", "size": %d,
+               "annotations": {"org.opencontainers.image.title": "%s", "io.deis.oras.content.unpack": "true"}}]}
+            """, Digest.of(config), config.length, layer, layerBytes, name())
                 .getBytes(StandardCharsets.UTF_8);
         Digest root = Digest.of(manifest);
         Files.write(Files.createDirectories(repository.resolve("manifests")).resolve(root.toString()), manifest);

@@ -102,7 +102,8 @@ final class SmallFiles {
                 "reverse lookup = no\nuse chroot = no\n[run]\nuid = 0\ngid = 0\npath = " + run.directory() + "\n");
         Process rsync = run.start(hosts.getFirst().command("rsync", "--daemon", "--no-detach", "--config=" + config));
         started.<AutoCloseable>add(rsync::destroy);
-        String[] list = hosts.get(1).command("rsync", "rsync://" + hosts.getFirst().address());
+        String[] list =
+                hosts.get(1).command("rsync", "rsync://" + hosts.getFirst().address());
         run.await("rsync's server", () -> run.start(list).waitFor() == 0);
         return new Servers(started.add(CountedOrigin.start(run, lab.host())), rsync);
     }
@@ -123,14 +124,21 @@ final class SmallFiles {
             if (copies > 1) {
                 double growth = growth(step, rounds, singles, Cost::seconds);
                 double cpuGrowth = growth(step, rounds, singles, Cost::cpuSeconds);
-                Bench.print("%9s%d times the files: %.1f times the time, %.1f times the CPU", "", copies, growth, cpuGrowth);
+                Bench.print(
+                        "%9s%d times the files: %.1f times the time, %.1f times the CPU",
+                        "", copies, growth, cpuGrowth);
                 row.put("growth", growth).put("cpu_growth", cpuGrowth);
             }
         }
         result.put("rounds", rounds.size())
                 .put("seconds", median(rounds, round -> round.get(Step.PULL).seconds))
                 .put("rsync_s", median(rounds, round -> round.get(Step.RSYNC).seconds))
-                .put("noisy", Measure.spread(rounds.stream().map(round -> round.get(Step.RSYNC).seconds).toList()) > Measure.NOISE);
+                .put(
+                        "noisy",
+                        Measure.spread(rounds.stream()
+                                        .map(round -> round.get(Step.RSYNC).seconds)
+                                        .toList())
+                                > Measure.NOISE);
         if (copies == 10) {
             result.put("cpu_ratio_tenfold", growth(Step.PULL, rounds, singles, Cost::cpuSeconds));
         }
@@ -153,7 +161,8 @@ final class SmallFiles {
             tree.checkCopy(run, copy);
 
             run.seconds(round.command(0, "pull", artifact));
-            round.time(Step.ARCHIVE, () -> run.seconds(round.command(1, "pull", "--to", unpacked.toString(), artifact)));
+            round.time(
+                    Step.ARCHIVE, () -> run.seconds(round.command(1, "pull", "--to", unpacked.toString(), artifact)));
             tree.checkCopy(run, unpacked.resolve(tree.name()));
             round.time(Step.RM, () -> run.seconds(round.command(0, "rm", "--everywhere", "--force", root)));
             return round.costs;
@@ -250,7 +259,9 @@ final class SmallFiles {
                         .quota("32 GiB");
                 nodes.add(BenchNode.start(
                         run,
-                        nodes.isEmpty() ? config : config.joining(nodes.getFirst().control()),
+                        nodes.isEmpty()
+                                ? config
+                                : config.joining(nodes.getFirst().control()),
                         host.enter()));
             }
             for (BenchNode node : nodes) {

@@ -140,11 +140,10 @@ public final class WatchedOrigin extends RateLimitedOrigin {
             return "cannot download from the model hub (" + message + "): check [hub] endpoints and the network;"
                     + " until then, only cached files are served";
         }
-        String remedy =
-                (why.isOutage()
-                                ? "until this is fixed, only cached images are served, and clients ask it themselves for others"
-                                : "clients ask it themselves until this is fixed")
-                        + ". If they do not use it, this problem ends an hour after the last request";
+        String remedy = (why.isOutage()
+                        ? "until this is fixed, only cached images are served, and clients ask it themselves for others"
+                        : "clients ask it themselves until this is fixed")
+                + ". If they do not use it, this problem ends an hour after the last request";
         if (why instanceof OriginException.Denied) {
             remedy = "set a valid username and password in its [[registry]] table";
         } else if (Remedy.isIn(message) && settings.unused(registry).isEmpty()) {

@@ -92,7 +92,8 @@ public final class ScriptedBlobs extends PlainBlobs implements ExchangeContext.D
     @Override
     public boolean read(BlobRequest request, long sizeBytes, ByteRange bytes, Need need, Sink sink)
             throws IOException, InterruptedException {
-        ByteBuffer piece = need == Need.KEEP_ALIVE ? origin.piece(bytes.offset()).orElse(null) : null;
+        ByteBuffer piece =
+                need == Need.KEEP_ALIVE ? origin.piece(bytes.offset()).orElse(null) : null;
         if (piece != null) {
             sink.accept(piece.limit((int) Math.min(piece.limit(), bytes.length())), "origin", false);
         }

@@ -142,9 +142,7 @@ class GrantedPartTest {
 
             answers.countDown();
 
-            assertThat(second.get())
-                    .isInstanceOfSatisfying(
-                            Delivery.Part.class, Delivery::release);
+            assertThat(second.get()).isInstanceOfSatisfying(Delivery.Part.class, Delivery::release);
         }
     }
 

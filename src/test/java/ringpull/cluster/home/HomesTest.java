@@ -142,11 +142,7 @@ class HomesTest {
     }
 
     @ParameterizedTest
-    @CsvSource({
-        "RESOURCE_EXHAUSTED, DECLINED",
-        "NOT_FOUND, DECLINED",
-        "DEADLINE_EXCEEDED, TIMED_OUT"
-    })
+    @CsvSource({"RESOURCE_EXHAUSTED, DECLINED", "NOT_FOUND, DECLINED", "DEADLINE_EXCEEDED, TIMED_OUT"})
     void anImagesHomeThatCannotHelpLeavesThePartsToTheirOwnHomes(Status.Code status, NotSent expected)
             throws InterruptedException {
         small = status.toStatus();

@@ -158,9 +158,7 @@ class PartsTest extends FetchFixture {
         origin.put(elsewhere, ContentKind.BLOB, name, "", bytes(LAYER_BYTES - 5, 9));
         BlobRequest there = new BlobRequest(name, ContentKind.BLOB, Optional.of(elsewhere));
         for (BlobPart part : List.of(new BlobPart.Bytes(0, 99), new BlobPart.End(99))) {
-            assertThat(lazy.deliver(there.only(part)))
-                    .isInstanceOfSatisfying(
-                            Delivery.Part.class, Delivery::release);
+            assertThat(lazy.deliver(there.only(part))).isInstanceOfSatisfying(Delivery.Part.class, Delivery::release);
         }
 
         assertGets(0, 100);

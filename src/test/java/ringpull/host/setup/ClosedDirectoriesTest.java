@@ -94,7 +94,9 @@ class ClosedDirectoriesTest {
         Files.setAttribute(temp, "unix:mode", 0700);
 
         assertThat(declined("")).isEqualTo(REGISTRIES);
-        assertThat(asDaemon("", ClosedDirectories::problems)).map(Problem::subject).containsExactly(temp.toString());
+        assertThat(asDaemon("", ClosedDirectories::problems))
+                .map(Problem::subject)
+                .containsExactly(temp.toString());
     }
 
     @Test

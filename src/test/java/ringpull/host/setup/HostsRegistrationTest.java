@@ -45,8 +45,8 @@ class HostsRegistrationTest {
     @Test
     void undoReportsAForeignFileThatSendsOnlyBlobRequestsToTheMirror() throws IOException {
         write("docker.io/hosts.toml", NAMES_IT + "\n  capabilities = [\"pull\"]\n");
-        HostsSetup directory = new HostsSetup(
-                hosts, List.of(), new HostsToml(MIRROR, false), new HostsChanges(false), SiteRules.NONE);
+        HostsSetup directory =
+                new HostsSetup(hosts, List.of(), new HostsToml(MIRROR, false), new HostsChanges(false), SiteRules.NONE);
 
         assertThat(directory.undo(Optional.empty()))
                 .singleElement()

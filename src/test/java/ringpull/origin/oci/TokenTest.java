@@ -155,16 +155,18 @@ class TokenTest extends HostileFixture {
     void anEarlyTokenIsNotUsedIfTheChallengeNamesAnotherServer() throws Exception {
         HostileServer first = plain((_, out) -> sendToken(out, "{\"token\":\"token-1\"}"));
         HostileServer second = plain(granting(""));
-        HostileServer server = plain((request, out) ->
-                guarded((request.target().endsWith("/v1") ? first : second).url()).answer(request, out));
+        HostileServer server =
+                plain((request, out) -> guarded((request.target().endsWith("/v1") ? first : second).url())
+                        .answer(request, out));
         Origin origin = origin(registry(NAME, server.url()));
         origin.resolve(repository(NAME), "v1");
         goodToken.set("token-2");
 
         assertThat(origin.resolve(repository(NAME), "v2").digest()).isEqualTo(MANIFEST_DIGEST);
 
-        assertThat(server.requests()).noneMatch(request -> request.target().endsWith("/v2")
-                && request.header("authorization").equals(Optional.of("Bearer token-1")));
+        assertThat(server.requests())
+                .noneMatch(request -> request.target().endsWith("/v2")
+                        && request.header("authorization").equals(Optional.of("Bearer token-1")));
     }
 
     @Test

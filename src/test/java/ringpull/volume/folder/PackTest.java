@@ -35,7 +35,9 @@ class PackTest {
 
     private static FolderFiles.File file(String name, long sizeBytes) {
         return new FolderFiles.File(
-                Path.of(name), name, new Inode(0, new FileStatus(0, 0, 0644, sizeBytes, Instant.EPOCH, Instant.EPOCH, false)));
+                Path.of(name),
+                name,
+                new Inode(0, new FileStatus(0, 0, 0644, sizeBytes, Instant.EPOCH, Instant.EPOCH, false)));
     }
 
     private static List<FolderFiles.File> files(int count, long sizeBytes) {
@@ -70,7 +72,8 @@ class PackTest {
         }
         list.add(file("f3 large", 1 << 20), EMPTY.digest());
 
-        assertThat(list.store(Digest::of)).hasToString("sha256:52894f1928b001ad4b9b12b0f84fb6409da474ca5a8a4cb1fa8cbaf9102c0f6d");
+        assertThat(list.store(Digest::of))
+                .hasToString("sha256:52894f1928b001ad4b9b12b0f84fb6409da474ca5a8a4cb1fa8cbaf9102c0f6d");
     }
 
     @Test
@@ -89,7 +92,16 @@ class PackTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"", "D 9 0 - a", "D 11 0 - a", "D -1 0 - a\nD 11 0 - b", "D 10 now - a", "D0 10 0 - a", "D 10 0 -"})
+    @ValueSource(
+            strings = {
+                "",
+                "D 9 0 - a",
+                "D 11 0 - a",
+                "D -1 0 - a\nD 11 0 - b",
+                "D 10 now - a",
+                "D0 10 0 - a",
+                "D 10 0 -"
+            })
     void anAnnotationThatDoesNotDescribeItsPackGivesNoFile(String lines) {
         assertThat(Pack.files(ContentPart.file(EMPTY.digest(), 10), lines.replace("D", DIGITS)))
                 .extracting(ArtifactLayer::form)
@@ -122,7 +134,14 @@ class PackTest {
         try (TargetFolder folder = TargetFolder.open(temp)) {
             for (ArtifactLayer file : files) {
                 var _ = new LayerWriter(folder)
-                        .write(file, _ -> new InMemory(Optional.empty(), bytes, file.packOffset().orElseThrow(), 1), _ -> {});
+                        .write(
+                                file,
+                                _ -> new InMemory(
+                                        Optional.empty(),
+                                        bytes,
+                                        file.packOffset().orElseThrow(),
+                                        1),
+                                _ -> {});
             }
         }
 

@@ -288,11 +288,12 @@ public final class ContentPulls {
         PartProgress end;
         try (SourceInUse used = new SourceInUse(source)) {
             ByteRange all = new ByteRange(0, sizeBytes);
-            if (!blobs.read(used.request(file.digest()), sizeBytes, all, Blobs.Need.UNVERIFIED, (bytes, from, isPeer) -> {
-                sources.add(from);
-                peerBytes.addAndGet(isPeer ? bytes.remaining() : 0);
-                sink.accept(bytes);
-            })) {
+            if (!blobs.read(
+                    used.request(file.digest()), sizeBytes, all, Blobs.Need.UNVERIFIED, (bytes, from, isPeer) -> {
+                        sources.add(from);
+                        peerBytes.addAndGet(isPeer ? bytes.remaining() : 0);
+                        sink.accept(bytes);
+                    })) {
                 throw new FetchFailed(Reason.DENIED, "this node no longer has access to the repository of this blob");
             }
             end = new PartProgress(

@@ -77,7 +77,8 @@ public final class DerivedNames {
     }
 
     private void fromTags() throws IOException {
-        for (Map.Entry<ImageName, TagRecords.TagRecord> record : store.tags().all().entrySet()) {
+        for (Map.Entry<ImageName, TagRecords.TagRecord> record :
+                store.tags().all().entrySet()) {
             ImageName tag = record.getKey();
             Digest manifest = record.getValue().digest();
             if (tag.source() instanceof Repository

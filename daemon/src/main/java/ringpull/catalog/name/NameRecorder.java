@@ -229,7 +229,8 @@ public final class NameRecorder implements Arrivals, AutoCloseable {
         Holdings holdings = new Holdings(store);
         if (!hasRecovered) {
             hasRecovered = true;
-            // A crash may have lost names. Blobs that were used since then get theirs from the request, which may still run.
+            // A crash may have lost names. Blobs that were used since then get theirs from the request, which may still
+            // run.
             Stream<BlobSummary> lost =
                     holdings.unnamed().filter(blob -> blob.lastUse().isBefore(startedAt));
             if (DerivedNames.record(store, clock, lost) > 0) {
@@ -258,7 +259,9 @@ public final class NameRecorder implements Arrivals, AutoCloseable {
                 queue.remove().run();
             }
             for (Root root : changedImages) {
-                new StoredParts(store, root.source(), root.digest()).parts().forEach(part -> batch.add(root.key(), part));
+                new StoredParts(store, root.source(), root.digest())
+                        .parts()
+                        .forEach(part -> batch.add(root.key(), part));
             }
         } finally {
             changedImages.clear();

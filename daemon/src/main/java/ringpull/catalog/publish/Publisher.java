@@ -233,8 +233,7 @@ public final class Publisher {
                         .filter(part -> !part.equals(WholeModels.MARK))
                         .forEach(part -> files.put(part.path(), ContentPart.file(part.digest(), part.sizeBytes())));
             } else {
-                ManifestContents.of(store, Digest.parse(content.version()))
-                        .ifPresent(listing -> {
+                ManifestContents.of(store, Digest.parse(content.version())).ifPresent(listing -> {
                     files.putAll(listing.files());
                     packs.addAll(listing.packs());
                 });

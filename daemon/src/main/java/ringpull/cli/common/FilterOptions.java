@@ -12,14 +12,16 @@ public final class FilterOptions {
     @Option(
             names = "--include",
             paramLabel = "PATTERN",
-            description = "Of a model or a folder, take only the files whose paths match, such as '*.safetensors'. * also"
-                    + " matches /. May be repeated.")
+            description =
+                    "Of a model or a folder, take only the files whose paths match, such as '*.safetensors'. * also"
+                            + " matches /. May be repeated.")
     private List<String> include = new ArrayList<>();
 
     @Option(
             names = "--exclude",
             paramLabel = "PATTERN",
-            description = "Leave out the files whose paths match, such as 'original/' or 'optimizer.*'. May be repeated.")
+            description =
+                    "Leave out the files whose paths match, such as 'original/' or 'optimizer.*'. May be repeated.")
     private List<String> exclude = new ArrayList<>();
 
     public PathFilter filter() throws CommandFailed {

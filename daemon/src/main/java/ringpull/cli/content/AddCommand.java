@@ -70,7 +70,9 @@ import ringpull.volume.folder.ShardCheck;
 public final class AddCommand extends ControlCommand {
     private final boolean terminal;
 
-    @Parameters(paramLabel = "FILE|DIR", description = "What to add. Symbolic links are followed, except within a packed tree.")
+    @Parameters(
+            paramLabel = "FILE|DIR",
+            description = "What to add. Symbolic links are followed, except within a packed tree.")
     private Path path = Path.of("");
 
     @Option(

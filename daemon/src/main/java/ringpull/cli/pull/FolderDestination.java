@@ -14,7 +14,6 @@ import ringpull.cli.common.ControlCommand;
 import ringpull.cli.common.Json;
 import ringpull.cli.common.Text;
 import ringpull.cli.pull.PullCommand.Placed;
-import ringpull.v1.ImagePullEvent;
 import ringpull.volume.folder.PlacedLayer;
 import ringpull.volume.pull.AtomicWriter;
 import ringpull.volume.pull.FolderWriter;

@@ -85,7 +85,9 @@ final class OriginWait {
     private synchronized void publish() {
         if (failure != null && failure.retryAfter().isPositive()) {
             fetch.paused(Optional.of(new Fetch.Pause(
-                    failure.reason(), String.valueOf(failure.getMessage()), System.nanoTime() + retry.remaining().toNanos())));
+                    failure.reason(),
+                    String.valueOf(failure.getMessage()),
+                    System.nanoTime() + retry.remaining().toNanos())));
         }
     }
 

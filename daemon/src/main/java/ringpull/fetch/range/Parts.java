@@ -279,7 +279,8 @@ public final class Parts implements AutoCloseable {
             run.begun();
             if (acceptSize(cache, sizeBytes, trace)) {
                 ByteBuffer bytes = ByteBuffer.allocate(Math.clamp(sizeBytes - range.offset(), 0, (int) range.length()));
-                return Optional.of(StreamThreads.call(stream, () -> stream.fill(bytes)).array());
+                return Optional.of(
+                        StreamThreads.call(stream, () -> stream.fill(bytes)).array());
             }
         } catch (OriginRange.NoTls e) {
             if (acceptSize(cache, e.sizeBytes(), trace)) {

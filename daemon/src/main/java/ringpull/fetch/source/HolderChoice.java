@@ -32,7 +32,8 @@ public final class HolderChoice {
     private final Timeouts timeouts;
     private volatile boolean hasSearchTimedOut;
 
-    public HolderChoice(BlobRequest request, Holders ring, PendingEvidence cases, ManifestSizes named, Timeouts timeouts) {
+    public HolderChoice(
+            BlobRequest request, Holders ring, PendingEvidence cases, ManifestSizes named, Timeouts timeouts) {
         this.timeouts = timeouts;
         this.request = request;
         this.ring = ring;

@@ -199,7 +199,6 @@ public final class UnstoredBlobs {
         return new OriginRange(sources.origin(), request.source().orElseThrow(), range, trace, timeouts);
     }
 
-
     private StoreBypass.Cause cause(BlobRequest request) {
         return bypass.cause(request.digest()).orElse(StoreBypass.Cause.FULL);
     }

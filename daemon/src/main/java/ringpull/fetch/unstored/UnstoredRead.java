@@ -122,7 +122,8 @@ final class UnstoredRead {
         first.forEach(holder -> attempts.add(attempt(holder, chunk)));
         Function<ByteRange, OriginRange> prepare = origin;
         if (prepare != null) {
-            OriginRange rest = prepare.apply(new ByteRange(offset, end - offset)).ofSize(sizeBytes);
+            OriginRange rest =
+                    prepare.apply(new ByteRange(offset, end - offset)).ofSize(sizeBytes);
             attempts.add(() -> open(rest).map(response -> new FromOrigin(rest, response)));
         }
         last.forEach(holder -> attempts.add(attempt(holder, chunk)));
@@ -142,8 +143,7 @@ final class UnstoredRead {
             ByteBuffer buffer = takeBuffer();
             try {
                 sources.download().take(chunk.length(), () -> {});
-                sources.transport()
-                        .read(holder.dataAddress(), trace.digest(), chunk, (_, bytes) -> buffer.put(bytes));
+                sources.transport().read(holder.dataAddress(), trace.digest(), chunk, (_, bytes) -> buffer.put(bytes));
                 return Optional.of(new FromHolder(holder, buffer));
             } catch (TransferException e) {
                 failed.add(holder);

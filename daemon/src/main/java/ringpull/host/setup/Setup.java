@@ -210,8 +210,8 @@ public record Setup(
             HostsChanges changes = new HostsChanges(dryRun);
             List<SetupFinding> findings = new ArrayList<>();
             for (Path directory : paths.directories()) {
-                findings.addAll(paths.hostsSetup(directory, mirror, changes, precedence)
-                        .undo(registry));
+                findings.addAll(
+                        paths.hostsSetup(directory, mirror, changes, precedence).undo(registry));
             }
             ImageVerifier verifier = new ImageVerifier(root, paths.config(), mirror);
             // Another hosts directory may belong to another containerd than the one that runs the verifier.

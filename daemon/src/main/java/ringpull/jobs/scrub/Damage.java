@@ -71,7 +71,8 @@ public final class Damage {
                 pass.stream().close();
                 yield "it cannot be downloaded again, because " + pass.detail();
             }
-            case Delivery.Manifest _, Delivery.Part _ -> "it cannot be downloaded again, because the store cannot take it";
+            case Delivery.Manifest _, Delivery.Part _ ->
+                "it cannot be downloaded again, because the store cannot take it";
             case Delivery.Nowhere(Reason reason, String detail) ->
                 "it will be downloaded again on the next request: " + detail;
         };

@@ -47,8 +47,8 @@ final class RecentAnswers {
             return current.get();
         }
         boolean expires = answer.location().isPresent() || answer.isMasked() || answer.needsRelay();
-        Document document =
-                new Document(path, digest, answer, bytes, expires ? clock.instant().plus(SHORT_LIFETIME) : Instant.MAX);
+        Document document = new Document(
+                path, digest, answer, bytes, expires ? clock.instant().plus(SHORT_LIFETIME) : Instant.MAX);
         documents.put(path, document);
         return document;
     }

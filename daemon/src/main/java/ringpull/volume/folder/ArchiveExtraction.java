@@ -34,14 +34,14 @@ final class ArchiveExtraction {
     private final TargetFolder target;
     private final RelativePath top;
     private final RelativePath prefix;
-    
+
     /** The threads that write files add to this. */
     private final List<RelativePath> created = Collections.synchronizedList(new ArrayList<>());
 
     private final List<String> skipped = new ArrayList<>();
 
     private long pathChars;
-    
+
     private int written;
     private int same;
     private int left;
@@ -258,7 +258,6 @@ final class ArchiveExtraction {
         }
         return false;
     }
-
 
     /** Whether a path is a regular file with exactly the bytes of a stream. */
     static boolean hasContent(Path there, InputStream content) throws IOException {

@@ -1,6 +1,5 @@
 package ringpull.volume.folder;
 
-import com.google.common.collect.Sets;
 import com.google.common.math.LongMath;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -401,7 +400,11 @@ public final class ArtifactCopy implements AutoCloseable {
                 ArtifactLayer layer = unlessConflict(entry.layer());
                 if (isQueued && !isFull && layer.form() == ArtifactLayer.Form.FILE) {
                     writer.enqueue(layer, packs.download(entry), progressOf(layer), queue);
-                } else if (isAnyOrder && !isFull && isFile && !isQueued && (fitsInParallel || WriteQueue.isSmall(layer))) {
+                } else if (isAnyOrder
+                        && !isFull
+                        && isFile
+                        && !isQueued
+                        && (fitsInParallel || WriteQueue.isSmall(layer))) {
                     queue.report(writer.write(layer, packs.download(entry), progressOf(layer)));
                 } else {
                     queue.flush();

@@ -136,7 +136,15 @@ record ArtifactLayer(
                 .isPresent();
         return isInside && part.sizeBytes() == 0
                 ? new ArtifactLayer(
-                        part, Form.LINK, name, FILE_MODE, "", List.of(part), Original.UNLISTED, OptionalInt.empty(), target)
+                        part,
+                        Form.LINK,
+                        name,
+                        FILE_MODE,
+                        "",
+                        List.of(part),
+                        Original.UNLISTED,
+                        OptionalInt.empty(),
+                        target)
                 : skipped(part, name, "it is a link that may lead out of the folder");
     }
 
@@ -280,7 +288,10 @@ record ArtifactLayer(
         for (String key : METADATA) {
             try {
                 if (annotations.containsKey(key)) {
-                    mode |= Mapper.JSON.readTree(annotations.get(key)).path("mode").asInt();
+                    mode |= Mapper.JSON
+                            .readTree(annotations.get(key))
+                            .path("mode")
+                            .asInt();
                 }
             } catch (JsonProcessingException e) {
                 // The annotation is optional.

@@ -262,8 +262,9 @@ public final class ArtifactLinks implements AutoCloseable {
                     "its files exceed " + Quantities.bytes(limitBytes) + ": a mount may unpack " + EXPANSION_MAX
                             + " times the size of its layers, plus 64 MiB. Use pull --to instead",
                     reservation);
-            List<PlacedLayer> placed =
-                    entries.getFirst().layer().packOffset().isPresent() ? writePack(entries, into) : List.of(write(entries.getFirst(), into));
+            List<PlacedLayer> placed = entries.getFirst().layer().packOffset().isPresent()
+                    ? writePack(entries, into)
+                    : List.of(write(entries.getFirst(), into));
             unpackableBytes -= into.spentBytes();
             if (reservation.failure != null) {
                 throw reservation.failure;
@@ -304,7 +305,8 @@ public final class ArtifactLinks implements AutoCloseable {
             }
             queue.flush();
         } catch (IllegalArgumentException e) {
-            placed.add(PlacedLayer.of(entries.getFirst().layer().part(), "", PlacedLayer.State.FAILED, String.valueOf(e.getMessage())));
+            placed.add(PlacedLayer.of(
+                    entries.getFirst().layer().part(), "", PlacedLayer.State.FAILED, String.valueOf(e.getMessage())));
         }
         return placed;
     }

@@ -6,8 +6,6 @@ import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.util.Optional;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import ringpull.core.blob.Digest;
 import ringpull.host.os.Descriptor;
 import ringpull.host.os.FileStatus;

@@ -3,7 +3,6 @@ package ringpull.volume.folder;
 import java.io.IOException;
 import java.nio.file.AccessMode;
 import java.nio.file.Files;
-import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.nio.file.attribute.FileTime;
 import java.time.Duration;
@@ -107,7 +106,9 @@ final class FileDigests {
         }
         try {
             Inode inode = CopyRecord.inode(file);
-            return record.get().find(inode, version).map(digest -> new Known(digest, Optional.of(inode.status()), true));
+            return record.get()
+                    .find(inode, version)
+                    .map(digest -> new Known(digest, Optional.of(inode.status()), true));
         } catch (IOException e) {
             return Optional.empty();
         }

@@ -1,22 +1,16 @@
 package ringpull.volume.folder;
 
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.DirectoryIteratorException;
 import java.nio.file.DirectoryStream;
 import java.nio.file.FileSystemLoopException;
-import java.nio.file.FileVisitOption;
-import java.nio.file.FileVisitResult;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
-import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
-import java.nio.file.SimpleFileVisitor;
 import java.nio.file.attribute.BasicFileAttributes;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
-import java.util.EnumSet;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -26,9 +20,7 @@ import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicLong;
-import org.jspecify.annotations.Nullable;
 import ringpull.core.blob.Chunk;
-import ringpull.core.blob.Digest;
 import ringpull.core.files.PartFiles;
 import ringpull.core.files.PathFilter;
 import ringpull.core.manifest.ContentPart;
@@ -36,7 +28,7 @@ import ringpull.core.manifest.ManifestJson;
 import ringpull.host.os.Inode;
 
 /**
- * The files that {@code ringpull add} takes from a path. 
+ * The files that {@code ringpull add} takes from a path.
  *
  * <p>Symbolic links count as their targets, as in the cache of Hugging Face. If that gives more than {@link Pack#TREE_FILES} small files,
  * the tree is packed, and then keeps the links that stay inside it. So a copy of either kind is added as the same kind again.
@@ -53,7 +45,6 @@ public final class FolderFiles {
 
     private boolean isPacked;
     private final List<Path> partFiles = new ArrayList<>();
-    
 
     /**
      * A file as it was when the folder was listed.
@@ -254,12 +245,12 @@ public final class FolderFiles {
             var _ = Files.readAttributes(file, BasicFileAttributes.class, LinkOption.NOFOLLOW_LINKS); // names the cause
             throw new IOException(file + " is not a regular file, or is a broken link");
         }
-        
+
         Files.newByteChannel(file).close(); // makes NFS refresh its cached attributes
         File found = new File(file, valid, Inode.behind(file).orElseThrow(() -> new Changed(file, "vanished")));
         if (found.sizeBytes() > Chunk.BLOB_BYTES_MAX) {
-            throw new IOException(
-                    file + " has " + found.sizeBytes() + " bytes, and the limit for one file is " + Chunk.BLOB_BYTES_MAX);
+            throw new IOException(file + " has " + found.sizeBytes() + " bytes, and the limit for one file is "
+                    + Chunk.BLOB_BYTES_MAX);
         }
         files.add(found);
     }
@@ -317,7 +308,9 @@ public final class FolderFiles {
         List<Pack> packs = packs();
         singleFiles().forEach(file -> manifest.add(file, ContentPart.UNKNOWN_DIGEST));
         packs.forEach(pack -> manifest.add(
-                pack, ContentPart.UNKNOWN_DIGEST, Collections.nCopies(pack.files().size(), ContentPart.UNKNOWN_DIGEST)));
+                pack,
+                ContentPart.UNKNOWN_DIGEST,
+                Collections.nCopies(pack.files().size(), ContentPart.UNKNOWN_DIGEST)));
         manifest.addLinksAndFolders(this);
         AtomicLong listBytes = new AtomicLong();
         var _ = manifest.store(blob -> {

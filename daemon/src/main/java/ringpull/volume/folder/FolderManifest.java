@@ -106,7 +106,8 @@ public final class FolderManifest {
     /** Stores the list, and returns its digest, which is the same for the same files. */
     public Digest store(Blobs blobs) throws IOException {
         if (isPacked) {
-            layers.sort(Comparator.comparing((Layer layer) -> layer.path.isEmpty()).thenComparing(Layer::path));
+            layers.sort(
+                    Comparator.comparing((Layer layer) -> layer.path.isEmpty()).thenComparing(Layer::path));
         } else if (layers.size() <= ManifestJson.LAYERS_MAX) {
             byte[] config = CONFIG.getBytes(StandardCharsets.UTF_8);
             ObjectNode manifest = document(MANIFEST_TYPE).put("artifactType", ARTIFACT_TYPE);

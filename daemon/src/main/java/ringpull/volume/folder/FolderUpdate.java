@@ -1,7 +1,5 @@
 package ringpull.volume.folder;
 
-import static java.nio.file.LinkOption.NOFOLLOW_LINKS;
-
 import java.io.IOException;
 import java.nio.file.DirectoryNotEmptyException;
 import java.nio.file.FileSystemException;
@@ -113,7 +111,6 @@ public final class FolderUpdate {
         }
     }
 
-
     private boolean hasVersion(Digest root) {
         return FolderRecord.version(target.path(), name).equals(Optional.of(root.toString()))
                 && !(FolderRecord.isOfEarlierRelease(target.path(), name) && Files.isWritable(target.path()));
@@ -171,7 +168,8 @@ public final class FolderUpdate {
                 }
             });
         }
-        boolean isPacked = entries.stream().anyMatch(entry -> entry.layer().packOffset().isPresent());
+        boolean isPacked =
+                entries.stream().anyMatch(entry -> entry.layer().packOffset().isPresent());
         Set<Written> earlier = record.files();
         if (FolderRecord.isOfEarlierRelease(target.path(), name)) {
             earlier.addAll(writtenByEarlierRelease(source, caller));
@@ -232,7 +230,8 @@ public final class FolderUpdate {
             }
             for (RelativePath folder : remainders) {
                 current = folder.toString();
-                if (!folder.isTop() && TargetFolder.names(target.path().resolve(current)).isEmpty()) {
+                if (!folder.isTop()
+                        && TargetFolder.names(target.path().resolve(current)).isEmpty()) {
                     owned.put(folder, EMPTY); // an interrupted update has removed its files, but not yet itself
                 }
             }

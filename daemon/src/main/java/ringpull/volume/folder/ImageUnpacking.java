@@ -18,7 +18,6 @@ import ringpull.core.files.PartFiles;
 import ringpull.core.manifest.ContentPart;
 import ringpull.core.tar.TarEntry;
 import ringpull.core.tar.TarReader;
-import ringpull.host.os.Descriptor;
 import ringpull.volume.folder.ImageTree.File;
 import ringpull.volume.folder.ImageTree.Node;
 
@@ -32,7 +31,6 @@ final class ImageUnpacking {
 
     private static final long INFLATION_MAX = 1_100;
     private static final long PROGRESS_STEP_BYTES = 1 << 20;
-    
 
     private final TargetFolder target;
     private final List<ContentPart> layers;

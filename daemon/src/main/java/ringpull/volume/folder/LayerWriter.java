@@ -1,6 +1,5 @@
 package ringpull.volume.folder;
 
-import com.google.common.io.ByteSource;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.FileAlreadyExistsException;
@@ -12,7 +11,6 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.concurrent.Callable;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.LongConsumer;
 import ringpull.core.blob.Digest;
@@ -76,7 +74,8 @@ final class LayerWriter {
         try {
             RelativePath path = RelativePath.parse(layer.name());
             return switch (layer.form()) {
-                case FILE -> target.find(path).isEmpty() && findReusable(layer, path).isEmpty();
+                case FILE ->
+                    target.find(path).isEmpty() && findReusable(layer, path).isEmpty();
                 case LINK -> target.find(path).isEmpty();
                 default -> layer.form() != Form.SKIPPED && !(layer.isEmptyFolder() && target.isFolder(path));
             };
@@ -124,7 +123,8 @@ final class LayerWriter {
                     ? null
                     : target.locate(path).orElse(null);
             if (path != null && there != null) {
-                Optional<Instant> modified = layer.form() == Form.LINK ? Optional.empty() : digests.keepIfSame(there, layer);
+                Optional<Instant> modified =
+                        layer.form() == Form.LINK ? Optional.empty() : digests.keepIfSame(there, layer);
                 if (modified.isPresent() || (layer.form() == Form.LINK && isLink(there, layer))) {
                     target.visit(path.parent());
                     return modified.map(layer.original()::hasTime).orElse(true) ? Found.SAME : Found.OTHER_TIME;
@@ -142,15 +142,15 @@ final class LayerWriter {
     /** Gives a file its layer's mtime, unless it has further names, which may be outside the folder. Thread-safe. */
     void adoptTime(ArtifactLayer layer) throws IOException {
         Optional<Path> there = target.find(RelativePath.parse(layer.name()));
-        if (there.isPresent()
-                && (int) Files.getAttribute(there.get(), "unix:nlink", LinkOption.NOFOLLOW_LINKS) == 1) {
+        if (there.isPresent() && (int) Files.getAttribute(there.get(), "unix:nlink", LinkOption.NOFOLLOW_LINKS) == 1) {
             digests.adoptTime(there.get(), layer, layer.part().digest());
         }
     }
 
     /** The result for a layer that was found to be the same. */
     Written same(ArtifactLayer layer) {
-        return Written.of(placed(layer, RelativePath.parse(layer.name()), layer.part().digest(), State.SAME));
+        return Written.of(
+                placed(layer, RelativePath.parse(layer.name()), layer.part().digest(), State.SAME));
     }
 
     private static boolean isLink(Path there, ArtifactLayer layer) throws IOException {
@@ -178,7 +178,10 @@ final class LayerWriter {
         try {
             return layer.hasExecutableBitOf((int) Files.getAttribute(file, "unix:mode", LinkOption.NOFOLLOW_LINKS))
                             && layer.original().allows(file, layer.mode())
-                            && (!WriteQueue.isSmall(layer) || layer.original().hasTime(Files.getLastModifiedTime(file).toInstant()))
+                            && (!WriteQueue.isSmall(layer)
+                                    || layer.original()
+                                            .hasTime(Files.getLastModifiedTime(file)
+                                                    .toInstant()))
                     ? identify(layer, file, content).map(digest -> new Linkable(file, digest))
                     : Optional.empty();
         } catch (IOException e) {
@@ -260,7 +263,9 @@ final class LayerWriter {
                 case ARCHIVE, RELATIVE_ARCHIVE -> done(archive(layer, download, progress));
                 case IMAGE ->
                     done(Written.of(
-                            layer.part(), RelativePath.TOP, new ImageUnpacking(target, layer, download, progress).run()));
+                            layer.part(),
+                            RelativePath.TOP,
+                            new ImageUnpacking(target, layer, download, progress).run()));
             };
         } catch (IllegalArgumentException | IOException | DigestMismatch e) {
             return done(failed(layer, e));
@@ -297,7 +302,6 @@ final class LayerWriter {
             queue.report(failed(layer, e));
         }
     }
-
 
     private Written writeAndClose(ArtifactLayer layer, Content content, LongConsumer progress)
             throws InterruptedException {

@@ -105,7 +105,8 @@ public record Pack(List<FolderFiles.File> files) {
             Optional<Digest> digest = Digest.tryParse("sha256:" + fields[0]);
             Long size = Longs.tryParse(fields[1]);
             Optional<Instant> modified = time(fields[2]);
-            if (digest.filter(found -> !found.equals(ContentPart.UNKNOWN_DIGEST)).isEmpty()
+            if (digest.filter(found -> !found.equals(ContentPart.UNKNOWN_DIGEST))
+                            .isEmpty()
                     || size == null
                     || size < 0
                     || size > pack.sizeBytes() - offset
@@ -113,12 +114,8 @@ public record Pack(List<FolderFiles.File> files) {
                 return invalid;
             }
             files.add(ArtifactLayer.packed(
-                    ContentPart.file(digest.get(), size),
-                    fields[4],
-                    fields[3].equals("x"),
-                    modified.get(),
-                    pack,
-                    (int) offset));
+                    ContentPart.file(digest.get(), size), fields[4], fields[3].equals("x"), modified.get(), pack, (int)
+                            offset));
             offset += size;
         }
         return offset == pack.sizeBytes() && !files.isEmpty() ? files : invalid;

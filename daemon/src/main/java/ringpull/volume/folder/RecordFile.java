@@ -2,7 +2,6 @@ package ringpull.volume.folder;
 
 import java.io.BufferedReader;
 import java.io.IOException;
-import java.io.OutputStream;
 import java.io.Writer;
 import java.nio.channels.Channels;
 import java.nio.channels.FileChannel;
@@ -15,16 +14,13 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Optional;
 import java.util.SequencedMap;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
-import org.jspecify.annotations.Nullable;
 
 /**
  * A bounded map from inodes to texts, in a file that several commands share. Each line has an inode and its text, or the inode alone to
  * remove it, and the last line for an inode counts. Commands append without a lock and without a sync. So lines can be lost or cut, and
  * the texts must prove themselves. No method fails. The caller synchronizes.
  */
-final class RecordFile  {
+final class RecordFile {
     private static final int LINE_CHARS_MAX = 256;
 
     /** The file is rewritten when it has this many outdated lines more than current ones. */
@@ -36,7 +32,6 @@ final class RecordFile  {
     private long readBytes;
     private long readInode;
     private int lines;
-    
 
     RecordFile(Path file, int entriesMax) {
         this.file = file;
@@ -45,7 +40,7 @@ final class RecordFile  {
 
     /** Reads the lines that were added since the last call. */
     void load() {
-        
+
         try (FileChannel channel = FileChannel.open(file)) {
             long inode = (long) Files.getAttribute(file, "unix:ino");
             if (inode != readInode || channel.size() < readBytes) {
@@ -117,5 +112,4 @@ final class RecordFile  {
             // The next pull compares the file.
         }
     }
-
 }

@@ -6,7 +6,6 @@ import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
-import java.nio.file.attribute.BasicFileAttributes;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -283,7 +282,6 @@ final class TargetFolder implements AutoCloseable {
     long spentBytes() {
         return spentBytes;
     }
-
 
     void checkSpace(long bytes) throws FreeSpace.Exhausted {
         FreeSpace.check(root, bytes);

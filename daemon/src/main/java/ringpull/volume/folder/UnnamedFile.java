@@ -44,7 +44,8 @@ public final class UnnamedFile implements AutoCloseable {
     private final @Nullable Descriptor unnamed;
     private final Path path;
     private final FileChannel channel;
-    private final Supplier<Thread> onExit = Suppliers.memoize(() -> Thread.ofPlatform().unstarted(this::removePart));
+    private final Supplier<Thread> onExit =
+            Suppliers.memoize(() -> Thread.ofPlatform().unstarted(this::removePart));
     private @Nullable FileLock partLock;
 
     private UnnamedFile(Descriptor folder, @Nullable Descriptor unnamed, Path path, FileChannel channel) {

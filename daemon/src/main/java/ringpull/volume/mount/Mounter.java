@@ -22,7 +22,6 @@ import ringpull.host.os.Mounts;
 import ringpull.v1.ImagePullEvent;
 import ringpull.v1.MountListRequest;
 import ringpull.v1.MountReleaseRequest;
-import ringpull.volume.folder.ArtifactLayers;
 import ringpull.volume.folder.ArtifactLinks;
 
 /** Mounts and unmounts sources, for the commands and for the CSI driver. Needs root. Used by one thread. */
@@ -65,7 +64,7 @@ public final class Mounter implements AutoCloseable {
     public interface Downloads {
         /**
          * @param version as {@code ringpull ls} shows it
-         * @param contentVersion the same, except for a folder, where it depends on the bytes alone 
+         * @param contentVersion the same, except for a folder, where it depends on the bytes alone
          */
         void complete(String version, String contentVersion) throws IOException, InterruptedException;
     }

@@ -80,7 +80,12 @@ final class ClientKeepAlive {
         ByteBuffer piece = ByteBuffer.allocate((int) range.length());
         try (var _ = ClientShare.current().acquire(ClientShare.Work.ORIGIN_CONNECTION)) {
             return context.blobs()
-                            .read(wanted.blob(), sizeBytes, range, Blobs.Need.KEEP_ALIVE, (bytes, _, _) -> piece.put(bytes))
+                            .read(
+                                    wanted.blob(),
+                                    sizeBytes,
+                                    range,
+                                    Blobs.Need.KEEP_ALIVE,
+                                    (bytes, _, _) -> piece.put(bytes))
                     ? Optional.of(piece.flip())
                     : Optional.empty();
         } catch (FetchFailed e) {

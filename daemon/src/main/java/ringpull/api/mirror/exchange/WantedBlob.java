@@ -116,7 +116,8 @@ record WantedBlob(
     String type(String sourceType, byte[] bytes) throws Refusal {
         return typeIsKnown(sourceType)
                 ? type(sourceType)
-                : ManifestType.of(bytes).orElseThrow(() -> refusal(Reason.NOT_MANIFEST, digest() + " is not a manifest"));
+                : ManifestType.of(bytes)
+                        .orElseThrow(() -> refusal(Reason.NOT_MANIFEST, digest() + " is not a manifest"));
     }
 
     /** Sends the status and the headers. */

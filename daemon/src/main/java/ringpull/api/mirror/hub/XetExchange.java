@@ -153,8 +153,8 @@ final class XetExchange {
         if (match.usePattern(RECONSTRUCTION).matches()) {
             XetTicket ticket = authorization
                     .flatMap(XetTicket::parse)
-                    .orElseThrow(() -> HubRefusals.expired(
-                            "the Xet token is not from this mirror: load the file again"));
+                    .orElseThrow(
+                            () -> HubRefusals.expired("the Xet token is not from this mirror: load the file again"));
             return Optional.of(new XetExchange(
                     request,
                     address.prefix(),

@@ -129,7 +129,8 @@ public final class RegistryProtocol implements Exchange.Protocol {
         try {
             answerName(name);
         } catch (Refusal e) {
-            // containerd begins its download without its token. That challenge says nothing about the check that the token has passed.
+            // containerd begins its download without its token. That challenge says nothing about the check that the
+            // token has passed.
             if (head || e.reason() != Reason.CHALLENGE) {
                 registry.recent().refused(name);
             }
