@@ -14,9 +14,21 @@ import ringpull.core.blob.VerifiedBlob;
 /** Stores blobs that are in memory as a whole. */
 public final class WholeBlobs {
     /** A writer waits for another one of the same content, so that its caller does not start a download beside that write. */
-    private static final Striped<Lock> WRITERS = Striped.lazyWeakLock(1_024);
+    private static final Striped<Lock> WRITERS = Striped.lazyWeakLock(1 << 30);
 
     private WholeBlobs() {}
+
+    /** {@link BlobStore#receive} for a download. It first lets a {@link #put} of the same blob end, and then finds the blob stored. */
+    public static PartialBlob receiveAfterWriters(BlobStore store, Digest digest, long sizeBytes)
+            throws IOException, StoreFull {
+        Lock writer = WRITERS.get(List.of(store, digest));
+        writer.lock();
+        try {
+            return store.receive(digest, sizeBytes);
+        } finally {
+            writer.unlock();
+        }
+    }
 
     /** Does nothing if the blob is stored, or is being downloaded. */
     public static void put(BlobStore store, Digest digest, ByteBuffer content, String mediaType, String source)

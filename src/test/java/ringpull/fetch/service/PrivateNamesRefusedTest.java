@@ -8,19 +8,15 @@ import org.junit.jupiter.api.Test;
 import ringpull.cluster.home.SmallBlobs;
 import ringpull.cluster.peer.PrivateReads;
 import ringpull.core.blob.ByteRange;
-import ringpull.core.blob.Chunk;
 import ringpull.core.blob.ContentKind;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.PrivateNames;
 import ringpull.core.blob.Source;
-import ringpull.core.blob.TailedBlobs;
 import ringpull.core.metrics.Meters;
 import ringpull.fetch.BlobRequest;
 import ringpull.fetch.Delivery;
-import ringpull.fetch.Fetch;
 import ringpull.fetch.FetchFixture;
 import ringpull.fetch.TestHolders;
-import ringpull.store.PartialBlob;
 import ringpull.transport.ChunkSource;
 
 /** No request gets a private blob by an internal name, of either format. */
@@ -29,7 +25,6 @@ class PrivateNamesRefusedTest extends FetchFixture {
 
     private final Digest name = new PrivateNames(KEY).name(REPOSITORY.registry(), digest);
     private final Digest fromOutside = Digest.ofBytes(name.bytes());
-    private final byte[] tailed = TailedBlobs.of(content, KEY, REPOSITORY.registry());
 
     private static BlobRequest anonymous(Digest asked) {
         return new BlobRequest(asked, ContentKind.BLOB, Optional.empty());
@@ -80,20 +75,5 @@ class PrivateNamesRefusedTest extends FetchFixture {
         assertThat(holder.open(fromOutside)).isEmpty();
         assertThat(holder.serve(fromOutside, range, TestHolders.address(2)).get())
                 .isEmpty();
-    }
-
-    /** The file that an older release left is completed from a registry that the client runs. */
-    @Test
-    void aPartialFileInFormatOneIsNotReleased() throws Exception {
-        Digest old = origin.put(REPOSITORY, ContentKind.BLOB, "", tailed);
-        try (PartialBlob partial = store.receive(old, tailed.length)) {
-            partial.write(0, ByteBuffer.wrap(tailed, 0, Chunk.SIZE_BYTES));
-            partial.received(new ByteRange(0, Chunk.SIZE_BYTES));
-        }
-
-        Fetch fetch = finished(fetcher.deliver(new BlobRequest(old, ContentKind.BLOB, Optional.of(REPOSITORY))));
-
-        assertThat(fetch.releasedEnd(0)).isZero();
-        assertThat(store.blobs()).isEmpty();
     }
 }

@@ -11,7 +11,6 @@ import java.util.Set;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
-import ringpull.catalog.name.NameBatch.Key;
 import ringpull.catalog.name.NameBatch.Root;
 import ringpull.core.blob.Chunk;
 import ringpull.core.blob.Digest;
@@ -91,7 +90,7 @@ public final class DerivedNames {
 
     private void fromSources() throws IOException {
         // Resolving a model stores its small and text files, also if the model is then refused.
-        Set<Key> models = unnamed.values().stream()
+        Set<NameBatch.Key> models = unnamed.values().stream()
                 .filter(blob ->
                         blob.sizeBytes() > Chunk.SIZE_BYTES && !blob.mediaType().startsWith("text/"))
                 .flatMap(blob -> blob.sources().stream())
@@ -106,7 +105,7 @@ public final class DerivedNames {
         }
     }
 
-    private void name(StoredBlob blob, Set<Key> models) throws IOException {
+    private void name(StoredBlob blob, Set<NameBatch.Key> models) throws IOException {
         boolean isManifest = ManifestType.isExact(blob.mediaType());
         for (String wireName : blob.sources()) {
             if (isManifest && !covered.contains(blob.digest())) {

@@ -22,7 +22,6 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import ringpull.catalog.hub.WholeModels;
-import ringpull.catalog.name.NameBatch.Key;
 import ringpull.catalog.name.NameBatch.Root;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.Grant;
@@ -172,7 +171,7 @@ public final class NameRecorder implements Arrivals, AutoCloseable {
 
     @Override
     public void model(String name, String commit, List<NamedContent.Part> parts, boolean isWhole) {
-        Key key = new Key(NamePattern.recorded(name), NamedContent.Kind.MODEL, commit);
+        NameBatch.Key key = new NameBatch.Key(NamePattern.recorded(name), NamedContent.Kind.MODEL, commit);
         enqueue(() -> {
             parts.forEach(part -> batch.add(key, part));
             if (isWhole) {
@@ -214,7 +213,8 @@ public final class NameRecorder implements Arrivals, AutoCloseable {
     /** Not queued, because the names of its files may have filled the queue. */
     @Override
     public synchronized void folder(NamedContent content) {
-        content.parts().forEach(part -> batch.add(new Key(content.name(), content.kind(), content.version()), part));
+        content.parts()
+                .forEach(part -> batch.add(new NameBatch.Key(content.name(), content.kind(), content.version()), part));
         flushOrLog();
     }
 

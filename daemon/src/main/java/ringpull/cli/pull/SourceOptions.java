@@ -10,7 +10,6 @@ import ringpull.api.client.CommandFailed;
 import ringpull.api.client.ExitCode;
 import ringpull.cli.common.BucketOption;
 import ringpull.cli.common.ControlCommand;
-import ringpull.cli.common.FilterOptions;
 import ringpull.core.blob.Reference;
 import ringpull.core.files.PathFilter;
 import ringpull.v1.ResolveRequest;

@@ -14,7 +14,6 @@ import ringpull.core.blob.ByteRange;
 import ringpull.core.blob.Chunk;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.FileVersion;
-import ringpull.core.blob.PrivateTail;
 import ringpull.core.blob.Reason;
 import ringpull.core.trace.SourceCounts;
 import ringpull.fetch.Fetch;
@@ -45,7 +44,6 @@ public final class BlobFetch implements Fetch, VerificationListener {
     private volatile @Nullable PartialBlob partial;
     private volatile ReleasedChunks released;
     private volatile boolean early;
-    private volatile boolean mayBePrivate;
 
     private volatile boolean isManifest;
     private volatile boolean sizeIsOrigins;
@@ -128,18 +126,9 @@ public final class BlobFetch implements Fetch, VerificationListener {
     /** Called when the partial file is open and the size is known. */
     void opened(PartialBlob blob) {
         sizeIsOrigins = false;
-        mayBePrivate = !digest.isPrivate() && PrivateTail.isPossible(blob.sizeBytes()) && blob.presentBytes() > 0;
         released = new ReleasedChunks(blob.sizeBytes(), early);
         partial = blob;
         signal();
-    }
-
-    /**
-     * Whether this may be a private blob in format 1, because its partial file was there before.
-     * If so, a matching digest releases nothing until the end of the file has been checked for a {@link PrivateTail}.
-     */
-    boolean mayBePrivate() {
-        return mayBePrivate;
     }
 
     /** Records that an origin reports the same size. */
@@ -165,10 +154,8 @@ public final class BlobFetch implements Fetch, VerificationListener {
 
     @Override
     public void releaseVerified(BitSet chunks) {
-        if (!mayBePrivate) {
-            released.addVerified(chunks);
-            signal();
-        }
+        released.addVerified(chunks);
+        signal();
     }
 
     boolean hasReleased() {
@@ -198,7 +185,7 @@ public final class BlobFetch implements Fetch, VerificationListener {
     /** Releases the whole blob as soon as it is verified: clients need not wait until it is stored. */
     @Override
     public void verified() {
-        if (!mayBePrivate && !isManifest) {
+        if (!isManifest) {
             released.addAll();
             signal();
         }

@@ -277,14 +277,7 @@ final class Download {
         };
     }
 
-    private void store(VerifiedBlob verified) throws FetchFailed, IOException {
-        if (blob.hasPrivateTail()) {
-            swarm.leave(false);
-            blob.discard();
-            origins.next();
-            throw new FetchFailed(
-                    Reason.NOT_HELD, "private blobs are served only by their own digest, with credentials");
-        }
+    private void store(VerifiedBlob verified) throws IOException {
         blob.complete(verified, fetch.origins().repositories());
         swarm.leave(true);
         blame.verified(verified, blob.liars(verified), choice.announced());

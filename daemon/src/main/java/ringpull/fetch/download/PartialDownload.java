@@ -15,7 +15,6 @@ import ringpull.core.blob.BlobFile;
 import ringpull.core.blob.ByteRange;
 import ringpull.core.blob.ContentKind;
 import ringpull.core.blob.Digest;
-import ringpull.core.blob.PrivateTail;
 import ringpull.core.blob.Repository;
 import ringpull.core.blob.Source;
 import ringpull.core.blob.VerifiedBlob;
@@ -33,6 +32,7 @@ import ringpull.store.BlobStore;
 import ringpull.store.PartialBlob;
 import ringpull.store.StoreFull;
 import ringpull.store.StoredBlob;
+import ringpull.store.WholeBlobs;
 
 /**
  * The partial file of a download, and its verification. Owned by the download thread; the methods of {@link Arrival}
@@ -116,14 +116,14 @@ final class PartialDownload implements Arrival, AutoCloseable {
     /** A file without a digest has no second delivery, so its caller learns here that it must bypass a failing store. */
     private PartialBlob receive(long sizeBytes) throws StoreFull, IOException {
         if (!digest().isProvisional()) {
-            return store.receive(digest(), sizeBytes);
+            return WholeBlobs.receiveAfterWriters(store, digest(), sizeBytes);
         }
         Optional<String> fault = store.fault(digest());
         if (fault.isPresent()) {
             throw new StoreFull(fault.get());
         }
         try {
-            return store.receive(digest(), sizeBytes);
+            return WholeBlobs.receiveAfterWriters(store, digest(), sizeBytes);
         } catch (IOException e) {
             throw new StoreFull(reportFault(e));
         }
@@ -260,16 +260,6 @@ final class PartialDownload implements Arrival, AutoCloseable {
             case VerificationResult.Unreadable(IOException failure) -> !(failure instanceof ClosedChannelException);
         };
         return verdict;
-    }
-
-    /** Whether the verified file is a private blob in format 1, which must not be served under this name. */
-    boolean hasPrivateTail() throws IOException {
-        if (!fetch.mayBePrivate()) {
-            return false;
-        }
-        try (BlobFile file = fetch.open()) {
-            return PrivateTail.of(file).isPresent();
-        }
     }
 
     /** Returns the members that the verified blob shows to have sent wrong chunks or a false ladder. */

@@ -11,6 +11,7 @@ import java.util.HashMap;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
@@ -147,7 +148,8 @@ final class GitFiles implements AutoCloseable {
             return reached;
         };
         try (OriginStream stream = HttpContent.openUncompressed(get, head.sizeBytes())) {
-            FileHead typed = type.get().map(head::withType).orElse(head);
+            FileHead typed =
+                    Objects.requireNonNull(type.get()).map(head::withType).orElse(head);
             long wantedBytes = stream.sizeBytes() <= FileHead.GIT_BYTES_MAX ? stream.sizeBytes() : 0;
             Optional<MemoryBudget.Reservation> memory = HubQueries.MEMORY.tryReserve(wantedBytes);
             try {

@@ -3,6 +3,7 @@ package ringpull.origin.oci;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicReference;
@@ -69,7 +70,7 @@ final class EarlyToken {
     }
 
     private Optional<Request> remove(Predicate<Request> matches) {
-        Optional<Request> request = started.get();
+        Optional<Request> request = Objects.requireNonNull(started.get());
         return request.filter(matches).filter(_ -> started.compareAndSet(request, Optional.empty()));
     }
 }

@@ -37,7 +37,7 @@ final class ArchiveFiles implements AutoCloseable {
             throws IOException, InterruptedException {
         target.spend(sizeBytes);
         if (sizeBytes > WriteQueue.FILE_BYTES_MAX) {
-            try (NewFile file = fill(path, mode, sizeBytes, content, progress)) {
+            try (PendingFile file = fill(path, mode, sizeBytes, content, progress)) {
                 place(file, path);
             }
         } else {
@@ -51,7 +51,7 @@ final class ArchiveFiles implements AutoCloseable {
 
     private WriteQueue.Filled<Outcome> fillSmall(RelativePath path, int mode, byte[] bytes) {
         try {
-            NewFile file = fill(path, mode, bytes.length, new ByteArrayInputStream(bytes), _ -> {});
+            PendingFile file = fill(path, mode, bytes.length, new ByteArrayInputStream(bytes), _ -> {});
             return file.then(
                     () -> {
                         place(file, path);
@@ -64,9 +64,9 @@ final class ArchiveFiles implements AutoCloseable {
     }
 
     /** The file has no setuid bit, and its owner can always read and write it. */
-    private NewFile fill(RelativePath path, int mode, long sizeBytes, InputStream content, LongConsumer progress)
+    private PendingFile fill(RelativePath path, int mode, long sizeBytes, InputStream content, LongConsumer progress)
             throws IOException {
-        NewFile file = NewFile.in(target, path.parent(), (mode & 0777) | 0600, Original.UNLISTED);
+        PendingFile file = PendingFile.in(target, path.parent(), (mode & 0777) | 0600, Original.UNLISTED);
         try {
             file.content().write(content, sizeBytes, progress);
             return file;
@@ -76,7 +76,7 @@ final class ArchiveFiles implements AutoCloseable {
         }
     }
 
-    private void place(NewFile file, RelativePath path) throws IOException {
+    private void place(PendingFile file, RelativePath path) throws IOException {
         file.content().place(path.name());
         named.accept(path);
     }

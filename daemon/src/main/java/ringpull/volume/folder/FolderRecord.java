@@ -174,7 +174,7 @@ public final class FolderRecord {
         if (!entries.equals(listed())) {
             byte[] lines = String.join("\n", entries).getBytes(UTF_8);
             target.sync(); // a file must be gone before its entry is
-            try (NewFile file = NewFile.in(target, state(), 0644, Original.UNLISTED)) {
+            try (PendingFile file = PendingFile.in(target, state(), 0644, Original.UNLISTED)) {
                 file.content().write(new ByteArrayInputStream(lines), lines.length, _ -> {});
                 file.content().openToAll();
                 target.checkLock();

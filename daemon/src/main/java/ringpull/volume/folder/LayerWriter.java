@@ -411,7 +411,7 @@ final class LayerWriter {
             throws IOException, DigestMismatch, InterruptedException {
         ContentPart part = layer.part();
         boolean isPlain = layer.form() == Form.FILE;
-        NewFile file = NewFile.in(target, path.parent(), layer.mode(), layer.original());
+        PendingFile file = PendingFile.in(target, path.parent(), layer.mode(), layer.original());
         try {
             Path there = file.folder().path().resolve(path.name());
             Optional<State> byKernel =

@@ -121,7 +121,9 @@ public record BlobAnswer(ExchangeContext context) {
             case Delivery.Manifest(ByteBuffer all) -> {
                 ByteRange range = wanted.select(all.remaining()).bytes();
                 ByteBuffer bytes = all.slice((int) range.offset(), (int) range.length());
-                send(List.of(bytes), all.remaining(), wanted.type("", all.array()), wanted, reply);
+                byte[] json = new byte[all.remaining()];
+                all.get(0, json);
+                send(List.of(bytes), all.remaining(), wanted.type("", json), wanted, reply);
             }
             case Delivery.Nowhere(Reason reason, String detail) -> throw wanted.refusal(reason, detail);
         }

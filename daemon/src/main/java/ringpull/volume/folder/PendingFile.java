@@ -5,16 +5,16 @@ import java.util.function.Function;
 import ringpull.host.os.Descriptor;
 
 /** An {@link UnnamedFile} with its open folder, which can wait in a {@link WriteQueue} for its name. */
-record NewFile(Descriptor folder, UnnamedFile content) implements AutoCloseable {
+record PendingFile(Descriptor folder, UnnamedFile content) implements AutoCloseable {
     interface Naming<T> {
         T run() throws IOException;
     }
 
     /** @param mode the permissions, before the umask */
-    static NewFile in(TargetFolder target, RelativePath folder, int mode, Original original) throws IOException {
+    static PendingFile in(TargetFolder target, RelativePath folder, int mode, Original original) throws IOException {
         Descriptor open = target.enter(folder);
         try {
-            return new NewFile(open, UnnamedFile.in(open, original.modeIn(open, mode)));
+            return new PendingFile(open, UnnamedFile.in(open, original.modeIn(open, mode)));
         } catch (IOException e) {
             open.close();
             throw e;
@@ -36,7 +36,7 @@ record NewFile(Descriptor folder, UnnamedFile content) implements AutoCloseable 
 
             @Override
             public void close() {
-                NewFile.this.close();
+                PendingFile.this.close();
             }
         };
     }

@@ -1,4 +1,4 @@
-package ringpull.cli.common;
+package ringpull.cli.pull;
 
 import java.util.ArrayList;
 import java.util.List;
