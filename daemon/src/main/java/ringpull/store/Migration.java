@@ -1,6 +1,7 @@
 package ringpull.store;
 
 import java.io.IOException;
+import java.util.function.BooleanSupplier;
 
 /**
  * The steps that bring a store to the current format, in their order. All run before the node serves, and each may assume those before
@@ -28,12 +29,19 @@ public enum Migration {
 
     /** Runs this step, unless the index says that it is done. */
     public void runOnce(Index index, Work work) throws IOException {
+        runOnce(index, work, () -> true);
+    }
+
+    /** @param isComplete is asked afterwards. If not, the step is still due */
+    void runOnce(Index index, Work work, BooleanSupplier isComplete) throws IOException {
         @SuppressWarnings("EnumOrdinal")
         int bit = 1 << ordinal();
         int done = index.migrations();
         if ((done & bit) == 0) {
             work.run();
-            index.migrated(done | bit);
+            if (isComplete.getAsBoolean()) {
+                index.migrated(done | bit);
+            }
         }
     }
 }

@@ -12,6 +12,11 @@ final class Migrations {
     interface Step {
         /** Returns the contents of the store after the step. */
         Index.Contents run(Index.Contents before) throws IOException;
+
+        /** False if the next start must run it again. */
+        default boolean isComplete() {
+            return true;
+        }
     }
 
     private Migrations(Index index, Removals removals, Index.Contents contents) {
@@ -28,6 +33,8 @@ final class Migrations {
         Migrations store = new Migrations(index, removals, new Recovery(layout, index, removals).run());
         store.run(Migration.LOST_WRITES, new LostWrites(layout, removals));
         store.run(Migration.PRIVATE_BLOBS, privateBlobs);
+        store.contents = privateBlobs.convertFound(store.contents);
+        removals.sync();
         store.run(Migration.STORED_MANIFESTS, new StoredManifests(index));
         store.run(Migration.MARKER_BLOBS, new MarkerBlobs(index));
         store.run(Migration.RESTART_POINTS, new PointRecords(index));
@@ -35,9 +42,12 @@ final class Migrations {
     }
 
     private void run(Migration migration, Step step) throws IOException {
-        migration.runOnce(index, () -> {
-            contents = step.run(contents);
-            removals.sync();
-        });
+        migration.runOnce(
+                index,
+                () -> {
+                    contents = step.run(contents);
+                    removals.sync();
+                },
+                step::isComplete);
     }
 }

@@ -42,6 +42,7 @@ final class PrivateMigration implements Migrations.Step {
     private final Index index;
     private final Removals removals;
     private final PrivateNames names;
+    private boolean hasSkipped;
 
     PrivateMigration(StoreLayout layout, Index index, Removals removals, PrivateNames names) {
         this.layout = layout;
@@ -65,13 +66,29 @@ final class PrivateMigration implements Migrations.Step {
 
     @Override
     public Index.Contents run(Index.Contents before) throws IOException {
+        return convertAll(before, true);
+    }
+
+    /** Converts the whole files that have no record. They can appear at any start, for example when a disk is back. */
+    Index.Contents convertFound(Index.Contents before) throws IOException {
+        return convertAll(before, false);
+    }
+
+    @Override
+    public boolean isComplete() {
+        return !hasSkipped;
+    }
+
+    private Index.Contents convertAll(Index.Contents before, boolean withRecorded) throws IOException {
         BlobSummaries blobs = before.blobs();
         Map<Digest, Index.PartialRecord> partials = new HashMap<>(before.partials());
         Map<Digest, StoredBlob> converted = new HashMap<>();
-        List<Digest> candidates = blobs.stream(flags -> (flags & BlobSummaries.LINKED) == 0)
-                .filter(blob -> isCandidate(blob.digest(), blob.sizeBytes()))
-                .map(BlobSummaries.Row::digest)
-                .toList();
+        List<Digest> candidates = !withRecorded
+                ? List.of()
+                : blobs.stream(flags -> (flags & BlobSummaries.LINKED) == 0)
+                        .filter(blob -> isCandidate(blob.digest(), blob.sizeBytes()))
+                        .map(BlobSummaries.Row::digest)
+                        .toList();
         for (Digest digest : candidates) {
             StoredBlob old = index.blob(digest).orElseThrow();
             if (!isPublic(old)) {
@@ -89,7 +106,9 @@ final class PrivateMigration implements Migrations.Step {
                 removals.add(old.getKey());
                 partials.remove(old.getKey());
                 converted.put(blob.get().digest(), blob.get());
-            } else if (isCandidate(old.getKey(), old.getValue().sizeBytes()) && !isWhole(old.getValue())) {
+            } else if (withRecorded
+                    && isCandidate(old.getKey(), old.getValue().sizeBytes())
+                    && !isWhole(old.getValue())) {
                 // Its tail may be missing. Any client could then complete it from a registry of its own, and read it.
                 Files.deleteIfExists(layout.partial(old.getKey()));
                 removals.add(old.getKey());
@@ -137,7 +156,7 @@ final class PrivateMigration implements Migrations.Step {
                 layout.partial(digest), new StoredBlob(digest, sizeBytes, "", Set.of(), lastUse), Optional.empty());
     }
 
-    /** Empty if the file has no tail, or cannot be read: then it cannot be served either, and the scrubber reports it. */
+    /** Empty if the file has no tail, or cannot be read: then it cannot be served either, and the next start tries again. */
     private Optional<StoredBlob> convert(Path path, StoredBlob old, Optional<Ladder> ladder) throws IOException {
         PrivateTail tail;
         VerifiedBlob content;
@@ -149,6 +168,7 @@ final class PrivateMigration implements Migrations.Step {
             content = hash(file, tail.contentBytes(), ladder);
         } catch (IOException e) {
             log.warn("a stored blob of {} bytes cannot be read; check the disk", old.sizeBytes());
+            hasSkipped = true;
             return Optional.empty();
         }
         Digest name = names.nameForTailKey(tail.key(), content.digest());

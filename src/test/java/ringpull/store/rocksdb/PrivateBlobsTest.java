@@ -170,6 +170,20 @@ class PrivateBlobsTest {
     }
 
     @Test
+    void aFileThatWasAwayAtTheFirstStartIsConvertedWhenItIsBack() throws Exception {
+        storeAndClose(tailed(layer), "", SOURCE);
+        Path file =
+                state.resolve("blobs/sha256").resolve(Digest.of(tailed(layer)).hex());
+        Path away = Files.move(file, state.resolve("away"));
+        open().close();
+        Files.move(away, file);
+
+        try (RocksBlobStore store = open()) {
+            assertHasOnly(store, layer);
+        }
+    }
+
+    @Test
     void aConversionThatACrashInterruptedIsFinished() throws Exception {
         storeAndClose(tailed(layer), "", SOURCE);
         Files.move(

@@ -229,10 +229,12 @@ public final class NameRecorder implements Arrivals, AutoCloseable {
         Holdings holdings = new Holdings(store);
         if (!hasRecovered) {
             hasRecovered = true;
-            // A crash may have lost names. Blobs that were used since then get theirs from the request, which may still
-            // run.
-            Stream<BlobSummary> lost =
-                    holdings.unnamed().filter(blob -> blob.lastUse().isBefore(startedAt));
+            // A crash may have lost names. Files that were added since then get theirs from the command, which may
+            // still run.
+            Stream<BlobSummary> lost = holdings.unnamed()
+                    .filter(blob -> blob.lastUse().isBefore(startedAt)
+                            || store.find(blob.digest()).stream()
+                                    .noneMatch(found -> found.sources().contains(StoredBlob.ADDED)));
             if (DerivedNames.record(store, clock, lost) > 0) {
                 holdings = new Holdings(store);
             }
