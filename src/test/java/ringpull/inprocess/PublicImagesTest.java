@@ -21,6 +21,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import ringpull.Slow;
+import ringpull.api.client.CommandFailed;
 import ringpull.api.client.ControlClient;
 import ringpull.api.client.PullStream;
 import ringpull.api.client.RegistryLogins;
@@ -374,7 +375,16 @@ class PublicImagesTest extends GatewayFixture {
                 assertThatThrownBy(() -> resolved.write(temp.resolve("f"), quiet))
                         .hasMessageContaining("401");
             } else {
-                assertThat(resolved.write(temp.resolve("f"), quiet).layers()).isEqualTo(2);
+                // The first attempt's other layer may still be logging in, and its failure then begins a new pause.
+                Await.until("a write after the pause", () -> {
+                    endOutage();
+                    try {
+                        return resolved.write(temp.resolve("f"), quiet).layers() == 2;
+                    } catch (CommandFailed e) {
+                        assertThat(e).hasMessageContaining("503");
+                        return false;
+                    }
+                });
             }
         }
     }
