@@ -402,7 +402,7 @@ class SharedFoldersTest {
         Ran ran = succeeded(asUser(node, "pull", "--atomic", "--to", to("data"), "file://" + share));
 
         assertThat(ran.err()).contains("copies 1001 small files itself");
-        assertThat(ran.out()).contains("has 1002 of 1002 files").doesNotContain("sample-", "of 1001 files");
+        assertThat(ran.out()).contains("has 1002 of 1002 files").doesNotContain("sample-", "has 1001 of");
         assertThat(readFromShare()).isEqualTo(WEIGHTS.sizeBytes());
         assertThat(temp.resolve("data/weights.safetensors")).hasBinaryContent(WEIGHTS.bytes());
         for (int i = 0; i <= 1000; i++) {

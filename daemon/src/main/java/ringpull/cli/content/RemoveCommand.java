@@ -50,7 +50,7 @@ import ringpull.v1.RemoveRequest;
             "  ringpull rm registry.example/team/image:tag",
             "  ringpull rm --everywhere --dry-run hf://Qwen/Qwen3-8B",
             "",
-            "Keys of --json: dry_run, unknown, unchecked (always empty),"
+            "Keys of --json: dry_run, unknown, unchecked (a list that is always empty),"
                     + " nodes [node, names, blobs, freed_bytes, shared_bytes, refusals], left (after a drain), "
                     + NodesOption.MISSED_KEYS
         })
