@@ -39,6 +39,7 @@ import ringpull.core.blob.Reference;
 import ringpull.core.config.Config;
 import ringpull.core.files.PathFilter;
 import ringpull.core.files.WholeFile;
+import ringpull.core.limits.Pools;
 import ringpull.demo.NodeConfig;
 import ringpull.origin.OriginContract;
 import ringpull.origin.bucket.BucketFiles;
@@ -194,6 +195,46 @@ class ObjectStoresTest extends LocalRingFixture {
         pull(node, 0, FOLDER);
 
         assertThat(node.storedFile(Digest.of(utf8("a")))).exists();
+    }
+
+    @Test
+    void onlyAChecksumFileThatTheListingShowsIsRequested() throws Exception {
+        Files.delete(temp.resolve("credentials"));
+        store.objects.put("m/b", utf8("b"));
+        store.objects.put("m/b.sha256", utf8(Digest.of(utf8("stale")).hex()));
+        LocalNode node = node("64 MiB");
+
+        Ran ran = pull(node, 1, FOLDER, "--exclude=*.sha256");
+
+        assertThat(ran.err()).contains("b does not match");
+        assertThat(to.resolve("a")).hasContent("a");
+        assertThat(store.requests.stream().map(ObjectStore.Request::key).filter(key -> key.endsWith(".sha256")))
+                .containsOnly("m/b.sha256");
+    }
+
+    @Test
+    void moreSmallFilesComeAtOnceThanLargeOnes() throws Exception {
+        store.objects.clear();
+        for (int i = 0; i < 2 * Pools.SMALL_FILES_AT_ONCE; i++) {
+            store.objects.put("m/" + i, utf8("file " + i));
+        }
+        CountDownLatch together = new CountDownLatch(Pools.SMALL_FILES_AT_ONCE);
+        store.rule = request -> {
+            if (request.isDownload()) {
+                together.countDown();
+                together.await();
+            }
+            return "";
+        };
+
+        pull(node("64 MiB"), 0, FOLDER);
+
+        assertThat(store.requests.stream()
+                        .filter(ObjectStore.Request::isDownload)
+                        .limit(Pools.SMALL_FILES_AT_ONCE)
+                        .map(ObjectStore.Request::key))
+                .doesNotHaveDuplicates();
+        assertThat(to.resolve("31")).hasContent("file 31");
     }
 
     @Test

@@ -104,6 +104,9 @@ final class ContentCall {
         AtomicReference<PullCall> current = new AtomicReference<>(call);
         Caller caller = caller(request, () -> renewals.ask(Objects.requireNonNull(current.get())));
         Resolved resolved = sources.catalog().resolve(name, caller);
+        if (request.getLacksChecksumFile() && resolved instanceof Resolved.Web(WebFile file)) {
+            file.skipChecksumFile();
+        }
         Contents.Builder contents = Contents.newBuilder();
         try {
             contents.setName(resolved.name())

@@ -51,7 +51,7 @@ public final class ControlServer implements AutoCloseable {
 
     private static final int REQUEST_BYTES_MAX = 64 << 10;
     private static final int METADATA_BYTES_MAX = 8 << 10;
-    private static final int CALLS_PER_CONNECTION_MAX = 2 * Pools.FILES_AT_ONCE;
+    private static final int CALLS_PER_CONNECTION_MAX = 2 * Pools.SMALL_FILES_AT_ONCE;
     private static final long STOP_SECONDS = 2;
 
     private final Path socket;

@@ -93,11 +93,16 @@ final class ControlService extends ControlGrpc.ControlImplBase {
     /** A resolve may still hold its permit when its fetch arrives, so they do not share a limit. */
     private final Semaphore resolves = new Semaphore(PULLS_MAX + PULLS_WAITING_MAX);
 
+    /** For the resolves and fetches of small files. As many commands fit as with large ones. */
+    private final Semaphore smallCalls =
+            new Semaphore(2 * (PULLS_MAX + PULLS_WAITING_MAX) * Pools.SMALL_FILES_AT_ONCE / PULLS_MAX);
+
     private final Semaphore rangeReads = new Semaphore(User.CALLS_MAX);
 
     private final UrlRenewals renewals = new UrlRenewals();
     private final Turns resolveTurns = new Turns(PULLS_MAX);
     private final Turns pullTurns = new Turns(PULLS_MAX);
+    private final Turns smallTurns = new Turns(2 * Pools.SMALL_FILES_AT_ONCE);
     private final Turns layerTurns = new Turns(LAYERS_MAX);
     private final NamespaceTurns namespaces = new NamespaceTurns();
     private final Semaphore verifications = new Semaphore(VERIFICATIONS_MAX);
@@ -295,16 +300,20 @@ final class ControlService extends ControlGrpc.ControlImplBase {
                 namespace.isEmpty() ? resolveTurns : namespaces.of(namespace).resolves();
         inTurn(
                 observer,
-                new Queue(resolves, List.of(turns), ""),
+                isSmall(request) ? smallQueue() : new Queue(resolves, List.of(turns), ""),
                 false,
                 (content, events) -> events.finish(UrlVersions.addTo(content.resolve(request), granted)));
     }
 
     @Override
     public void fetch(FetchRequest request, StreamObserver<ImagePullEvent> observer) {
+        boolean isSmall = ConnectionPins.granted()
+                .find(request.getId())
+                .filter(name -> isSmall(name.request()))
+                .isPresent();
         inTurn(
                 observer,
-                new Queue(pulls, turnsOf(request), request.getId()),
+                isSmall ? smallQueue() : new Queue(pulls, turnsOf(request), request.getId()),
                 request.getMayBypassStore(),
                 (content, _) -> {
                     if (request.hasBlob()) {
@@ -323,6 +332,17 @@ final class ControlService extends ControlGrpc.ControlImplBase {
                         content.fetch(request.getId());
                     }
                 });
+    }
+
+    /** The files of a volume share its turn, whatever their sizes are. */
+    private static boolean isSmall(ResolveRequest request) {
+        return request.getIsSmall()
+                && !request.getUrl().isEmpty()
+                && request.getTenantNamespace().isEmpty();
+    }
+
+    private Queue smallQueue() {
+        return new Queue(smallCalls, List.of(smallTurns), "");
     }
 
     private static List<String> digests(String first, List<String> more) {

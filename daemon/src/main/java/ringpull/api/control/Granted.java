@@ -29,7 +29,7 @@ final class Granted implements AutoCloseable {
     /** An artifact may name further ones, so the layers of earlier names are kept. */
     private static final int LAYERS_MAX = 1 << 19;
 
-    /** Limit of names that are resolved and not yet fetched. A mount has up to eleven. */
+    /** Limit of names that are resolved and not yet fetched. A mount has up to nineteen. */
     static final int NAMES_MAX = 32;
 
     private static final int ENTRY_BYTES = 256;

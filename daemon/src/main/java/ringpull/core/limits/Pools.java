@@ -26,6 +26,9 @@ public final class Pools {
     /** One thread hashes a new file in order, so a fast link needs this many at once. The limits of all kinds of pulls derive from it. */
     public static final int FILES_AT_ONCE = 8;
 
+    /** A small file of a bucket costs round trips, and hardly any bandwidth. */
+    public static final int SMALL_FILES_AT_ONCE = 2 * FILES_AT_ONCE;
+
     private static final int WORKERS_MAX = 32;
     private static final int EVENT_LOOPS_MAX = 16;
     private static final Duration IDLE = Duration.ofSeconds(20);

@@ -53,7 +53,7 @@ record BucketContents(Reference.Bucket name, List<BucketObject> objects, List<St
             }
         }
         BucketContents single =
-                new BucketContents(name.canonical(), List.of(new BucketObject(store, name, object)), List.of());
+                new BucketContents(name.canonical(), List.of(new BucketObject(store, name, object, false)), List.of());
         try {
             return object.version().sizeBytes() > 0 ? single : folder(name.asFolder(), store);
         } catch (FileNotFoundException e) {
@@ -88,7 +88,7 @@ record BucketContents(Reference.Bucket name, List<BucketObject> objects, List<St
             token = page.next();
             if (token.isEmpty() && !page.isTruncated()) {
                 List<BucketObject> objects = withoutParents(files, folders)
-                        .map(entry -> new BucketObject(store, name, entry))
+                        .map(entry -> new BucketObject(store, name, entry, !files.containsKey(entry.key() + ".sha256")))
                         .toList();
                 if (objects.stream().allMatch(BucketObject::isMarker)) {
                     throw new FileNotFoundException("there is no file below " + name.text());

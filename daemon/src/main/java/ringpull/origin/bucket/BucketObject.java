@@ -18,9 +18,11 @@ public final class BucketObject {
     private final Reference.Bucket listed;
 
     private final BucketStore.Entry entry;
+    private final boolean lacksChecksumFile;
     private BucketStore.Renewal ofLastLink = () -> {};
 
-    BucketObject(BucketStore store, Reference.Bucket listed, BucketStore.Entry entry) {
+    BucketObject(BucketStore store, Reference.Bucket listed, BucketStore.Entry entry, boolean lacksChecksumFile) {
+        this.lacksChecksumFile = lacksChecksumFile;
         this.store = store;
         this.listed = listed;
         this.entry = entry;
@@ -48,6 +50,11 @@ public final class BucketObject {
     /** The ETag or, from a store that has none, the time. Both have the form of a download's header. */
     public String validator() {
         return entry.version().validator();
+    }
+
+    /** Whether the listing of its folder shows that there is no {@code NAME.sha256} beside it. */
+    public boolean lacksChecksumFile() {
+        return lacksChecksumFile;
     }
 
     /** Without an ETag, two versions of one second look the same. */

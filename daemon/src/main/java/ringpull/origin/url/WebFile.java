@@ -10,6 +10,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.Set;
 import java.util.function.BiConsumer;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
@@ -38,6 +39,8 @@ public final class WebFile implements RemoteFile {
     private static final List<String> DIGEST_HEADERS =
             List.of("Repr-Digest", "Digest", "X-Checksum-Sha256", "x-amz-checksum-sha256");
 
+    private static final Set<String> EMPTY_TAGS = Set.of("", "\"\"", "W/", "W/\"\"");
+
     private final String key;
     private final boolean isPrivate;
     private final UrlRequests requests;
@@ -45,6 +48,8 @@ public final class WebFile implements RemoteFile {
     private final BiConsumer<Source, Reader> names;
 
     private @Nullable Probe probe;
+    private @Nullable ImageName versionName;
+    private boolean mayHaveChecksumFile = true;
 
     /** Signs the URL again. */
     public interface Renewal {
@@ -112,10 +117,13 @@ public final class WebFile implements RemoteFile {
     /** The name under which the ring records the digest of that version. It does not depend on the URL's signature. */
     @Override
     public ImageName versionName() throws OriginException, InterruptedException {
-        Probe first = probe();
-        ImageName name = requests.nameOf(
-                new Version(first.version.sizeBytes(), first.identity().orElse("")));
-        return isPrivate ? PrivateNames.privateVersion(name) : name;
+        if (versionName == null) {
+            Probe first = probe();
+            ImageName name = requests.nameOf(
+                    new Version(first.version.sizeBytes(), first.identity().orElse("")));
+            versionName = isPrivate ? PrivateNames.privateVersion(name) : name;
+        }
+        return versionName;
     }
 
     @Override
@@ -200,9 +208,14 @@ public final class WebFile implements RemoteFile {
                 && first.version.sizeBytes() > Origin.SMALL_FILE_BYTES) {
             stated = requests.briefly(this::checksumOfS3);
         }
-        return stated.isPresent()
+        return stated.isPresent() || !mayHaveChecksumFile
                 ? stated
                 : requests.briefly(() -> ChecksumFile.read(requests.url().path(), requests::sibling));
+    }
+
+    /** For a caller whose listing of the folder shows no {@code .sha256} file. */
+    public void skipChecksumFile() {
+        mayHaveChecksumFile = false;
     }
 
     /** S3 states a checksum only on request, and not for a range. */
@@ -214,12 +227,12 @@ public final class WebFile implements RemoteFile {
 
     /** A store without checksums may send an empty one. */
     private static Optional<String> etag(HttpAnswer answer) {
-        return answer.header("ETag").filter(tag -> !tag.matches("(W/)?(\"\")?"));
+        return answer.header("ETag").filter(tag -> !EMPTY_TAGS.contains(tag));
     }
 
     private static String validator(HttpAnswer answer) {
         return etag(answer)
-                .map(tag -> tag.replaceFirst("^W/", ""))
+                .map(tag -> tag.startsWith("W/") ? tag.substring(2) : tag)
                 .or(() -> answer.header("Last-Modified"))
                 .orElse("");
     }

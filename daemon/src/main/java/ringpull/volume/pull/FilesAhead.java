@@ -6,6 +6,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.ExecutorService;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.function.Consumer;
 import ringpull.api.client.CommandFailed;
@@ -25,12 +26,15 @@ public final class FilesAhead implements AutoCloseable {
     /** Until a volume has its turn, it must leave the daemon's queue to others. */
     private static final int QUEUED_MAX = 2;
 
+    private static final int PLACES_OF_LARGE_FILE = Pools.SMALL_FILES_AT_ONCE / Pools.FILES_AT_ONCE;
+
     private final ControlClient daemon;
     private final List<PullTarget> targets;
     private final long availableBytes;
     private final ResolveRequest options;
     private final Map<Integer, Download> started = new HashMap<>();
 
+    private final ExecutorService threads = Pools.platform("pull-ahead", Pools.SMALL_FILES_AT_ONCE);
     private int index = -1;
 
     /** The targets before this one have been started or passed over. */
@@ -105,9 +109,14 @@ public final class FilesAhead implements AutoCloseable {
         long freeBytes = availableBytes;
         boolean mayQueue =
                 options.hasTenantDockerConfig() && started.values().stream().noneMatch(download -> download.hasTurn);
-        int atOnce = mayQueue ? QUEUED_MAX : Pools.FILES_AT_ONCE;
-        for (int i = index; i < Math.min(targets.size(), index + atOnce); i++) {
+        int end = Math.min(targets.size(), index + (mayQueue ? QUEUED_MAX : Pools.SMALL_FILES_AT_ONCE));
+        int places = 0;
+        for (int i = index; i < end; i++) {
             PullTarget next = targets.get(i);
+            places += next.listed().filter(ListedFile::isSmall).isPresent() ? 1 : PLACES_OF_LARGE_FILE;
+            if (places > Pools.SMALL_FILES_AT_ONCE) {
+                break;
+            }
             if (i < considered && !started.containsKey(i)) {
                 continue;
             }
@@ -124,7 +133,7 @@ public final class FilesAhead implements AutoCloseable {
 
     @Override
     public void close() {
-        started.values().forEach(download -> download.thread.interrupt());
+        threads.shutdownNow();
     }
 
     /** Has a thread of its own, because the daemon may ask for a new URL at any time. */
@@ -132,12 +141,11 @@ public final class FilesAhead implements AutoCloseable {
         /** Ends with an empty element. */
         private final BlockingQueue<Optional<ImagePullEvent>> events = new LinkedBlockingQueue<>();
 
-        private final Thread thread;
         private volatile boolean arrived;
         private volatile boolean hasTurn;
 
         Download(PullTarget target, Receiver receiver) {
-            thread = Thread.ofPlatform().daemon().name("pull-ahead").start(() -> run(target, receiver));
+            threads.execute(() -> run(target, receiver));
         }
 
         private void run(PullTarget target, Receiver receiver) {

@@ -19,6 +19,8 @@ record ListedObject(BucketObject object) implements ListedFile {
     /** Checking the right to read a smaller object takes as long as comparing it. */
     private static final int VERSIONED_BYTES_MIN = 256 << 10;
 
+    private static final int SMALL_BYTES_MAX = 1 << 20;
+
     @Override
     public Reference reference() {
         return new Reference.Bucket(object.name());
@@ -32,6 +34,11 @@ record ListedObject(BucketObject object) implements ListedFile {
     @Override
     public long sizeBytes() {
         return object.sizeBytes();
+    }
+
+    @Override
+    public boolean isSmall() {
+        return sizeBytes() <= SMALL_BYTES_MAX;
     }
 
     @Override
@@ -64,6 +71,8 @@ record ListedObject(BucketObject object) implements ListedFile {
                     .setBearer(link.bearer())
                     .setPrivateUrl(link.isPrivate())
                     .setRenews(true)
+                    .setIsSmall(isSmall())
+                    .setLacksChecksumFile(object.lacksChecksumFile())
                     .setWantsUrlVersion(request.getDigest().isEmpty());
             Contents contents = daemon.resolve(request.build(), listener);
             if (contents.hasUrlVersion()) {
