@@ -5,6 +5,7 @@ import static ringpull.host.os.Libc.LIBC;
 import static ringpull.host.os.Libc.O_RDONLY;
 import static ringpull.host.os.Libc.O_RDWR;
 
+import com.google.common.math.LongMath;
 import java.io.EOFException;
 import java.io.IOException;
 import java.lang.foreign.Arena;
@@ -15,6 +16,7 @@ import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.time.Instant;
 import java.util.stream.Stream;
 import jnr.ffi.Memory;
 import jnr.ffi.Pointer;
@@ -46,6 +48,7 @@ public final class Descriptor implements AutoCloseable {
     private static final int MFD_ALLOW_SEALING = 2;
     private static final int POSIX_FADV_DONTNEED = 4;
     private static final int SEEK_SET = 0;
+    private static final int UTIME_OMIT = (1 << 30) - 2;
     private static final long FICLONERANGE = 0x4020940DL;
 
     /** A multiple of the page size on all processors, and so of the alignment that direct reads need. */
@@ -198,6 +201,26 @@ public final class Descriptor implements AutoCloseable {
 
     public long sizeBytes() throws IOException {
         return Files.size(path());
+    }
+
+    /** @param freeBytes for ordinary users */
+    public record Space(long totalBytes, long freeBytes) {}
+
+    /** Returns the size of its file system, which is zero if that reports none. */
+    public Space space() {
+        long[] status = new long[16];
+        var _ = LIBC.fstatfs(number, status);
+        long blockBytes = status[Libc.F_FRSIZE];
+        return new Space(
+                LongMath.saturatedMultiply(status[Libc.F_BLOCKS], blockBytes),
+                LongMath.saturatedMultiply(status[Libc.F_BAVAIL], blockBytes));
+    }
+
+    /** Sets the mtime of a file that this user owns. */
+    public void setModified(Instant time) throws IOException {
+        if (LIBC.futimens(number, new long[] {0, UTIME_OMIT, time.getEpochSecond(), time.getNano()}) != 0) {
+            throw Errno.failure("cannot set the time");
+        }
     }
 
     /** Syncs this file or folder. Succeeds on file systems that have no such operation, as some have none for folders. */

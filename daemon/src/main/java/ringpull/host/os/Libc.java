@@ -33,9 +33,11 @@ public interface Libc {
 
     // Indexes in struct statfs, as an array of 16 longs.
     int F_BSIZE = 1;
+    int F_BLOCKS = 2;
     int F_BAVAIL = 4;
     int F_FILES = 5;
     int F_FFREE = 6;
+    int F_FRSIZE = 9;
 
     int openat(int dirfd, @In byte[] path, int flags, int mode);
 
@@ -83,9 +85,13 @@ public interface Libc {
 
     int utimensat(int dirfd, @In byte[] path, @In long[] times, int flags);
 
+    int futimens(int fd, @In long[] times);
+
     int statx(int dirfd, @In byte[] path, int flags, int mask, @Out byte[] buf);
 
     int statfs(@In byte[] path, @Out long[] buf);
+
+    int fstatfs(int fd, @Out long[] buf);
 
     long fgetxattr(int fd, String name, @Out byte[] value, long size);
 

@@ -1,6 +1,5 @@
 package ringpull.volume.folder;
 
-import java.io.File;
 import java.io.IOException;
 import ringpull.core.text.Quantities;
 import ringpull.host.os.Descriptor;
@@ -34,11 +33,11 @@ public final class FreeSpace {
 
     /** Checks that this many more bytes may be written in a folder. Passes on file systems that report no size. */
     static void check(Descriptor folder, long bytes) throws Exhausted {
-        File where = folder.path().toFile();
-        long totalBytes = where.getTotalSpace();
-        long freeBytes = where.getUsableSpace();
+        Descriptor.Space space = folder.space();
+        long totalBytes = space.totalBytes();
+        long freeBytes = space.freeBytes();
         long reserveBytes = reserveBytes(totalBytes);
-        if (totalBytes > 0 && bytes > 0 && bytes > freeBytes - reserveBytes) {
+        if (totalBytes > 0 && bytes > 0 && freeBytes >= 0 && bytes > freeBytes - reserveBytes) {
             throw new Exhausted(
                     "not enough free space on the target disk: " + Quantities.bytes(bytes) + " are needed and "
                             + Quantities.bytes(freeBytes) + " are free, of which " + Quantities.bytes(reserveBytes)

@@ -150,8 +150,12 @@ public final class UnnamedFile implements AutoCloseable {
             Instant modified = original.isPresent()
                     ? original.get()
                     : Files.getLastModifiedTime(path).toInstant().minusNanos(1);
-            Files.setLastModifiedTime(path, FileTime.from(modified));
-            return Optional.of(unnamed == null ? CopyRecord.inode(path).status() : FileStatus.of(unnamed));
+            if (unnamed == null) {
+                Files.setLastModifiedTime(path, FileTime.from(modified));
+                return Optional.of(CopyRecord.inode(path).status());
+            }
+            unnamed.setModified(modified);
+            return Optional.of(FileStatus.of(unnamed));
         } catch (IOException e) {
             return Optional.empty();
         } finally {
