@@ -10,10 +10,10 @@ import java.util.Deque;
 import java.util.Iterator;
 import java.util.List;
 import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import ringpull.core.blob.Chain;
 import ringpull.core.blob.Digest;
+import ringpull.core.limits.Pools;
 import ringpull.core.limits.Tasks;
 import ringpull.host.os.Consistency;
 import ringpull.host.os.Descriptor;
@@ -24,8 +24,7 @@ import ringpull.volume.folder.Pack;
 final class PackedFiles implements AutoCloseable {
     private static final int THREADS = 4;
 
-    private final ExecutorService threads = Executors.newFixedThreadPool(
-            THREADS, Thread.ofPlatform().daemon().name("pack-", 0).factory());
+    private final ExecutorService threads = Pools.platform("pack", THREADS);
 
     private final Iterator<Pack> unread;
     private final Deque<Future<Read>> ahead = new ArrayDeque<>();

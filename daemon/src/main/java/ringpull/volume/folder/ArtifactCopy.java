@@ -121,13 +121,9 @@ public final class ArtifactCopy implements AutoCloseable {
 
     /** Whether a folder has an entry with a file's name. */
     public static boolean exists(Path folder, String name) {
-        try {
-            RelativePath path = RelativePath.parse(name);
-            return !path.equals(RelativePath.TOP)
-                    && Files.exists(folder.resolve(path.toString()), LinkOption.NOFOLLOW_LINKS);
-        } catch (IllegalArgumentException e) {
-            return false; // writing it reports that
-        }
+        return RelativePath.ofEntry(name)
+                .filter(path -> Files.exists(folder.resolve(path.toString()), LinkOption.NOFOLLOW_LINKS))
+                .isPresent();
     }
 
     /** See {@link LayerWriter#mayReuse}. */

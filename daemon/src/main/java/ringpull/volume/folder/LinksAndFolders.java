@@ -19,15 +19,10 @@ public record LinksAndFolders(List<Map.Entry<String, Path>> links, List<String> 
     /** The empty folders of a bucket. A key may have any text, so markers whose names no folder can have are left out. */
     public static LinksAndFolders ofMarkers(List<String> folders) {
         return new LinksAndFolders(
-                List.of(), folders.stream().filter(LinksAndFolders::isValid).toList());
-    }
-
-    private static boolean isValid(String folder) {
-        try {
-            return !RelativePath.parse(folder).isTop();
-        } catch (IllegalArgumentException e) {
-            return false;
-        }
+                List.of(),
+                folders.stream()
+                        .filter(folder -> RelativePath.ofEntry(folder).isPresent())
+                        .toList());
     }
 
     public LinksAndFolders {

@@ -6,10 +6,10 @@ import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReferenceArray;
 import java.util.stream.IntStream;
+import ringpull.core.limits.Pools;
 import ringpull.core.limits.Tasks;
 
 /** Runs short, blocking calls for many files. Each thread takes the next file itself, because a handover would cost more than a call. */
@@ -34,8 +34,7 @@ final class Parallel {
             return true;
         };
         int threads = Math.min(items.size(), threadsMax);
-        try (ExecutorService pool = Executors.newFixedThreadPool(
-                threads, Thread.ofPlatform().daemon().name("files-", 0).factory())) {
+        try (ExecutorService pool = Pools.platform("files", threads)) {
             var _ = Tasks.results(pool.invokeAll(Collections.nCopies(threads, work)), Tasks.only(IOException.class));
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();

@@ -6,10 +6,10 @@ import java.util.Deque;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.Semaphore;
 import java.util.function.Consumer;
+import ringpull.core.limits.Pools;
 import ringpull.core.limits.Tasks;
 
 /**
@@ -30,8 +30,7 @@ final class WriteQueue<T> implements AutoCloseable {
     private static final int GROUPS_MAX = 2 * THREADS;
     private static final int WAITING_MAX = 1_024;
 
-    private final ExecutorService threads = Executors.newFixedThreadPool(
-            THREADS, Thread.ofPlatform().daemon().name("write-", 0).factory());
+    private final ExecutorService threads = Pools.platform("write", THREADS);
 
     private final Deque<Future<List<T>>> waiting = new ArrayDeque<>();
     private final List<Future<List<T>>> large = new ArrayList<>();
