@@ -29,7 +29,7 @@ import ringpull.volume.squashfs.SquashfsImage;
 final class TrainCommand implements Callable<Integer> {
     private final DaemonStarter starter;
 
-    /** The launcher's temporary folder, with the socket of a daemon that has {@code ring://train}. */
+    /** The launcher's temporary folder, with the configuration and the socket of a daemon. */
     @Option(names = "--rehearse", hidden = true)
     private Optional<Path> folder = Optional.empty();
 
@@ -44,8 +44,14 @@ final class TrainCommand implements Callable<Integer> {
                 "this command works only through the launcher script, and takes no arguments: ringpull train"));
         Path socket = work.resolve("control.sock");
         run("status", "--socket=" + socket);
+        run(
+                "add",
+                "--socket=" + socket,
+                "--name=train",
+                work.resolve("ringpull.toml").toString());
         String name = Reference.Published.of("train").text();
         run("pull", "--socket=" + socket, name);
+        run("pull", "--socket=" + socket, name, "--to=" + work.resolve("copy"));
         // The rest fails without a registry, but only after it has run most of the code that starts each step of a
         // Slurm job.
         String none = work.resolve("none").toString();

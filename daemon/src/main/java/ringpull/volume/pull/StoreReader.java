@@ -23,6 +23,7 @@ import ringpull.core.config.Config;
 import ringpull.core.limits.Timeouts;
 import ringpull.core.limits.Wait;
 import ringpull.core.manifest.ContentPart;
+import ringpull.core.manifest.ManifestJson;
 import ringpull.host.containerd.MirrorClient;
 import ringpull.host.os.Descriptor;
 import ringpull.host.os.UnixSocket;
@@ -59,13 +60,17 @@ public final class StoreReader implements AutoCloseable {
                 : daemon.read(digest).closingData();
     }
 
-    /** Like {@link #open}. The mirror also serves a manifest for which the store had no space. */
+    /**
+     * Like {@link #open}. The control socket comes first, because a client for the mirror takes long to start. The mirror also serves
+     * a manifest for which the store had no space.
+     */
     byte[] manifest(Digest digest, Optional<Source> repository) throws IOException, InterruptedException {
-        if (repository.isPresent()) {
-            return mirror().manifest(repository.get(), digest).json().toByteArray();
-        }
-        try (InputStream in = open(digest, repository)) {
-            return in.readAllBytes();
+        try (InputStream in = open(digest, Optional.empty())) {
+            return in.readNBytes(ManifestJson.BYTES_MAX);
+        } catch (CommandFailed e) {
+            return mirror().manifest(repository.orElseThrow(() -> e), digest)
+                    .json()
+                    .toByteArray();
         }
     }
 
