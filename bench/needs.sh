@@ -24,6 +24,7 @@ declare -A needs_of=(
   [hf]='nginx curl tc hf'
   [volume]='nginx curl hf'
   [files]='nginx curl tc rsync'
+  [many]='curl rsync'
   [delta]='nginx curl tc'
   [crowd]='nginx curl tc'
   [stage]='openssl'

@@ -32,6 +32,7 @@ public final class Bench {
                 case "hf" -> new ModelLoads(run).measure();
                 case "delta" -> new Deltas(run).measure();
                 case "files" -> new SmallFiles(run).measure();
+                case "many" -> new ManyFiles(run).measure();
                 case "volume" -> new VolumeBench(run).measure();
                 case "cold-start" -> new ColdStart(run).measure();
                 case "share" -> new ShareBench(run).measure();

@@ -1,5 +1,6 @@
 package ringpull.bench;
 
+import com.google.common.collect.Maps;
 import java.net.URI;
 import java.util.ArrayList;
 import java.util.List;
@@ -47,10 +48,15 @@ final class FarHub {
 
     /** Adds a new model with nine small files and these shards, and returns its name. */
     String publish(int shards, int shardBytes) {
+        return publish(Maps.transformValues(SMALL_FILES, bytes -> Content.random(bytes, bytes)), shards, shardBytes);
+    }
+
+    /** The same with other small files, each of which has one piece. */
+    String publish(Map<String, Content> small, int shards, int shardBytes) {
         String model = "team/model" + ThreadLocalRandom.current().nextInt(Integer.MAX_VALUE);
-        List<String> names = new ArrayList<>(SMALL_FILES.keySet());
+        List<String> names = new ArrayList<>(small.keySet());
         List<String> tree = new ArrayList<>();
-        SMALL_FILES.forEach((name, bytes) -> tree.add(addSmallFile(model, name, bytes)));
+        small.forEach((name, file) -> tree.add(addSmallFile(model, name, file)));
         for (int i = 1; i <= shards; i++) {
             // HubLoader checks the size with which the name begins.
             String number = shards == 1 ? "" : Bench.format("-%05d-of-%05d", i, shards);
@@ -77,8 +83,7 @@ final class FarHub {
     }
 
     /** Returns the file's entry in the tree. */
-    private String addSmallFile(String model, String name, int bytes) {
-        Content file = Content.random(bytes, bytes);
+    private String addSmallFile(String model, String name, Content file) {
         String oid = ModelHub.gitName(file.pieces().getFirst());
         String etag = "\"" + oid + "\"";
         String cached = "/api/resolve-cache/models/" + model + "/" + COMMIT + "/" + name;
@@ -86,7 +91,7 @@ final class FarHub {
                 Map.of("X-Repo-Commit", COMMIT, "X-Linked-Etag", etag, "Location", cached + "?etag=%22" + oid + "%22");
         resolve(model, name, Reply.empty(307, headers));
         routes.put(cached, request -> Reply.file(request, Map.of("X-Repo-Commit", COMMIT, "ETag", etag), file));
-        return Bench.format("{\"type\":\"file\",\"oid\":\"%s\",\"size\":%d,\"path\":\"%s\"}", oid, bytes, name);
+        return Bench.format("{\"type\":\"file\",\"oid\":\"%s\",\"size\":%d,\"path\":\"%s\"}", oid, file.size(), name);
     }
 
     /** Returns the shard's entry in the tree. */

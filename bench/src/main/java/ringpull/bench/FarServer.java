@@ -46,7 +46,7 @@ final class FarServer implements AutoCloseable {
     private static final Pattern RANGE = Pattern.compile("bytes=(\\d+)-(\\d*)");
 
     /** @param headers their names are in lower case */
-    record Request(String method, String path, Map<String, String> headers, String body) {
+    record Request(String method, String path, String query, Map<String, String> headers, String body) {
         String header(String name) {
             return headers.getOrDefault(name, "");
         }
@@ -173,14 +173,16 @@ final class FarServer implements AutoCloseable {
     }
 
     private static Request read(InputStream in) throws IOException {
-        String[] words = line(in).split("[ ?]", -1);
+        String[] words = line(in).split(" ", -1);
+        String[] target = words[1].split("\\?", 2);
         Map<String, String> headers = new HashMap<>();
         for (String line = line(in); !line.isEmpty(); line = line(in)) {
             String[] header = line.split(": *", 2);
             headers.put(header[0].toLowerCase(Locale.ROOT), header[1]);
         }
         byte[] body = in.readNBytes(Integer.parseInt(headers.getOrDefault("content-length", "0")));
-        return new Request(words[0], words[1], headers, new String(body, ISO_8859_1));
+        return new Request(
+                words[0], target[0], target.length > 1 ? target[1] : "", headers, new String(body, ISO_8859_1));
     }
 
     private static String line(InputStream in) throws IOException {

@@ -56,8 +56,11 @@ final class SmallFiles {
         }
     }
 
-    /** @param cpuSeconds of the commands, the daemons and rsync's server */
-    private record Cost(double seconds, double cpuSeconds) {}
+    /**
+     * @param cpuSeconds of the commands, the daemons and rsync's server
+     * @param daemonsSeconds the daemons' part of that
+     */
+    private record Cost(double seconds, double cpuSeconds, double daemonsSeconds) {}
 
     private record Servers(CountedOrigin registry, Process rsync) {}
 
@@ -199,13 +202,15 @@ final class SmallFiles {
         String name = step.name().toLowerCase(Locale.ROOT);
         double seconds = median(rounds, round -> round.get(step).seconds);
         double cpuSeconds = median(rounds, round -> round.get(step).cpuSeconds);
+        double daemonsSeconds = median(rounds, round -> round.get(step).daemonsSeconds);
         double rsyncSeconds = median(rounds, round -> round.get(Step.RSYNC).seconds);
         double ratio = median(rounds, round -> round.get(step).seconds / round.get(Step.RSYNC).seconds);
         Bench.print(
-                "%-8s %6.2f s %6.1f CPU s%s",
+                "%-8s %6.2f s %6.1f CPU s (daemons %5.1f)%s",
                 name,
                 seconds,
                 cpuSeconds,
+                daemonsSeconds,
                 step == Step.RSYNC
                         ? ""
                         : Bench.format(
@@ -215,6 +220,7 @@ final class SmallFiles {
                 .put("name", name)
                 .put("seconds", seconds)
                 .put("cpu_s", cpuSeconds)
+                .put("daemons_cpu_s", daemonsSeconds)
                 .put("rsync_s", rsyncSeconds)
                 .put("ratio", ratio)
                 .put("goal", step.goal);
@@ -293,10 +299,13 @@ final class SmallFiles {
         void time(Step step, Action action) throws IOException, InterruptedException {
             sync();
             double cpuBefore = cpuSeconds();
+            double daemonsBefore = daemonsSeconds();
             long start = System.nanoTime();
             action.run();
             sync();
-            costs.put(step, new Cost(Measure.secondsSince(start), cpuSeconds() - cpuBefore));
+            costs.put(
+                    step,
+                    new Cost(Measure.secondsSince(start), cpuSeconds() - cpuBefore, daemonsSeconds() - daemonsBefore));
         }
 
         /** Times one copy to each of the other nodes, all at once. */
@@ -321,7 +330,13 @@ final class SmallFiles {
         }
 
         private double cpuSeconds() throws IOException {
-            double seconds = Measure.cpuSecondsOfChildren() + Measure.cpuSecondsOfChildren(servers.rsync.pid());
+            return Measure.cpuSecondsOfChildren()
+                    + Measure.cpuSecondsOfChildren(servers.rsync.pid())
+                    + daemonsSeconds();
+        }
+
+        private double daemonsSeconds() throws IOException {
+            double seconds = 0;
             for (BenchNode node : nodes) {
                 seconds += node.cpuSeconds();
             }

@@ -44,7 +44,7 @@ final class VolumeBench {
                         run, config.more("[hub]\nendpoints = [\"" + hub.url() + "\"]\n"), host.enter());
                 TestKubelet kubelet = new TestKubelet(run.file("k"))) {
             String model = hub.publish(0, bytes);
-            Process driver = startDriver(node);
+            Process driver = startDriver(run, node, state);
             try {
                 Pod first = publish(kubelet, "first", model);
                 HubLoader loader = new HubLoader(host, node.mirror() + "/hf", true);
@@ -74,7 +74,8 @@ final class VolumeBench {
         }
     }
 
-    private Process startDriver(BenchNode node) throws IOException {
+    /** Its kubelet's directory is {@code k}. */
+    static Process startDriver(Run run, BenchNode node, Path state) throws IOException {
         Process driver = new ProcessBuilder(NodeProcess.command(List.of(
                         "csi",
                         "--node=node",
@@ -93,21 +94,27 @@ final class VolumeBench {
     private Pod publish(TestKubelet kubelet, String pod, String model) throws IOException {
         long before = diskBytes();
         long start = System.nanoTime();
-        Status status = kubelet.publish(kubelet.volume(pod, "hf://" + model));
-        // The progress of a download has this code too.
-        while (status.getCode() == Status.Code.FAILED_PRECONDITION && System.nanoTime() - start < TIME_MAX.toNanos()) {
-            status = kubelet.publish(kubelet.volume(pod, "hf://" + model));
-        }
+        publish(kubelet, pod, model, TIME_MAX);
         double seconds = Measure.secondsSince(start);
-        if (!status.isOk()) {
-            throw new IOException("the volume was not mounted: " + status);
-        }
         try (Stream<Path> files = Files.list(kubelet.target(pod))) {
             if (files.mapToLong(file -> file.toFile().length()).sum() < bytes) {
                 throw new IOException("the volume is incomplete");
             }
         }
         return new Pod(seconds, diskBytes() - before);
+    }
+
+    /** Repeats kubelet's call until it succeeds. */
+    static void publish(TestKubelet kubelet, String pod, String model, Duration timeout) throws IOException {
+        long start = System.nanoTime();
+        Status status = kubelet.publish(kubelet.volume(pod, "hf://" + model));
+        // The progress of a download has this code too.
+        while (status.getCode() == Status.Code.FAILED_PRECONDITION && System.nanoTime() - start < timeout.toNanos()) {
+            status = kubelet.publish(kubelet.volume(pod, "hf://" + model));
+        }
+        if (!status.isOk()) {
+            throw new IOException("the volume was not mounted: " + status);
+        }
     }
 
     /** Returns the disk use of the store, the mounts, their pins and kubelet's directory. du counts hard-linked files once. */
