@@ -77,6 +77,8 @@ final class ControlService extends ControlGrpc.ControlImplBase {
     private static final String PULLS_REFUSED = PULLS_MAX + " pulls are already running, and " + PULLS_WAITING_MAX
             + " wait: try again when some have ended";
 
+    private static final int RANGE_READS_MAX = 512;
+
     /** Each uses every core. */
     static final int VERIFICATIONS_MAX = 1;
 
@@ -97,7 +99,7 @@ final class ControlService extends ControlGrpc.ControlImplBase {
     private final Semaphore smallCalls =
             new Semaphore(2 * (PULLS_MAX + PULLS_WAITING_MAX) * Pools.SMALL_FILES_AT_ONCE / PULLS_MAX);
 
-    private final Semaphore rangeReads = new Semaphore(User.CALLS_MAX);
+    private final Semaphore rangeReads = new Semaphore(RANGE_READS_MAX);
 
     private final UrlRenewals renewals = new UrlRenewals();
     private final Turns resolveTurns = new Turns(PULLS_MAX);

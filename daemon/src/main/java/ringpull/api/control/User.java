@@ -11,6 +11,7 @@ import java.util.function.Supplier;
 import ringpull.catalog.image.PullFailed;
 import ringpull.core.blob.Reason;
 import ringpull.core.limits.ClientShare;
+import ringpull.core.limits.Pools;
 import ringpull.core.metrics.PublicProblem;
 import ringpull.store.UserShare;
 
@@ -21,7 +22,7 @@ final class User {
     /** A job may run one command for each core. */
     static final int CONNECTIONS_MAX = 256;
 
-    static final int CALLS_MAX = 512;
+    static final int CALLS_MAX = 64 * Pools.SMALL_FILES_AT_ONCE;
 
     /** Limits of the memory for resolved names, and for replies that the client has not read. All users together get twice as much. */
     private static final long GRANTED_BYTES_MAX = 24 << 20;

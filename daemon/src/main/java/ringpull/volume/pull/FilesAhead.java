@@ -113,7 +113,10 @@ public final class FilesAhead implements AutoCloseable {
         int places = 0;
         for (int i = index; i < end; i++) {
             PullTarget next = targets.get(i);
-            places += next.listed().filter(ListedFile::isSmall).isPresent() ? 1 : PLACES_OF_LARGE_FILE;
+            // The daemon has no separate queue for the small files of volumes.
+            boolean isSmall = !options.hasTenantDockerConfig()
+                    && next.listed().filter(ListedFile::isSmall).isPresent();
+            places += isSmall ? 1 : PLACES_OF_LARGE_FILE;
             if (places > Pools.SMALL_FILES_AT_ONCE) {
                 break;
             }
