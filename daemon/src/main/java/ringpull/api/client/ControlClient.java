@@ -368,6 +368,24 @@ public final class ControlClient implements AutoCloseable {
         return unary(stub -> stub.readRange(request)).getData();
     }
 
+    /** Reads and verifies a small blob that was granted to this client. It waits for no download. */
+    public byte[] readWhole(Digest digest, int bytesMax) throws CommandFailed {
+        ByteString all = ByteString.EMPTY;
+        for (ByteString more = read(digest, 0, bytesMax);
+                !more.isEmpty() && all.size() <= bytesMax;
+                more = read(digest, all.size(), bytesMax)) {
+            all = all.concat(more);
+        }
+        byte[] bytes = all.toByteArray();
+        if (!Digest.of(bytes).equals(digest)) {
+            throw new CommandFailed(
+                    ExitCode.FAILED,
+                    Reason.DAMAGED.toString(),
+                    digest + " is damaged in the store: run ringpull verify");
+        }
+        return bytes;
+    }
+
     /** Returns how many more bytes this client can pin. Fails if those are fewer than it needs. */
     public long availableBytes(long neededBytes) throws CommandFailed {
         return unary(stub -> stub.space(

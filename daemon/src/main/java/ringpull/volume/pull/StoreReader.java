@@ -65,8 +65,8 @@ public final class StoreReader implements AutoCloseable {
      * a manifest for which the store had no space.
      */
     byte[] manifest(Digest digest, Optional<Source> repository) throws IOException, InterruptedException {
-        try (InputStream in = open(digest, Optional.empty())) {
-            return in.readNBytes(ManifestJson.BYTES_MAX);
+        try {
+            return daemon.readWhole(digest, ManifestJson.BYTES_MAX);
         } catch (CommandFailed e) {
             return mirror().manifest(repository.orElseThrow(() -> e), digest)
                     .json()

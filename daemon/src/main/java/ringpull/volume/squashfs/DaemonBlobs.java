@@ -157,7 +157,7 @@ final class DaemonBlobs {
     /** Reads and verifies a manifest of the name. */
     byte[] manifest(Digest digest) throws CommandFailed {
         try {
-            return readStored(digest, ManifestJson.BYTES_MAX);
+            return daemon.readWhole(digest, ManifestJson.BYTES_MAX);
         } catch (CommandFailed e) {
             if (!e.is(Reason.NOT_HELD)) {
                 throw e;
@@ -175,7 +175,7 @@ final class DaemonBlobs {
         try (PullStream call = daemon.fetch(request(digest, true), events)) {
             if (call.await().isEmpty()) {
                 call.checkArrived();
-                return readStored(digest, bytesMax);
+                return daemon.readWhole(digest, bytesMax);
             }
             byte[] bytes = call.data().readNBytes(bytesMax);
             var _ = Verification.of(digest, ByteBuffer.wrap(bytes));
@@ -185,22 +185,6 @@ final class DaemonBlobs {
         } catch (IOException | DigestMismatch e) {
             throw new CommandFailed(ExitCode.FAILED, e.getMessage() + ": see ringpull trace " + digest);
         }
-    }
-
-    private byte[] readStored(Digest digest, int bytesMax) throws CommandFailed {
-        ByteString all = ByteString.EMPTY;
-        while (all.size() <= bytesMax) {
-            ByteString more = daemon.read(digest, all.size(), bytesMax);
-            all = all.concat(more);
-            if (Digest.of(all.toByteArray()).equals(digest)) {
-                return all.toByteArray();
-            }
-            if (more.isEmpty()) {
-                break;
-            }
-        }
-        throw new CommandFailed(
-                ExitCode.FAILED, Reason.DAMAGED.toString(), digest + " is damaged in the store: run ringpull verify");
     }
 
     private static Input open(Descriptor lent) {
