@@ -117,6 +117,21 @@ class PackedTreeTest extends LocalRingFixture {
     }
 
     @Test
+    void aNewTimeDoesNotChangeAFileOutsideTheFolder() throws Exception {
+        LocalNode node = ring.grow(1).getFirst();
+        Path tree = SmallFileTree.packed(temp.resolve("tree"));
+        Path to = temp.resolve("to");
+        pull(node, root(add(node, tree)), to);
+        Path snapshot = Files.createLink(temp.resolve("snapshot"), to.resolve("lib/p3/m3.py"));
+        FileTime before = Files.getLastModifiedTime(snapshot);
+        Files.setLastModifiedTime(tree.resolve("lib/p3/m3.py"), FileTime.fromMillis(0));
+
+        pull(node, root(add(node, tree)), to);
+
+        assertThat(Files.getLastModifiedTime(snapshot)).isEqualTo(before);
+    }
+
+    @Test
     void aFolderIsUpdatedFromSingleFilesToPacksAndBack() throws Exception {
         LocalNode node = ring.grow(1).getFirst();
         Path small = temp.resolve("small");
