@@ -343,10 +343,10 @@ final class SmallFiles {
             return seconds;
         }
 
+        /** The files stay, because ext4 without a journal searches long for inodes after a deletion. */
         @Override
-        public void close() throws IOException {
+        public void close() {
             nodes.forEach(BenchNode::close);
-            run.start("rm", "-r", folder.directory().toString()).onExit().join();
         }
     }
 }
