@@ -213,7 +213,7 @@ class ObjectStoresTest extends LocalRingFixture {
     }
 
     @Test
-    void moreSmallFilesComeAtOnceThanLargeOnes() throws Exception {
+    void sixteenSmallFilesComeAtOnce() throws Exception {
         store.objects.clear();
         for (int i = 0; i < 2 * Pools.SMALL_FILES_AT_ONCE; i++) {
             store.objects.put("m/" + i, utf8("file " + i));

@@ -343,7 +343,7 @@ final class SmallFiles {
             return seconds;
         }
 
-        /** The files stay, because ext4 without a journal searches long for inodes after a deletion. */
+        /** The files stay, because deleting them can slow down the next round. */
         @Override
         public void close() {
             nodes.forEach(BenchNode::close);

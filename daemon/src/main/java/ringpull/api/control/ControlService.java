@@ -74,8 +74,7 @@ final class ControlService extends ControlGrpc.ControlImplBase {
     /** Calls of {@code pull --to} that run at one time. Each has one large layer or several small ones. */
     private static final int LAYERS_MAX = 4 * Pools.FILES_AT_ONCE;
 
-    private static final String PULLS_REFUSED = PULLS_MAX + " pulls are already running, and " + PULLS_WAITING_MAX
-            + " wait: try again when some have ended";
+    private static final String PULLS_REFUSED = "too many pulls are running or waiting: try again when some have ended";
 
     private static final int RANGE_READS_MAX = 512;
 
