@@ -52,6 +52,9 @@ public final class ChangingRegistry implements AutoCloseable {
     /** The hosts that get 403. */
     final Set<String> shutOut = ConcurrentHashMap.newKeySet();
 
+    /** The host of the daemons' anonymous requests, which do not name one. */
+    volatile String anonymousDaemon = "";
+
     /** By {@code REPOSITORY@DIGEST}. */
     private final Map<String, KnownBlob> manifests = new ConcurrentHashMap<>();
 
@@ -221,7 +224,10 @@ public final class ChangingRegistry implements AutoCloseable {
         String presented = header(exchange, "Authorization");
         List<String> parts = Splitter.on('.').splitToList(presented.replaceFirst("^Bearer ", ""));
         Token token = parts.size() == 4
-                ? new Token(parts.get(0), parts.get(1), Boolean.parseBoolean(parts.get(2)))
+                ? new Token(
+                        parts.get(0),
+                        parts.get(1).isEmpty() ? anonymousDaemon : parts.get(1),
+                        Boolean.parseBoolean(parts.get(2)))
                 : new Token("", "", false);
         if (rule.answer(exchange, token)) {
             return;

@@ -87,7 +87,7 @@ class ManyFilesTest extends LocalRingFixture {
             assertThat(NamesTest.ls(node))
                     .map(entry -> entry.path("blobs").asInt())
                     .containsExactly(603);
-            node.ringpull("rm", root);
+            node.ringpull("rm", "--force", root);
             assertThat(node.run("status", "--json")
                             .json()
                             .at("/store/blobs_complete")

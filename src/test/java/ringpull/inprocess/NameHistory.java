@@ -241,11 +241,13 @@ final class NameHistory {
 
     private Result through(Pull pull) throws IOException, InterruptedException {
         int before = registry.answers().size();
+        boolean asksForUser = pull.client() == Client.COMMAND
+                && pull.hasLogin()
+                && pull.node().name().equals(ROBOT_NODE);
+        registry.anonymousDaemon = asksForUser ? ROBOT_NODE : "";
         Result result = pull.client() == Client.COMMAND ? command(pull) : runtime(pull);
         pull.node().awaitIdle();
-        if (pull.client() == Client.COMMAND
-                && pull.hasLogin()
-                && pull.node().name().equals(ROBOT_NODE)) {
+        if (asksForUser) {
             List<Answer> all = registry.answers();
             IntStream.range(before, all.size())
                     .filter(i -> all.get(i).isCheck())

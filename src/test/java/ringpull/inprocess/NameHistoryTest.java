@@ -24,7 +24,7 @@ class NameHistoryTest extends ChangingRegistryFixture {
     }
 
     @ParameterizedTest
-    @ValueSource(longs = {2, 3, 4})
+    @ValueSource(longs = {2, 3, 4, 97_712})
     @Execution(ExecutionMode.CONCURRENT)
     void fixedHistories(long seed) {
         assertThat(run(seed, 150).survived).as("pulls that survive an outage").isPositive();
