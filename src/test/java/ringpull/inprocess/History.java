@@ -223,7 +223,12 @@ final class History {
                 && (target.selects(row)
                         || (target.name.startsWith(APP) && row.name().equals(APP + "@" + target.version.orElse(""))))
                 && (choice != 0 || added.contains(row.version()));
-        Predicate<Row> isRefused = row -> removes && !isForced && row.owners().contains("operator");
+        boolean isCurrent = choice == 1
+                && target.version
+                        .filter(version ->
+                                site.versions.get(PUBLISHED).getLast().equals(version))
+                        .isPresent();
+        Predicate<Row> isRefused = row -> removes && !isForced && (isCurrent || row.hasExplicitPin());
 
         Ran ran = command(
                 node,
@@ -253,19 +258,31 @@ final class History {
         }
         boolean publishes = random.nextBoolean();
         String name = publishes ? PUBLISHED : Row.ADDED;
+        boolean pins = !publishes && random.nextBoolean();
+        boolean copies = random.nextBoolean();
         Ran ran = command(
                 node,
                 "add",
                 "--json",
                 path,
-                publishes ? "--name=policy" : random.nextBoolean() ? "--pin" : "",
-                random.nextBoolean() ? "--copies=2" : "");
+                publishes ? "--name=policy" : pins ? "--pin" : "",
+                copies ? "--copies=2" : "");
         mayChange = row -> row.name().equals(name);
+        if (!publishes && !pins && !copies) {
+            assertThat(explicitPins(site.rows())).isEqualTo(explicitPins(before));
+        }
         if (succeeded(ran, false)) {
             site.record(name, ran.json().path("root").asText(), files);
         }
         // If only the copy has failed, the files are listed.
         site.rows().forEach(row -> site.files.putIfAbsent(row.version(), files));
+    }
+
+    private static Set<String> explicitPins(List<Row> rows) {
+        return rows.stream()
+                .filter(Row::hasExplicitPin)
+                .map(row -> String.join(" ", row.node(), row.name(), row.version()))
+                .collect(Collectors.toSet());
     }
 
     private void push(String name, Random random) throws IOException {
@@ -406,7 +423,9 @@ final class History {
             if (row.owners().contains("operator")) {
                 assertThat(others)
                         .as("the pin of %s", row)
-                        .anyMatch(other -> other.isSame(row) && other.owners().contains("operator"));
+                        .anyMatch(other -> other.isSame(row)
+                                && other.owners().contains("operator")
+                                && (other.hasExplicitPin() || !row.hasExplicitPin()));
             }
             if (row.isComplete()
                     && row.lacksOrigin()

@@ -20,8 +20,12 @@ import java.util.Optional;
 import java.util.Random;
 import java.util.Set;
 import java.util.TreeMap;
+import ringpull.catalog.name.DefaultPins;
 import ringpull.core.blob.Digest;
 import ringpull.demo.NodeConfig;
+import ringpull.store.NamedContent;
+import ringpull.store.PinOwner;
+import ringpull.store.Pins;
 
 /** The nodes, the origin and the content of one {@link History}. Used by one thread, except for {@link #flood}. */
 final class HistorySite implements AutoCloseable {
@@ -42,8 +46,13 @@ final class HistorySite implements AutoCloseable {
 
     private int joined;
 
-    /** A row of {@code ls}. Added files all have the name {@link #ADDED}, because only one node knows their path. */
-    record Row(String node, String name, String version, boolean isComplete, List<String> owners) {
+    /**
+     * A row of {@code ls}. Added files all have the name {@link #ADDED}, because only one node knows their path.
+     *
+     * @param hasExplicitPin whether the operator has a pin that is not the default one of {@code add}
+     */
+    record Row(
+            String node, String name, String version, boolean isComplete, List<String> owners, boolean hasExplicitPin) {
         static final String ADDED = "/";
 
         boolean isSame(Row other) {
@@ -111,20 +120,37 @@ final class HistorySite implements AutoCloseable {
     List<Row> rows() {
         List<Row> rows = new ArrayList<>();
         for (LocalNode node : nodes) {
+            List<NamedContent> explicit = node.store().pins().of(PinOwner.Kind.OPERATOR).stream()
+                    .filter(pin -> !DefaultPins.isOne(pin))
+                    .map(Pins.Pin::content)
+                    .toList();
             for (JsonNode entry : NamesTest.ls(node)) {
                 String name = entry.path("name").asText();
+                String version = entry.path("version").asText();
+                boolean isAdded = isAdded(name);
+                List<String> owners = entry.path("pinned_by")
+                        .valueStream()
+                        .map(JsonNode::asText)
+                        .toList();
+                boolean hasExplicitPin = isAdded
+                        ? explicit.stream()
+                                .anyMatch(pinned -> isAdded(pinned.name())
+                                        && pinned.version().equals(version))
+                        : owners.contains("operator");
                 rows.add(new Row(
                         node.name(),
-                        name.startsWith("/") || name.startsWith("sha256:") ? Row.ADDED : name,
-                        entry.path("version").asText(),
+                        isAdded ? Row.ADDED : name,
+                        version,
                         entry.path("complete").asBoolean(),
-                        entry.path("pinned_by")
-                                .valueStream()
-                                .map(JsonNode::asText)
-                                .toList()));
+                        owners,
+                        hasExplicitPin));
             }
         }
         return rows;
+    }
+
+    private static boolean isAdded(String name) {
+        return name.startsWith("/") || name.startsWith("sha256:");
     }
 
     /** The nodes whose pins exceed a lowered quota. They may evict a blob as soon as its pin ends. */

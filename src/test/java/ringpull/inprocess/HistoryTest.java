@@ -30,7 +30,7 @@ class HistoryTest {
     }
 
     @ParameterizedTest
-    @ValueSource(longs = {1, 2, 3})
+    @ValueSource(longs = {1, 2, 3, 24_936, 452_570})
     @Execution(ExecutionMode.CONCURRENT)
     void fixedHistories(long seed) throws IOException {
         run(seed, 100);
