@@ -210,14 +210,16 @@ class LastingFaultsTest {
     private static int bound(SpoiledSource source, Fault fault, int nodes, List<Long> spoiledAtNanos) {
         int files = source == SpoiledSource.URL ? 1 : 2;
         boolean isUrl = source != SpoiledSource.REGISTRY && source != SpoiledSource.HUB;
-        int firstAttempts = isUrl || fault == Fault.PASSING_OUTAGE ? files * nodes : 2 * files + 2;
+        // Each pull checks its name, and has another member try the registry.
+        boolean failsCheck = source == SpoiledSource.REGISTRY && (fault == Fault.ALL_503 || fault == Fault.ALL_429);
+        int firstAttempts = isUrl || failsCheck || fault == Fault.PASSING_OUTAGE ? files * nodes : 2 * files + 2;
         // Google and Azure give each command a token of its own, and a pause never applies to another credential.
         int credentials = source == SpoiledSource.GOOGLE || source == SpoiledSource.AZURE ? nodes : 1;
         int probes = credentials * probes(spoiledAtNanos);
         // The hub still answers HEAD. A node that probes with it ends the pause, but only once, and the short pauses
         // then recur.
         boolean answersHead = source == SpoiledSource.HUB
-                && Set.of(Fault.CONTENT_500, Fault.CONTENT_503, Fault.PASSING_503)
+                && Set.of(Fault.CONTENT_429, Fault.CONTENT_500, Fault.CONTENT_503, Fault.PASSING_503)
                         .contains(fault);
         int repeated = answersHead ? 5 * (nodes - 1) : 0;
         return repeated
