@@ -8,6 +8,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import ringpull.Slow;
+import ringpull.cli.Ran;
 import ringpull.demo.LocalServer;
 import ringpull.inprocess.ChangingRegistry.Fault;
 import ringpull.inprocess.ChangingRegistry.Image;
@@ -158,6 +159,21 @@ class RefusalsLikeDirectTest extends ChangingRegistryFixture {
         assertThat(through(node, Kind.PODMAN, true).pull(APP, IMAGE.root())).isEmpty();
         assertThat(mirrored(node, Kind.CONTAINERD, true, "manifests/v1").status())
                 .isEqualTo(direct(Kind.CONTAINERD, true, "manifests/v1").status());
+    }
+
+    @Test
+    void aCommandWhoseLoginEscapesTheNodesLimitGetsTheRefusal() throws Exception {
+        registry.push(APP, "v1", IMAGE);
+        LocalNode node = grow(1).getFirst();
+        assertThat(pull(node, APP, "v1")).isPresent();
+        registry.blocked.add(APP + "@" + IMAGE.root());
+        registry.fail(Fault.LIMIT_FOR_ANONYMOUS);
+
+        for (String name : List.of(APP + ":v1", APP + "@" + IMAGE.root())) {
+            Ran ran = command(node, true, name);
+            assertThat(ran.exitCode()).as(ran.toString()).isNotZero();
+            assertThat(ran.err()).contains("412");
+        }
     }
 
     /** oras looks for the tag that replaces the referrers API after any 404 but {@code NAME_UNKNOWN}. */

@@ -89,9 +89,13 @@ final class ImageResolver {
             try {
                 return withLogin.run(new TenantPull(services.tenants().get(), name, login, true));
             } catch (PullFailed e) {
-                // An unusable login must not hide that a public image is missing.
-                boolean hides = refusal.reason() != Reason.DENIED
-                        && (e.reason() == Reason.DENIED || e.reason() == Reason.UNREACHABLE);
+                // An unusable login must not hide that a public image is missing. But a refusal ends a pull that has
+                // only met a rate limit so far, or the registry's last answer would count.
+                boolean hides = switch (e.reason()) {
+                    case DENIED -> refusal.reason() == Reason.NOT_FOUND;
+                    case UNREACHABLE -> refusal.reason() != Reason.DENIED;
+                    default -> false;
+                };
                 throw hides
                         ? refusal.withAdvice(
                                 "; with the login: " + e.withAdvice("").getMessage())
