@@ -183,6 +183,21 @@ class PinnedNamesTest extends HubRingFixture {
     }
 
     @Test
+    void aPinSaysThatThereIsNoSpaceForTheFileList() throws Exception {
+        byte[] weights = KnownBlob.random(1, 1_500_000).bytes();
+        hub.with("weights/model.safetensors", weights);
+        LocalNode full = grow(1).getFirst();
+        full.ringpull("pin", NAME);
+        hub.push(NEWER, "weights/model.safetensors", weights);
+        full.ringpull("pull", NAME + "@" + NEWER);
+        LocalNode.write(full.config().quota("1 MiB"));
+        full.ringpull("reload");
+        full.evict();
+
+        assertThat(full.run("pin", NAME + "@" + NEWER).err()).contains("not enough space");
+    }
+
+    @Test
     void aConfiguredLimitAppliesToPinsToo() throws Exception {
         LocalNode node = ring.join(
                 ring.config("n").more("[hub]\nendpoints = ['" + hub.url() + "']\nmirror.tag_stale_max = '24 h'\n"));

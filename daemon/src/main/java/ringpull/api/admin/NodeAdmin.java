@@ -3,6 +3,7 @@ package ringpull.api.admin;
 import com.google.common.collect.Comparators;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
+import io.grpc.StatusRuntimeException;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -401,7 +402,7 @@ public final class NodeAdmin {
     }
 
     synchronized PinReply pin(PinRequest request) throws IOException, StoreFull, InterruptedException {
-        List<NamedContent> newest = stored(request.getName(), request.getVersion());
+        List<NamedContent> newest = toPin(request);
         PinReply.Builder reply = PinReply.newBuilder();
         Set<Digest> pulled = request.getVersion().isEmpty() ? Set.of() : CommandPins.pulled();
         for (NamedContent recorded : newest) {
@@ -423,6 +424,18 @@ public final class NodeAdmin {
         store.syncTags(); // the names must resolve after a power cut too
 
         return reply.build();
+    }
+
+    /** A model that was just pulled lacks its file list if the store had no space for it. */
+    private List<NamedContent> toPin(PinRequest request) throws IOException, StoreFull {
+        try {
+            return stored(request.getName(), request.getVersion());
+        } catch (StatusRuntimeException absent) {
+            try (PinOwner space = store.pinOwner()) {
+                space.checkSpace(request.getVersion().isEmpty() ? 0 : 1);
+            }
+            throw absent;
+        }
     }
 
     /** The parts that a request's patterns select, and those that the operator has pinned before. */
