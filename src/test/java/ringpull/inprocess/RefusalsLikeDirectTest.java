@@ -9,6 +9,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import ringpull.Slow;
 import ringpull.cli.Ran;
+import ringpull.core.limits.Wait;
 import ringpull.demo.LocalServer;
 import ringpull.inprocess.ChangingRegistry.Fault;
 import ringpull.inprocess.ChangingRegistry.Image;
@@ -173,6 +174,24 @@ class RefusalsLikeDirectTest extends ChangingRegistryFixture {
             Ran ran = command(node, true, name);
             assertThat(ran.exitCode()).as(ran.toString()).isNotZero();
             assertThat(ran.err()).contains("412");
+        }
+    }
+
+    @Test
+    void thePauseAfterARateLimitDoesNotHideAnOutage() throws Exception {
+        registry.push(APP, "v1", IMAGE);
+        LocalNode node = grow(1).getFirst();
+        assertThat(pull(node, APP, "v1")).isPresent();
+        registry.fail(Fault.LIMIT_FOR_ALL);
+        for (int probes = 0; probes < 8; probes++) {
+            ring.clock().advance(Wait.ORIGIN_FAULT_RUNTIME);
+            assertThat(through(node, Kind.PODMAN, false).pull(APP, "v1")).isEmpty();
+        }
+        registry.fail(Fault.NO_CONNECTION);
+
+        for (Kind kind : List.of(Kind.CONTAINERD, Kind.PODMAN)) {
+            ring.clock().advance(Wait.ORIGIN_FAULT_RUNTIME); // the check is then the pause's next probe
+            assertThat(through(node, kind, false).pull(APP, "v1")).contains(IMAGE.root());
         }
     }
 

@@ -3,7 +3,6 @@ package ringpull.api.admin;
 import com.google.common.collect.Comparators;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
-import io.grpc.StatusRuntimeException;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;

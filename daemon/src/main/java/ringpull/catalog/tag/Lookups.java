@@ -117,7 +117,10 @@ final class Lookups implements AutoCloseable {
                     return records.found(name, origin.resolve(name.source(), name.reference()), asked);
                 } catch (OriginException e) {
                     records.failed(name, e, asked);
-                    return TagOutcome.Unresolved.of(e);
+                    // The pause of an earlier rate limit may have ended the repetitions.
+                    Optional<String> outage = watch.outage().filter(_ -> e.status() == 429);
+                    return TagOutcome.Unresolved.of(
+                            outage.isPresent() ? new OriginException.Unreachable(outage.get()) : e);
                 }
             } catch (InterruptedException e) {
                 return TagOutcome.Unresolved.of(OriginException.stopping(e));

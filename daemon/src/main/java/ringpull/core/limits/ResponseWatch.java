@@ -18,6 +18,7 @@ public final class ResponseWatch {
     private volatile boolean hasSent;
     private volatile boolean hasHeard;
     private volatile boolean hasFailed;
+    private volatile Optional<String> outage = Optional.empty();
 
     /** @param ignoresPause whether the first attempt is sent even if such requests are paused */
     public ResponseWatch(RunningTime clock, boolean ignoresPause) {
@@ -48,6 +49,7 @@ public final class ResponseWatch {
 
     public void sent() {
         hasSent = true;
+        outage = Optional.empty();
     }
 
     /** Records a response of any status, which arrived this long ago. */
@@ -57,8 +59,14 @@ public final class ResponseWatch {
     }
 
     /** Records an attempt that has met an outage at all endpoints. It may be repeated. */
-    public void failed() {
+    public void failed(String why) {
         hasFailed = true;
+        outage = Optional.of(why);
+    }
+
+    /** Describes the outage that the last attempt has met. An attempt that a pause has held back does not count. */
+    public Optional<String> outage() {
+        return outage;
     }
 
     public boolean hasSent() {

@@ -87,7 +87,7 @@ public final class Failover<E extends HttpEndpoint> {
             return answer.get();
         }
         OriginException failure = combined(List.copyOf(failures.values()));
-        lookup.filter(_ -> failure.isOutage()).ifPresent(ResponseWatch::failed);
+        lookup.filter(_ -> failure.isOutage()).ifPresent(watch -> watch.failed(String.valueOf(failure.getMessage())));
         throw failure;
     }
 
