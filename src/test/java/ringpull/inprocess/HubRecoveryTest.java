@@ -55,7 +55,8 @@ class HubRecoveryTest extends HubRingFixture {
         LocalNode node = grow(1).getFirst();
         hub.refuse(503, Integer.MAX_VALUE, 1);
         var first = Tasks.start("loader", () -> node.send("GET", API + "/revision/main", LOADER));
-        Await.until("a retry", () -> hub.count("GET /api") > 1);
+        // The outage counts from the end of the first lookup, which has time for two requests.
+        Await.until("a second lookup", () -> hub.count("GET /api") > 2);
         clock.advance(Wait.ORIGIN_FAULT_HUB);
         assertThat(first.get().statusCode()).isEqualTo(429);
         hub.requests().clear();
