@@ -123,17 +123,18 @@ class ModelsTest extends ClusterFixture {
                         assertThat(home.resolve("model").resolve(path)).hasBinaryContent(bytes));
     }
 
-    /** As the hub's own client does. */
+    /** Runs the hub's own client, with no settings of this machine. */
     private static Programs.Outcome load(NodeProcess node, Path folder) throws IOException, InterruptedException {
         return Programs.run(
                 folder.resolveSibling(node.name() + ".log"),
                 Cluster.CEILING,
                 List.of(
                         "env",
+                        "-i",
                         "HF_ENDPOINT=" + node.mirror().resolve("/hf"),
-                        "HF_HOME=" + folder.resolveSibling(node.name() + ".home"),
-                        "HF_HUB_DISABLE_XET=0",
-                        "hf",
+                        "HOME=" + folder.resolveSibling(node.name() + ".home"),
+                        "HF_HUB_DISABLE_UPDATE_CHECK=1",
+                        Programs.find("hf").orElseThrow().toString(),
                         "download",
                         ModelHub.MODEL,
                         "--local-dir",
