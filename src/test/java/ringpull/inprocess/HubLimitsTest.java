@@ -2,12 +2,16 @@ package ringpull.inprocess;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.sun.net.httpserver.HttpExchange;
+import java.io.IOException;
 import java.net.http.HttpResponse;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.Future;
 import java.util.concurrent.Semaphore;
 import org.junit.jupiter.api.Test;
+import ringpull.cli.Ran;
 import ringpull.core.blob.Digest;
 import ringpull.core.limits.Tasks;
 import ringpull.core.limits.Timeouts;
@@ -19,14 +23,18 @@ import ringpull.transport.Await;
 /** The requests that a ring sends to the hub, and what happens at the hub's rate limit. */
 class HubLimitsTest extends HubRingFixture {
     private void limitAnonymousRequests() {
-        hub.rule(exchange -> {
-            if (exchange.getRequestHeaders().containsKey("Authorization")) {
-                return false;
-            }
-            exchange.getResponseHeaders().set("RateLimit", "\"resolvers\";r=0;t=200");
-            exchange.sendResponseHeaders(429, -1);
-            return true;
-        });
+        hub.rule(exchange -> isAnonymous(exchange) && limit(exchange));
+    }
+
+    private static boolean isAnonymous(HttpExchange exchange) {
+        return !exchange.getRequestHeaders().containsKey("Authorization");
+    }
+
+    /** Answers with 429, and returns true, as a rule that has answered. */
+    private static boolean limit(HttpExchange exchange) throws IOException {
+        exchange.getResponseHeaders().set("RateLimit", "\"resolvers\";r=0;t=200");
+        exchange.sendResponseHeaders(429, -1);
+        return true;
     }
 
     @Test
@@ -114,6 +122,34 @@ class HubLimitsTest extends HubRingFixture {
 
         assertThat(text(node.send("GET", API + "/revision/main"))).contains(ModelHub.COMMIT);
         assertThat(text(node.send("GET", API + "/revision/main", TOKEN))).contains("f".repeat(40));
+    }
+
+    @Test
+    void duringAPauseACommandsTokenSeesTheBranchMove() throws Exception {
+        LocalNode node = grow(1).getFirst();
+        node.ringpull("pull", NAME);
+        hub.commit("f".repeat(40), "config.json", CONFIG);
+        hub.rule(exchange ->
+                isAnonymous(exchange) && exchange.getRequestURI().getPath().contains("/revision/") && limit(exchange));
+
+        assertThat(commitWithToken(node)).isEqualTo("f".repeat(40));
+    }
+
+    @Test
+    void aCommandWhoseTokenIsLimitedTooGetsTheLastCommit() throws Exception {
+        LocalNode node = grow(1).getFirst();
+        node.ringpull("pull", NAME);
+        hub.commit("f".repeat(40), "config.json", CONFIG);
+        hub.rule(exchange -> exchange.getRequestURI().getPath().contains("/revision/") && limit(exchange));
+
+        assertThat(commitWithToken(node)).isEqualTo(ModelHub.COMMIT);
+    }
+
+    private static String commitWithToken(LocalNode node) {
+        Ran ran = Ran.pull(
+                node.socket(), Map.of("HF_TOKEN", ModelHub.TOKEN.substring("Bearer ".length())), "--json", NAME);
+        assertThat(ran.exitCode()).as(ran.toString()).isZero();
+        return ran.json().path("root").asText();
     }
 
     @Test

@@ -2,10 +2,12 @@ package ringpull.catalog.hub;
 
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.stream.Stream;
 import ringpull.core.blob.ContentKind;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.Grant;
@@ -103,10 +105,11 @@ public record ModelFiles(
             return anonymous.run();
         }
         ModelLookup withToken = new ModelLookup(name, hub, authorization);
+        Optional<ModelFiles> open = Optional.empty();
         try {
-            ModelFiles open = anonymous.run();
-            if (!anonymous.needsToken()) {
-                return open;
+            open = Optional.of(anonymous.run()).filter(_ -> !anonymous.needsToken());
+            if (open.isPresent() && !anonymous.isLimited()) {
+                return open.get();
             }
         } catch (HubFailed e) {
             if (e.isPermanent()) {
@@ -119,11 +122,10 @@ public record ModelFiles(
         try {
             return withToken.run();
         } catch (HubFailed e) {
-            Optional<ModelFiles> recalled = withToken.recalled();
-            if (recalled.isEmpty() || !e.isOutage()) {
-                throw e;
-            }
-            return recalled.get();
+            return Stream.concat(open.stream(), withToken.recalled().stream())
+                    .filter(_ -> e.isOutage())
+                    .min(Comparator.comparing(last -> last.age().orElseThrow()))
+                    .orElseThrow(() -> e);
         }
     }
 

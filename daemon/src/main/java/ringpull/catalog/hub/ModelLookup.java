@@ -77,6 +77,12 @@ final class ModelLookup {
         return needsToken;
     }
 
+    /** Whether the last answer stands in for a branch or tag, because the hub limits requests without a token. */
+    boolean isLimited() {
+        HubPath revision = repository.info(name.revision());
+        return age.isPresent() && !revision.isFixed() && hub.pause(revision).isPositive();
+    }
+
     ModelFiles run() throws HubFailed, InterruptedException {
         ModelListing listing = new ModelListing(
                 repository,
