@@ -314,7 +314,7 @@ public final class ControlClient implements AutoCloseable {
         if (!request.getUrl().isEmpty() || !request.getTenantDockerConfig().isEmpty()) {
             return resolve(request, "", listener);
         }
-        return logins.send(request.getName(), login -> resolve(request, login, listener));
+        return logins.resolve(request.getName(), login -> resolve(request, login, listener));
     }
 
     private Contents resolve(ResolveRequest request, String login, Consumer<ImagePullEvent> listener)

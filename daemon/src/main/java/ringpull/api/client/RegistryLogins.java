@@ -23,10 +23,11 @@ import ringpull.core.files.TextFile;
 import ringpull.core.limits.Timeouts;
 import ringpull.core.limits.Wait;
 import ringpull.core.text.Mapper;
+import ringpull.v1.Contents;
 
 /**
- * This user's logins from {@code docker login} or {@code podman login}. A credential helper runs only after a refusal, so it neither
- * delays nor fails a public pull. Thread-safe.
+ * This user's logins from {@code docker login} or {@code podman login}. A credential helper runs only if the registry refuses the pull or
+ * does not answer, so it neither delays nor fails an ordinary public pull. Thread-safe.
  */
 public final class RegistryLogins {
     private static final int FILE_BYTES_MAX = 1 << 20;
@@ -71,12 +72,20 @@ public final class RegistryLogins {
         }
     }
 
+    /** Like {@link #send}. An earlier answer starts the helpers too, because it may stand in for a rate limit that their login escapes. */
+    Contents resolve(String name, Call<Contents> call) throws CommandFailed {
+        Contents contents = send(name, call);
+        Optional<String> registry = registryOf(name).filter(one -> contents.getIsEarlierAnswer() && of(one).isEmpty());
+        Optional<String> login = registry.isPresent() ? askHelpers(registry.get()) : Optional.empty();
+        return login.isPresent() ? call.with(login.get()) : contents;
+    }
+
     /** Returns the login for a call that cannot be repeated. The trial runs only if there is a helper that a refusal would start. */
-    String after(String name, Call<?> trial) {
+    String after(String name, Call<Contents> trial) {
         Optional<String> registry = registryOf(name);
         if (registry.isPresent() && !login(registry.get()).helpers.isEmpty()) {
             try {
-                var _ = send(name, trial);
+                var _ = resolve(name, trial);
             } catch (CommandFailed e) {
                 // The call itself reports the failure.
             }

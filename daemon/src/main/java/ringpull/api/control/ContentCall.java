@@ -174,6 +174,8 @@ final class ContentCall {
     private void grant(Resolved.Artifact artifact, ResolveRequest request, Caller caller, Contents.Builder contents)
             throws PullFailed, StoreFull, InterruptedException {
         Image image = artifact.image();
+        contents.setIsEarlierAnswer(image.earlier().isPresent()
+                || artifact.tenant().filter(TenantPull::isOutage).isPresent());
         if (artifact.tenant().isEmpty()
                 && caller.platform().isPresent()
                 && !request.getPlatform().isEmpty()) {

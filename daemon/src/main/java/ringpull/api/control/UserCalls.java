@@ -55,7 +55,7 @@ final class UserCalls extends HandlerRegistry {
         HoldersReply.Holder member id rack zone size_bytes present_bytes complete self
         ResolveRequest name platform url digest renews include exclude hub_token tenant_docker_config copy
         ResolveRequest wants_url_version bearer private_url is_small lacks_checksum_file
-        Contents id name version note files repository manifests available_bytes url_version
+        Contents id name version note files repository manifests available_bytes url_version is_earlier_answer
         Contents.UrlVersion size_bytes validator
         Contents.ManifestsEntry key value
         Contents.File path digest size_bytes reason note

@@ -65,7 +65,6 @@ public final class TenantPull implements AutoCloseable {
     private boolean endsAtLimit;
     private Optional<OriginException> refusedLogin = Optional.empty();
 
-    /** Whether the registry has failed to answer, so that its last answers count. */
     private volatile boolean isOutage;
 
     /** The layers of a public image whose download needs the login, and so a private name. */
@@ -199,7 +198,9 @@ public final class TenantPull implements AutoCloseable {
                         + "; a login never passes through another node, so this one must reach the registry: "
                         + e.getMessage());
             } catch (OriginException e) {
-                failure = e;
+                // A secret that cannot be used, such as one for another registry, is no answer to a rate limit.
+                boolean isUnused = isRefusal(e) && e.extent() == OriginException.Extent.NONE;
+                failure = isUnused && anonymous.reason() == Reason.BUSY ? anonymous : e;
             }
         }
         Optional<Attestations.Served> last = failure.extent() == OriginException.Extent.NONE && !isFinal(failure)
@@ -299,6 +300,11 @@ public final class TenantPull implements AutoCloseable {
 
     private static boolean isRefusal(OriginException failure) {
         return failure instanceof OriginException.Denied || failure instanceof OriginException.NotFound;
+    }
+
+    /** Whether the registry has failed to answer, so that its last answers count. */
+    public boolean isOutage() {
+        return isOutage;
     }
 
     /** The header that the registry has accepted, if the artifact is private. */

@@ -70,7 +70,8 @@ final class RegistryCredentials {
             throws OriginException.Denied {
         try {
             return find(Mapper.JSON.readTree(text), registry, endpoint, scope, Path.of(".dockerconfigjson"))
-                    .orElseThrow(() -> new OriginException.Denied("the pull secret has no entry for " + registry));
+                    .orElseThrow(() -> new OriginException.Denied(
+                            "the pull secret has no entry for " + registry, OriginException.Extent.NONE));
         } catch (JsonProcessingException e) { // its message may quote a password
             throw new OriginException.Denied("the pull secret is not JSON");
         }
