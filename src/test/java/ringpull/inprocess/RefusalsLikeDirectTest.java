@@ -16,6 +16,7 @@ import ringpull.cli.Ran;
 import ringpull.core.config.Config;
 import ringpull.core.limits.Wait;
 import ringpull.demo.LocalServer;
+import ringpull.e2e.NeedsPrograms;
 import ringpull.inprocess.ChangingRegistry.Fault;
 import ringpull.inprocess.ChangingRegistry.Image;
 import ringpull.inprocess.ModelledClient.Kind;
@@ -185,6 +186,7 @@ class RefusalsLikeDirectTest extends ChangingRegistryFixture {
     }
 
     @Test
+    @NeedsPrograms("install")
     void aHelpersLoginEscapesTheNodesLimitToo() throws Exception {
         registry.push(APP, "v1", IMAGE);
         LocalNode node = ring.join(ring.config("n1").more(SquashfsFixture.USERS + registry.table()));
