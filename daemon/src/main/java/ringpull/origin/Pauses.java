@@ -121,6 +121,23 @@ public final class Pauses {
         return answer;
     }
 
+    /** Like {@link #attempt}, but also sent during a pause. Such a request can end the pause, and does not prolong it. */
+    public <T> T attemptDespitePause(RequestKind kind, Retry.Call<T, OriginException> request)
+            throws OriginException, InterruptedException {
+        if (known(kind).findAny().isEmpty()) {
+            return attempt(kind, request);
+        }
+        Turn turn = new Turn(kind, true);
+        T answer;
+        try {
+            answer = request.run();
+        } catch (OriginException e) {
+            throw e.status() == 0 ? failed(turn, e) : e;
+        }
+        succeeded(turn);
+        return answer;
+    }
+
     /** Large stores fail a small share of all requests with 500. That is no overload, so one repetition precedes the pause. */
     private <T> T send(Turn turn, Retry.Call<T, OriginException> request) throws OriginException, InterruptedException {
         try {

@@ -27,6 +27,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import ringpull.core.blob.ByteRange;
+import ringpull.core.limits.ResponseWatch;
 import ringpull.origin.OriginContract;
 import ringpull.origin.OriginException;
 import ringpull.origin.OriginStream;
@@ -64,6 +65,30 @@ class FailoverTest extends HttpFixture {
         assertThat(busy.retryAfter().toMinutes()).isEqualTo(60);
         assertThat(pauses).isEmpty();
         assertThat(server.requests()).hasSize(1);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"1, 429", "100, 0"})
+    void aLookupRepeatsALostConnectionDespiteAPause(int losses, int lastStatus) throws Exception {
+        Failover<HttpEndpoint> origin = endpoints(nobody()).all();
+        Failover.EndpointCall<HttpEndpoint, Void> limited = _ -> {
+            throw OriginException.ofStatus(429, "limited", Duration.ofHours(1));
+        };
+        assertThatThrownBy(() -> origin.ask(KIND, limited)).isInstanceOf(OriginException.Busy.class);
+        AtomicInteger sent = new AtomicInteger();
+        ResponseWatch watch = new ResponseWatch(timeouts.clock(), true);
+
+        watch.run(() -> assertThatThrownBy(() -> origin.ask(KIND, endpoint -> {
+                    if (sent.incrementAndGet() <= losses) {
+                        throw new OriginException.Unreachable("connection reset");
+                    }
+                    return limited.at(endpoint);
+                }))
+                .isInstanceOfSatisfying(
+                        OriginException.class, e -> assertThat(e.status()).isEqualTo(lastStatus)));
+
+        assertThat(sent.get()).isBetween(2, 3);
+        assertThat(watch.outage().isPresent()).isEqualTo(lastStatus == 0);
     }
 
     @ParameterizedTest

@@ -42,7 +42,7 @@ public final class ResponseWatch {
         ScopedValue.where(CURRENT, this).run(task);
     }
 
-    /** Returns true for the one attempt that a pause does not hold back. */
+    /** Returns true for an attempt that a pause does not hold back. */
     public boolean claimUnpausedAttempt() {
         return mayIgnorePause.getAndSet(false);
     }
@@ -58,10 +58,17 @@ public final class ResponseWatch {
         heardNanos.accumulateAndGet(clock.getAsLong() - ago.toNanos(), (old, next) -> next - old > 0 ? next : old);
     }
 
-    /** Records an attempt that has met an outage at all endpoints. It may be repeated. */
-    public void failed(String why) {
+    /**
+     * Records an attempt that has met an outage at all endpoints. It may be repeated.
+     *
+     * @param hasResponse if false, no pause holds the repetition back, because one lost connection is not yet an outage
+     */
+    public void failed(String why, boolean hasResponse) {
         hasFailed = true;
         outage = Optional.of(why);
+        if (!hasResponse) {
+            mayIgnorePause.set(true);
+        }
     }
 
     /** Describes the outage that the last attempt has met. An attempt that a pause has held back does not count. */

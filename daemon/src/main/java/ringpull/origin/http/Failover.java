@@ -53,12 +53,12 @@ public final class Failover<E extends HttpEndpoint> {
     /** Tries every endpoint, unless such requests are paused. */
     public <T> T once(RequestKind kind, Predicate<E> isSuspect, EndpointCall<E, T> attempt)
             throws OriginException, InterruptedException {
-        if (ResponseWatch.current().filter(ResponseWatch::claimUnpausedAttempt).isPresent()) {
-            T answer = tryEach(isSuspect, attempt);
-            httpEnvironment.pauses().succeeded(new Pauses.Turn(kind, true));
-            return answer;
-        }
-        return httpEnvironment.pauses().attempt(kind, () -> tryEach(isSuspect, attempt));
+        Retry.Call<T, OriginException> request = () -> tryEach(isSuspect, attempt);
+        return ResponseWatch.current()
+                        .filter(ResponseWatch::claimUnpausedAttempt)
+                        .isPresent()
+                ? httpEnvironment.pauses().attemptDespitePause(kind, request)
+                : httpEnvironment.pauses().attempt(kind, request);
     }
 
     private <T> T tryEach(Predicate<E> isSuspect, EndpointCall<E, T> attempt)
@@ -87,7 +87,8 @@ public final class Failover<E extends HttpEndpoint> {
             return answer.get();
         }
         OriginException failure = combined(List.copyOf(failures.values()));
-        lookup.filter(_ -> failure.isOutage()).ifPresent(watch -> watch.failed(String.valueOf(failure.getMessage())));
+        lookup.filter(_ -> failure.isOutage())
+                .ifPresent(watch -> watch.failed(String.valueOf(failure.getMessage()), failure.status() != 0));
         throw failure;
     }
 
