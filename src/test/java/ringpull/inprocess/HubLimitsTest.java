@@ -22,6 +22,8 @@ import ringpull.transport.Await;
 
 /** The requests that a ring sends to the hub, and what happens at the hub's rate limit. */
 class HubLimitsTest extends HubRingFixture {
+    private static final int LIMIT_SECONDS = 200;
+
     private void limitAnonymousRequests() {
         hub.rule(exchange -> isAnonymous(exchange) && limit(exchange));
     }
@@ -32,7 +34,7 @@ class HubLimitsTest extends HubRingFixture {
 
     /** Answers with 429, and returns true, as a rule that has answered. */
     private static boolean limit(HttpExchange exchange) throws IOException {
-        exchange.getResponseHeaders().set("RateLimit", "\"resolvers\";r=0;t=200");
+        exchange.getResponseHeaders().set("RateLimit", "\"resolvers\";r=0;t=" + LIMIT_SECONDS);
         exchange.sendResponseHeaders(429, -1);
         return true;
     }
@@ -131,6 +133,23 @@ class HubLimitsTest extends HubRingFixture {
         hub.commit("f".repeat(40), "config.json", CONFIG);
         hub.rule(exchange ->
                 isAnonymous(exchange) && exchange.getRequestURI().getPath().contains("/revision/") && limit(exchange));
+
+        assertThat(commitWithToken(node)).isEqualTo("f".repeat(40));
+    }
+
+    @Test
+    void theTokenIsAlsoTriedIfThePauseEndsWhileTheFilesAreLookedUp() throws Exception {
+        hub.with("tokenizer.json", OriginContract.random(1_000));
+        LocalNode node = grow(1).getFirst();
+        node.ringpull("pull", "--include", "config.json", NAME);
+        hub.push("f".repeat(40), "config.json", CONFIG);
+        hub.rule(exchange -> {
+            String path = exchange.getRequestURI().getPath();
+            if (isAnonymous(exchange) && path.endsWith("tokenizer.json")) {
+                ring.clock().advance(Duration.ofSeconds(LIMIT_SECONDS + 10));
+            }
+            return isAnonymous(exchange) && path.contains("/revision/") && limit(exchange);
+        });
 
         assertThat(commitWithToken(node)).isEqualTo("f".repeat(40));
     }

@@ -210,7 +210,7 @@ public final class HubGrants {
         if (known.isEmpty() && !forClients.contains(path.folder())) {
             try {
                 Hub.Response response = hub.ask(path);
-                if (isComplete(path, response)) {
+                if (isComplete(response)) {
                     return open(read, response);
                 }
                 if (response.answer().isRefusal() || response.answer().isOverQuota()) {
@@ -229,9 +229,9 @@ public final class HubGrants {
     }
 
     /** Whether a token would get no better answer than this public one. */
-    private boolean isComplete(HubPath path, Hub.Response response) {
+    private static boolean isComplete(Hub.Response response) {
         HubAnswer answer = response.answer();
-        if (response.age().isPresent() && !path.isFixed() && hub.pause(path).isPositive()) {
+        if (response.isLimited()) {
             return false;
         }
         return answer.status() == 404

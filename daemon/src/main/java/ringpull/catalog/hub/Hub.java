@@ -52,6 +52,13 @@ public interface Hub {
     /** Whether a recent {@link #write} may have outdated the earlier answers for this path. Does not block. */
     boolean wasJustWritten(HubPath path);
 
-    /** @param age of the cached answer, if the hub is unreachable */
-    record Response(HubAnswer answer, Optional<Duration> age) {}
+    /**
+     * @param age of the cached answer, if the hub is unreachable
+     * @param isLimited whether it may be outdated, and stands in for a rate limit that a token may escape
+     */
+    record Response(HubAnswer answer, Optional<Duration> age, boolean isLimited) {
+        public Response(HubAnswer answer, Optional<Duration> age) {
+            this(answer, age, false);
+        }
+    }
 }

@@ -7,7 +7,6 @@ import com.fasterxml.jackson.databind.JsonNode;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
-import java.time.Duration;
 import java.util.HashSet;
 import java.util.Map;
 import java.util.Optional;
@@ -64,16 +63,16 @@ public final class ModelListing {
     /**
      * Takes public answers from the ring, or from the hub if a path is too long or a body too large to share.
      *
-     * @param stale receives the age of each answer that came from a record because the hub was unreachable
+     * @param stale receives each answer that came from a record because the hub was unreachable
      */
-    static Pages pages(Hub hub, Optional<String> authorization, Consumer<Duration> stale) {
+    static Pages pages(Hub hub, Optional<String> authorization, Consumer<Hub.Response> stale) {
         return path -> {
             boolean isShared = authorization.isEmpty() && path.source().isPresent();
             Optional<Hub.Response> response = isShared ? Optional.of(hub.ask(path)) : Optional.empty();
             if (response.isEmpty() || response.get().answer().needsRelay()) {
                 return hub.askFor(new HubRead(path, false, authorization));
             }
-            response.get().age().ifPresent(stale);
+            response.filter(answer -> answer.age().isPresent()).ifPresent(stale);
             return reply(response.get().answer());
         };
     }

@@ -53,6 +53,7 @@ final class ModelLookup {
     private final AtomicReference<@Nullable HubFailed> stopped = new AtomicReference<>();
 
     private Optional<Duration> age = Optional.empty();
+    private boolean isLimited;
     private volatile boolean needsToken;
 
     ModelLookup(ModelName name, Hub hub, Optional<String> authorization) {
@@ -79,15 +80,17 @@ final class ModelLookup {
 
     /** Whether the last answer stands in for a branch or tag, because the hub limits requests without a token. */
     boolean isLimited() {
-        HubPath revision = repository.info(name.revision());
-        return age.isPresent() && !revision.isFixed() && hub.pause(revision).isPositive();
+        return isLimited;
+    }
+
+    private void noteStale(Hub.Response response) {
+        age = age.or(response::age);
+        isLimited |= response.isLimited();
     }
 
     ModelFiles run() throws HubFailed, InterruptedException {
-        ModelListing listing = new ModelListing(
-                repository,
-                name.toString(),
-                ModelListing.pages(hub, authorization, stale -> age = age.or(() -> Optional.of(stale))));
+        ModelListing listing =
+                new ModelListing(repository, name.toString(), ModelListing.pages(hub, authorization, this::noteStale));
         RepositoryInfo info = listing.info(name.revision());
         boolean isCurrent = age.isEmpty();
         String commit = info.commit();

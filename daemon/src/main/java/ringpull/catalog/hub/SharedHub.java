@@ -147,7 +147,7 @@ public final class SharedHub implements Hub {
     private Response retained(Response response) throws HubFailed, InterruptedException {
         HubAnswer sent = response.answer().withoutContent();
         reader.retain(sent.body().length);
-        return new Response(sent, response.age());
+        return new Response(sent, response.age(), response.isLimited());
     }
 
     private Response direct(HubPath path) throws HubFailed, InterruptedException {
@@ -200,7 +200,7 @@ public final class SharedHub implements Hub {
                 }
                 Response response = outage.recall(path).orElseThrow(() -> failure);
                 log.debug("answering from the ring's records of the hub: {}", why);
-                yield response;
+                yield new Response(response.answer(), response.age(), cause == Tags.Cause.LIMIT && !path.isFixed());
             }
             case TagOutcome.Resolved resolved -> {
                 Optional<HubAnswer> answer = reader.read(tag(path), resolved.digest(), resolved.sizeBytes(), Wait.HUB);

@@ -210,7 +210,7 @@ record HubExchange(
                         ? HubRefusals.permanent(why)
                         : HubRefusals.unavailable(why, request.path().isFile());
             case Answer.Relayed(HubReply reply) -> relay(reply);
-            case Answer.Open(Hub.Response(HubAnswer answer, var age)) -> answer(answer, age, context);
+            case Answer.Open(Hub.Response(HubAnswer answer, var age, var _)) -> answer(answer, age, context);
             case Answer.Granted(HubAnswer answer, Grant grant, var age) -> {
                 if (request.head() || context.blobs().isHeld(grant.digest())) {
                     try {
