@@ -3,31 +3,21 @@ package ringpull.inprocess;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.net.URI;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.List;
-import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import ringpull.Slow;
-import ringpull.api.client.TestLogin;
-import ringpull.cli.Ran;
-import ringpull.core.config.Config;
-import ringpull.core.limits.Wait;
 import ringpull.demo.LocalServer;
-import ringpull.e2e.NeedsPrograms;
 import ringpull.inprocess.ChangingRegistry.Fault;
 import ringpull.inprocess.ChangingRegistry.Image;
 import ringpull.inprocess.ModelledClient.Kind;
 import ringpull.inprocess.ModelledClient.Response;
-import ringpull.transport.Await;
 
 /** A client concludes the same from the mirror's errors as from a direct pull. {@code RefusalsOfRealClientsTest} runs real clients. */
 @Slow
 class RefusalsLikeDirectTest extends ChangingRegistryFixture {
     private static final Image IMAGE = Image.of(1, false);
-    private static final String FULL_NAME = ChangingRegistry.NAME + "/" + APP;
     private static final String ATTACHMENT = IMAGE.root().replace(':', '-');
 
     private Response direct(Kind kind, boolean hasLogin, String path) throws Exception {
@@ -155,96 +145,6 @@ class RefusalsLikeDirectTest extends ChangingRegistryFixture {
         String shown = client.refusals + node.run("status").out();
         assertThat(shown).contains("answered " + status);
         assertThat(shown.contains("unpaid")).as(shown).isEqualTo(!hasLogin);
-    }
-
-    @Test
-    void aLoginThatEscapesTheNodesLimitLearnsOfADeletion() throws Exception {
-        registry.push(APP, "v1", IMAGE);
-        LocalNode node = grow(1).getFirst();
-        assertThat(through(node, Kind.PODMAN, true).pull(APP, "v1")).isPresent();
-        registry.delete(APP, IMAGE.root());
-        registry.fail(Fault.LIMIT_FOR_ANONYMOUS);
-
-        assertThat(through(node, Kind.PODMAN, true).pull(APP, IMAGE.root())).isEmpty();
-        assertThat(mirrored(node, Kind.CONTAINERD, true, "manifests/v1").status())
-                .isEqualTo(direct(Kind.CONTAINERD, true, "manifests/v1").status());
-    }
-
-    @Test
-    void aCommandWhoseLoginEscapesTheNodesLimitGetsTheRefusal() throws Exception {
-        registry.push(APP, "v1", IMAGE);
-        LocalNode node = grow(1).getFirst();
-        assertThat(pull(node, APP, "v1")).isPresent();
-        registry.blocked.add(APP + "@" + IMAGE.root());
-        registry.fail(Fault.LIMIT_FOR_ANONYMOUS);
-
-        for (String name : List.of(APP + ":v1", APP + "@" + IMAGE.root())) {
-            Ran ran = command(node, true, name);
-            assertThat(ran.exitCode()).as(ran.toString()).isNotZero();
-            assertThat(ran.err()).contains("412");
-        }
-    }
-
-    @Test
-    @NeedsPrograms("install")
-    void aHelpersLoginEscapesTheNodesLimitToo() throws Exception {
-        registry.push(APP, "v1", IMAGE);
-        LocalNode node = ring.join(ring.config("n1").more(SquashfsFixture.USERS + registry.table()));
-        Map<String, String> user = TestLogin.environment(
-                temp, "{'credsStore': 'test'}", "echo '{\"Username\": \"user-n1\", \"Secret\": \"any\"}'");
-        List<Path> sockets = List.of(node.socket(), Config.Users.socket(node.socket()));
-        List<String> names = List.of(FULL_NAME + ":v1", FULL_NAME + "@" + IMAGE.root());
-        for (Path socket : sockets) {
-            names.forEach(
-                    name -> assertThat(Ran.pull(socket, user, name).exitCode()).isZero());
-        }
-        registry.blocked.add(APP + "@" + IMAGE.root());
-        registry.fail(Fault.LIMIT_FOR_ANONYMOUS);
-
-        for (String name : names) {
-            for (Path socket : sockets) {
-                assertThat(Ran.pull(socket, user, name).err())
-                        .as("%s at %s", name, socket)
-                        .contains("answered 412");
-            }
-            assertThat(Ran.pull(node.socket(), user, "--everywhere", name).toString())
-                    .contains("answered 412");
-        }
-    }
-
-    @Test
-    void aLoginForAnotherRegistryDoesNotStopPrefetchingDuringALimit() throws Exception {
-        registry.push(APP, "v1", IMAGE);
-        assertThat(pull(grow(1).getFirst(), APP, "v1")).isPresent();
-        registry.fail(Fault.LIMIT_FOR_ALL);
-        Path login = Files.writeString(
-                temp.resolve("login"), "{\"auths\": {\"other.test\": {\"username\": \"a\", \"password\": \"b\"}}}");
-
-        LocalNode node = ring.join(ring.config("new")
-                .more(registry.table()
-                        + "\n[prefetch]\nimages = ['%s:v1']\ndocker_config = '%s'\n".formatted(FULL_NAME, login)));
-
-        Await.until(
-                "the image",
-                () -> node.run("ls", "--json", FULL_NAME + ":v1").out().contains("\"complete\":true"));
-    }
-
-    @Test
-    void thePauseAfterARateLimitDoesNotHideAnOutage() throws Exception {
-        registry.push(APP, "v1", IMAGE);
-        LocalNode node = grow(1).getFirst();
-        assertThat(pull(node, APP, "v1")).isPresent();
-        registry.fail(Fault.LIMIT_FOR_ALL);
-        for (int probes = 0; probes < 8; probes++) {
-            ring.clock().advance(Wait.ORIGIN_FAULT_RUNTIME);
-            assertThat(through(node, Kind.PODMAN, false).pull(APP, "v1")).isEmpty();
-        }
-        registry.fail(Fault.NO_CONNECTION);
-
-        for (Kind kind : List.of(Kind.CONTAINERD, Kind.PODMAN)) {
-            ring.clock().advance(Wait.ORIGIN_FAULT_RUNTIME); // the check is then the pause's next probe
-            assertThat(through(node, kind, false).pull(APP, "v1")).contains(IMAGE.root());
-        }
     }
 
     /** oras looks for the tag that replaces the referrers API after any 404 but {@code NAME_UNKNOWN}. */

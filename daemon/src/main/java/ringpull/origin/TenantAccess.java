@@ -16,6 +16,9 @@ public interface TenantAccess {
     String logIn(Repository repository, String reference, String dockerConfig)
             throws OriginException, InterruptedException;
 
+    /** Whether a pull secret has a usable entry for the repository. Sends no request. */
+    boolean hasLogin(Repository repository, String dockerConfig);
+
     /**
      * Looks up a tag or a digest.
      *

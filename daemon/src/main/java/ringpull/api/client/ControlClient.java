@@ -312,14 +312,14 @@ public final class ControlClient implements AutoCloseable {
     /** Resolves a name, which lets this client fetch and read its content. The listener also receives the result. */
     public Contents resolve(ResolveRequest request, Consumer<ImagePullEvent> listener) throws CommandFailed {
         if (!request.getUrl().isEmpty() || !request.getTenantDockerConfig().isEmpty()) {
-            return resolve(request, "", listener);
+            return resolve(request, "", false, listener);
         }
-        return logins.resolve(request.getName(), login -> resolve(request, login, listener));
+        return logins.resolve(request.getName(), (login, hasHelper) -> resolve(request, login, hasHelper, listener));
     }
 
-    private Contents resolve(ResolveRequest request, String login, Consumer<ImagePullEvent> listener)
+    private Contents resolve(ResolveRequest request, String login, boolean hasHelper, Consumer<ImagePullEvent> listener)
             throws CommandFailed {
-        ResolveRequest.Builder sent = request.toBuilder();
+        ResolveRequest.Builder sent = request.toBuilder().setHasCredentialHelper(hasHelper);
         if (isAdministrator() && !request.hasTenantDockerConfig()) {
             sent.setDockerConfig(login);
         } else if (!login.isEmpty()) {
@@ -493,7 +493,8 @@ public final class ControlClient implements AutoCloseable {
                         .setName(name.getName())
                         .setPlatform(request.getOptions().getPlatform())
                         .build();
-                name.setDockerConfig(logins.after(name.getName(), login -> resolve(trial, login, _ -> {})));
+                name.setDockerConfig(
+                        logins.after(name.getName(), (login, hasHelper) -> resolve(trial, login, hasHelper, _ -> {})));
             }
         }
         if (result.build().getSerializedSize() > bytesMax) {

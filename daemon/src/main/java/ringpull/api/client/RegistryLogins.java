@@ -26,8 +26,8 @@ import ringpull.core.text.Mapper;
 import ringpull.v1.Contents;
 
 /**
- * This user's logins from {@code docker login} or {@code podman login}. A credential helper runs only if the registry refuses the pull or
- * does not answer, so it neither delays nor fails an ordinary public pull. Thread-safe.
+ * This user's logins from {@code docker login} or {@code podman login}. A credential helper runs only if the registry refuses or limits the
+ * pull, so it neither delays nor fails an ordinary public pull. Thread-safe.
  */
 public final class RegistryLogins {
     private static final int FILE_BYTES_MAX = 1 << 20;
@@ -47,6 +47,11 @@ public final class RegistryLogins {
         T with(String dockerConfig) throws CommandFailed;
     }
 
+    /** Resolves a name. See {@code ResolveRequest.has_credential_helper}. */
+    interface Lookup {
+        Contents with(String dockerConfig, boolean hasHelper) throws CommandFailed;
+    }
+
     /** @param warning receives the reason why a file or a helper gives no login */
     public RegistryLogins(Map<String, String> environment, Consumer<String> warning) {
         this.environment = environment;
@@ -63,27 +68,32 @@ public final class RegistryLogins {
         try {
             return call.with(known);
         } catch (CommandFailed e) {
-            if (Stream.of(Reason.values()).filter(e::is).noneMatch(Reason::loginMayHelp)) {
-                throw e;
-            }
-            return call.with(askHelpers(registry.get())
-                    .filter(fresh -> !fresh.equals(known))
-                    .orElseThrow(() -> e));
+            return call.with(newLogin(registry.get(), known, e).orElseThrow(() -> e));
         }
     }
 
-    /** Like {@link #send}. An earlier answer starts the helpers too, because it may stand in for a rate limit that their login escapes. */
-    Contents resolve(String name, Call<Contents> call) throws CommandFailed {
-        Contents contents = send(name, call);
-        Optional<String> registry = registryOf(name).filter(one -> contents.getIsEarlierAnswer() && of(one).isEmpty());
-        Optional<String> login = registry.isPresent() ? askHelpers(registry.get()) : Optional.empty();
-        return login.isPresent() ? call.with(login.get()) : contents;
+    /** Like {@link #send}. The registry's last answer takes the place of a rate limit only after the helpers have been asked. */
+    Contents resolve(String name, Lookup lookup) throws CommandFailed {
+        Optional<String> registry = registryOf(name);
+        String known = registry.map(this::of).orElse("");
+        if (registry.filter(this::hasHelper).isEmpty()) {
+            return lookup.with(known, false);
+        }
+        try {
+            return lookup.with(known, true);
+        } catch (CommandFailed e) {
+            Optional<String> login = newLogin(registry.get(), known, e);
+            if (login.isEmpty() && !e.is(Reason.BUSY)) {
+                throw e;
+            }
+            return lookup.with(login.orElse(known), false);
+        }
     }
 
     /** Returns the login for a call that cannot be repeated. The trial runs only if there is a helper that a refusal would start. */
-    String after(String name, Call<Contents> trial) {
+    String after(String name, Lookup trial) {
         Optional<String> registry = registryOf(name);
-        if (registry.isPresent() && !login(registry.get()).helpers.isEmpty()) {
+        if (registry.filter(this::hasHelper).isPresent()) {
             try {
                 var _ = resolve(name, trial);
             } catch (CommandFailed e) {
@@ -91,6 +101,17 @@ public final class RegistryLogins {
             }
         }
         return registry.map(this::of).orElse("");
+    }
+
+    private boolean hasHelper(String registry) {
+        return !login(registry).helpers.isEmpty();
+    }
+
+    /** A helper's login, if one may overcome this failure and differs from the one that has met it. */
+    private Optional<String> newLogin(String registry, String tried, CommandFailed failure) throws CommandFailed {
+        return Stream.of(Reason.values()).filter(failure::is).anyMatch(Reason::loginMayHelp)
+                ? askHelpers(registry).filter(fresh -> !fresh.equals(tried))
+                : Optional.empty();
     }
 
     /** Returns a Docker configuration with only this registry's entries, or an empty text. Runs no helper. */

@@ -155,11 +155,11 @@ final class ContentCall {
 
     private CallerIdentity identity(ResolveRequest request) {
         if (user.isPresent()) {
-            return new CallerIdentity.User(request.getTenantDockerConfig());
+            return new CallerIdentity.User(request.getTenantDockerConfig(), request.getHasCredentialHelper());
         }
         return request.hasTenantDockerConfig()
                 ? new CallerIdentity.Pod(request.getTenantDockerConfig(), request.getTenantNameAllowed())
-                : new CallerIdentity.Node(request.getDockerConfig());
+                : new CallerIdentity.Node(request.getDockerConfig(), false, request.getHasCredentialHelper());
     }
 
     /** The caller does not know the files yet, so their downloads are reported when it fetches them. */
@@ -174,8 +174,6 @@ final class ContentCall {
     private void grant(Resolved.Artifact artifact, ResolveRequest request, Caller caller, Contents.Builder contents)
             throws PullFailed, StoreFull, InterruptedException {
         Image image = artifact.image();
-        contents.setIsEarlierAnswer(image.earlier().isPresent()
-                || artifact.tenant().filter(TenantPull::isOutage).isPresent());
         if (artifact.tenant().isEmpty()
                 && caller.platform().isPresent()
                 && !request.getPlatform().isEmpty()) {

@@ -92,7 +92,7 @@ final class RolloutContent implements Rollout.Content, AutoCloseable {
                             Reference.parseName(item.reference().orElseThrow()),
                             with(platform),
                             "",
-                            new CallerIdentity.Node(login.orElse(""), true));
+                            new CallerIdentity.Node(login.orElse(""), true, false));
                     RolloutItem other = item(resolved, item.content().name());
                     byPlatform.put(platform, other);
                     return other;

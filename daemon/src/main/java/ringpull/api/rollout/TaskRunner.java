@@ -86,7 +86,10 @@ public record TaskRunner(
             for (RolloutTask.Name name : task.getNamesList()) {
                 attempt(failures, () -> {
                     Resolved resolved = resolve(
-                            Reference.parseName(name.getReference()), options, "", new CallerIdentity.Node("", true));
+                            Reference.parseName(name.getReference()),
+                            options,
+                            "",
+                            new CallerIdentity.Node("", true, false));
                     contents.add(resolved.named(name.getName(), Permit.forAll(resolved, Permit.NONE), clock.instant()));
                     names.add(resolved);
                 });

@@ -65,6 +65,7 @@ public final class TenantPull implements AutoCloseable {
     private boolean endsAtLimit;
     private Optional<OriginException> refusedLogin = Optional.empty();
 
+    /** Whether the registry has failed to answer, so that its last answers count. */
     private volatile boolean isOutage;
 
     /** The layers of a public image whose download needs the login, and so a private name. */
@@ -97,7 +98,7 @@ public final class TenantPull implements AutoCloseable {
         this.loggedInNanos = System.nanoTime() - TOKEN_LIFETIME_MIN.toNanos();
     }
 
-    /** Makes a rate limit end this pull at once, for a caller that may use the node's record and rights instead. */
+    /** Makes a rate limit end this pull at once, for a caller that has another login to try, or may use the node's record. */
     public void endAtLimit() {
         endsAtLimit = true;
     }
@@ -176,8 +177,11 @@ public final class TenantPull implements AutoCloseable {
         ContentPulls.Pulled from(Digest root, Optional<Tags.Earlier> earlier) throws PullFailed, InterruptedException;
     }
 
+    /** A secret without a login for this repository explains a refusal, but must not hide a rate limit. */
     private boolean loginMayHelp(Reason reason) {
-        return !dockerConfig.isEmpty() && reason.loginMayHelp();
+        return !dockerConfig.isEmpty()
+                && reason.loginMayHelp()
+                && (reason != Reason.BUSY || services.registries.hasLogin(name.repository(), dockerConfig));
     }
 
     private ContentPulls.Pulled withLogin(Walk walk) throws OriginException, PullFailed, InterruptedException {
@@ -198,9 +202,10 @@ public final class TenantPull implements AutoCloseable {
                         + "; a login never passes through another node, so this one must reach the registry: "
                         + e.getMessage());
             } catch (OriginException e) {
-                // A secret that cannot be used, such as one for another registry, is no answer to a rate limit.
-                boolean isUnused = isRefusal(e) && e.extent() == OriginException.Extent.NONE;
-                failure = isUnused && anonymous.reason() == Reason.BUSY ? anonymous : e;
+                if (anonymous.reason() == Reason.BUSY && isRefusal(e)) {
+                    throw e; // a rate limit is an outage only if the login meets it too
+                }
+                failure = e;
             }
         }
         Optional<Attestations.Served> last = failure.extent() == OriginException.Extent.NONE && !isFinal(failure)
@@ -300,11 +305,6 @@ public final class TenantPull implements AutoCloseable {
 
     private static boolean isRefusal(OriginException failure) {
         return failure instanceof OriginException.Denied || failure instanceof OriginException.NotFound;
-    }
-
-    /** Whether the registry has failed to answer, so that its last answers count. */
-    public boolean isOutage() {
-        return isOutage;
     }
 
     /** The header that the registry has accepted, if the artifact is private. */

@@ -5,6 +5,11 @@ public sealed interface CallerIdentity {
     /** The Docker configuration with the caller's logins; may be empty. */
     String dockerConfig();
 
+    /** Whether the caller repeats its call after a rate limit, with a credential helper's login if it gets one. */
+    default boolean hasHelper() {
+        return false;
+    }
+
     /** A tenant gets none of the node's own rights at a registry. */
     default boolean isTenant() {
         return !(this instanceof Node);
@@ -15,9 +20,9 @@ public sealed interface CallerIdentity {
      *
      * @param isChecked whether the sender of a rollout has just asked the registry about the name
      */
-    record Node(String dockerConfig, boolean isChecked) implements CallerIdentity {
+    record Node(String dockerConfig, boolean isChecked, boolean hasHelper) implements CallerIdentity {
         public Node(String dockerConfig) {
-            this(dockerConfig, false);
+            this(dockerConfig, false, false);
         }
 
         @Override
@@ -39,7 +44,7 @@ public sealed interface CallerIdentity {
     }
 
     /** An ordinary user, whose command is not trusted either. */
-    record User(String dockerConfig) implements CallerIdentity {
+    record User(String dockerConfig, boolean hasHelper) implements CallerIdentity {
         @Override
         public String toString() {
             return "a user";

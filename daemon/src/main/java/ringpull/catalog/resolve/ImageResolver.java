@@ -32,16 +32,15 @@ final class ImageResolver {
     Resolved.Artifact resolve(ImageName name, Caller caller) throws PullFailed, InterruptedException {
         CallerIdentity identity = caller.identity();
         if (identity.isTenant() && name.source() instanceof Repository) {
-            return resolve(
-                    new TenantPull(
-                            services.tenants().get(),
-                            name,
-                            identity.dockerConfig(),
-                            identity instanceof CallerIdentity.User),
-                    caller);
+            TenantPull pull = new TenantPull(
+                    services.tenants().get(), name, identity.dockerConfig(), identity instanceof CallerIdentity.User);
+            if (identity.hasHelper()) {
+                pull.endAtLimit();
+            }
+            return resolve(pull, caller);
         }
         String login = identity.dockerConfig();
-        Check check = login.isEmpty() ? Check.WITHOUT_LOGIN : Check.BEFORE_LOGIN;
+        Check check = login.isEmpty() && !identity.hasHelper() ? Check.WITHOUT_LOGIN : Check.BEFORE_LOGIN;
         boolean isChecked = identity instanceof CallerIdentity.Node node && node.isChecked();
         try {
             return withFallback(name, login, () -> asNode(name, isChecked ? Check.DONE : check, caller), pull -> {
@@ -54,6 +53,7 @@ final class ImageResolver {
             // The login has met the rate limit too, so the registry's last answer counts.
             if (e.reason() == Reason.BUSY
                     && check == Check.BEFORE_LOGIN
+                    && !identity.hasHelper()
                     && services.tenants().get().tags().hasRecord(name)) {
                 return asNode(name, Check.WITHOUT_LOGIN, caller);
             }

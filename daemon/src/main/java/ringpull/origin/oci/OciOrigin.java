@@ -271,6 +271,16 @@ public final class OciOrigin
     }
 
     @Override
+    public boolean hasLogin(Repository repository, String dockerConfig) {
+        try {
+            var _ = client(repository.registry()).forClients().secret(repository, dockerConfig);
+            return true;
+        } catch (OriginException e) {
+            return false;
+        }
+    }
+
+    @Override
     public void checkRegistry(Repository repository) throws OriginException {
         var _ = client(repository.registry());
         if (registries.identifiesNode(repository.registry())) {

@@ -70,8 +70,7 @@ final class RegistryCredentials {
             throws OriginException.Denied {
         try {
             return find(Mapper.JSON.readTree(text), registry, endpoint, scope, Path.of(".dockerconfigjson"))
-                    .orElseThrow(() -> new OriginException.Denied(
-                            "the pull secret has no entry for " + registry, OriginException.Extent.NONE));
+                    .orElseThrow(() -> new OriginException.Denied("the pull secret has no entry for " + registry));
         } catch (JsonProcessingException e) { // its message may quote a password
             throw new OriginException.Denied("the pull secret is not JSON");
         }

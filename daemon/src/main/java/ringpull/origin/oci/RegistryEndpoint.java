@@ -319,15 +319,17 @@ final class RegistryEndpoint extends HttpEndpoint {
         return login.secret(scope(repository));
     }
 
+    /** A pull secret's credentials for a repository. */
+    RegistrySecret secret(Repository repository, String dockerConfig) throws OriginException.Denied {
+        return RegistryCredentials.inPullSecret(dockerConfig, repository.registry(), settings.api(), scope(repository));
+    }
+
     /** Answers a challenge with a pull secret, which may be empty, in place of this node's credentials. */
     String logInAs(Repository repository, List<String> challenges, String dockerConfig)
             throws OriginException, InterruptedException {
-        RepositoryScope scope = scope(repository);
-        Optional<RegistrySecret> secret = dockerConfig.isEmpty()
-                ? Optional.empty()
-                : Optional.of(
-                        RegistryCredentials.inPullSecret(dockerConfig, repository.registry(), settings.api(), scope));
-        return login.answerAs(challenges, scope, secret);
+        Optional<RegistrySecret> secret =
+                dockerConfig.isEmpty() ? Optional.empty() : Optional.of(secret(repository, dockerConfig));
+        return login.answerAs(challenges, scope(repository), secret);
     }
 
     /** Whether only the registry can read what is sent to it. */

@@ -193,6 +193,10 @@ final class RegistryForClients {
         return header;
     }
 
+    RegistrySecret secret(Repository repository, String dockerConfig) throws OriginException.Denied {
+        return endpoint.secret(repository, dockerConfig);
+    }
+
     /** A manifest is looked up with a new token, because a token can outlive the access that it was issued for. */
     TagAnswer confirmAnonymously(Repository repository, ContentKind kind, String reference)
             throws OriginException, InterruptedException {
