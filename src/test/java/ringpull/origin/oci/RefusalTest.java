@@ -105,6 +105,25 @@ class RefusalTest extends HostileFixture {
     }
 
     @ParameterizedTest
+    @CsvSource({"412, true", "404, true", "200, false"})
+    void theRefusalOfARepositorysProbeWithdrawsItsManifest(int status, boolean isWithdrawn) throws Exception {
+        Config.Registry registry = registry(NAME, server());
+        Tags tags = tags(registry);
+        Digest manifest = ((Tags.TagOutcome.Resolved) tags.resolve(new ImageName(repository(NAME), "v1"))).digest();
+        RecordedOrigin origin = new RecordedOrigin(origin(registry), access);
+
+        if (isWithdrawn) {
+            handler = (_, out) -> send(out, status);
+            assertThatThrownBy(() -> origin.probe(repository(NAME), ContentKind.MANIFEST, manifest))
+                    .isInstanceOf(OriginException.class);
+        } else {
+            origin.probe(repository(NAME), ContentKind.MANIFEST, manifest);
+        }
+
+        assertRecorded(tags, isWithdrawn, false);
+    }
+
+    @ParameterizedTest
     @ValueSource(ints = {403, 404})
     void anErrorBehindARedirectWithdrawsNothing(int status) throws Exception {
         Tags tags = tags(registry(NAME, server()));

@@ -1,5 +1,6 @@
 package ringpull.catalog.tag;
 
+import java.time.Instant;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
@@ -7,6 +8,8 @@ import ringpull.core.blob.ByteRange;
 import ringpull.core.blob.ContentKind;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.Grant;
+import ringpull.core.blob.ImageName;
+import ringpull.core.blob.Repository;
 import ringpull.core.blob.Source;
 import ringpull.origin.Origin;
 import ringpull.origin.OriginException;
@@ -82,10 +85,28 @@ public final class RecordedOrigin implements Origin {
 
     @Override
     public void probe(Source source, ContentKind kind, Digest digest) throws OriginException, InterruptedException {
+        Instant asked = access.verdicts().now();
         try {
             origin.probe(source, kind, digest);
-        } catch (OriginException.Denied e) {
-            throw kind == ContentKind.MANIFEST ? narrowed(e, source, digest.toString()) : e;
+        } catch (OriginException e) {
+            if (kind != ContentKind.MANIFEST) {
+                throw e;
+            }
+            OriginException failure =
+                    e instanceof OriginException.Denied denial ? narrowed(denial, source, digest.toString()) : e;
+            recordRefusal(source, digest, failure, asked);
+            throw failure;
+        }
+    }
+
+    /** A probe asks about the repository, but its answer is also the last one for that manifest. */
+    private void recordRefusal(Source source, Digest manifest, OriginException failure, Instant asked) {
+        if (failure.extent() == Extent.REFERENCE && source instanceof Repository) {
+            access.verdicts()
+                    .refused(
+                            new ImageName(source, manifest.toString()),
+                            failure instanceof OriginException.Denied,
+                            asked);
         }
     }
 
@@ -96,11 +117,12 @@ public final class RecordedOrigin implements Origin {
             return refusal;
         }
         for (Digest other : otherManifests(source, reference)) {
+            Instant asked = access.verdicts().now();
             try {
                 origin.probe(source, ContentKind.MANIFEST, other);
                 return new OriginException.Denied(String.valueOf(refusal.getMessage()), Extent.REFERENCE);
             } catch (OriginException e) {
-                // The next one may be readable.
+                recordRefusal(source, other, e, asked); // the next one may be readable
             }
         }
         return refusal;

@@ -107,9 +107,7 @@ public final class RecordedTags {
             access.record(name.source(), false);
         }
         if (failure.extent() != OriginException.Extent.NONE && !isImported(name)) {
-            boolean wasServed = verdicts.verdict(name).equals(Optional.of(OriginVerdict.FOUND));
-            verdicts.recordIfLatest(name, TagRecord.of(isDenial ? OriginVerdict.DENIED : OriginVerdict.MISSING, asked));
-            verdicts.announce(name, wasServed);
+            verdicts.refused(name, isDenial, asked);
         }
     }
 

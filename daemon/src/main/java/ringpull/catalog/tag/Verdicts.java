@@ -118,6 +118,13 @@ public final class Verdicts {
         }
     }
 
+    /** Records the refusal of a request that began at this time, and tells the whole ring if that withdraws the name. */
+    void refused(ImageName name, boolean isDenial, Instant asked) {
+        boolean wasServed = verdict(name).equals(Optional.of(OriginVerdict.FOUND));
+        recordIfLatest(name, TagRecord.of(isDenial ? OriginVerdict.DENIED : OriginVerdict.MISSING, asked));
+        announce(name, wasServed);
+    }
+
     /** The key of a member's answer. One for a tag from other endpoints is kept apart from this node's own. */
     private ImageName key(ImageName name, Reader member) {
         boolean isOwn = !isTag(name)
