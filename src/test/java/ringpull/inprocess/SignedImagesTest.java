@@ -383,15 +383,18 @@ class SignedImagesTest extends LocalRingFixture {
         List<LocalNode> nodes = List.of(node("a", policy()), node("b", policy()), node("c", policy()));
         Digest bundle = signed("bundle");
         Digest layer = signedAs("layer", NAME);
-        for (Digest image : List.of(bundle, layer)) {
-            for (LocalNode node : nodes) {
-                assertThat(ask(node, NAME, image)).startsWith("200");
-            }
+        KnownBlob payload = KnownBlob.blob(TestSigner.payload(NAME, layer));
+        for (LocalNode node : nodes) {
+            assertThat(ask(node, NAME, bundle)).startsWith("200");
+        }
+        for (LocalNode node : nodes) {
+            assertThat(ask(node, NAME, layer)).startsWith("200");
+            // Without a known holder, a node that uses the ring's record asks another home than the first node did.
+            ring.awaitHolder(node, payload);
         }
         assertThat(registry.requests("referrers/" + bundle)).hasSize(1);
         assertThat(registry.requests(SignatureTags.layers(layer))).hasSize(1);
-        assertThat(registry.downloads(Digest.of(TestSigner.payload(NAME, layer))))
-                .hasSize(1);
+        assertThat(registry.downloads(payload.digest())).hasSize(1);
 
         registry.stop();
         LocalNode late = node("d", policy());
