@@ -4,7 +4,7 @@
 
   <groupId>ringpull</groupId>
   <artifactId>ringpull</artifactId>
-  <version>0.9.0</version>
+  <version>0.10.0</version>
   <packaging>pom</packaging>
   <name>Ringpull</name>
 
