@@ -3,8 +3,11 @@ package ringpull;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
+import java.lang.module.ModuleDescriptor;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Comparator;
+import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -56,6 +59,19 @@ class VersionTest {
                         "1.2.3+20270115080100.COMMIT.dirty",
                         "1.2.3+20270115080000",
                         "1.2.3");
+    }
+
+    /** As text, 0.10.0 comes before 0.9.0. */
+    @Test
+    void packageManagersTakeThisBuildForAnUpdateOfThePreviousRelease() throws IOException, InterruptedException {
+        List<String> versions = shell("""
+            previous=$(sed -n 's/^commit=.* # //p' "$ROOT/packaging/previous-release")+29990101000000.fffffff
+            current=$("$ROOT/packaging/version")
+            ! command -v dpkg > /dev/null || dpkg --compare-versions "$previous-1" lt "$current-1"
+            printf '%s\\n' "$previous" "$current"
+            """).lines().toList();
+
+        assertThat(versions).isSortedAccordingTo(Comparator.comparing(ModuleDescriptor.Version::parse));
     }
 
     private String shell(String script) throws IOException, InterruptedException {

@@ -17,8 +17,8 @@ import ringpull.demo.Programs;
  * those of the current build.
  */
 final class PreviousRelease {
-    /** The commit of 0.8.0. {@code packaging/previous-release} names it too. */
-    private static final String COMMIT = "0db94893";
+    /** The commit of 0.9.0. {@code packaging/previous-release} names it too. */
+    private static final String COMMIT = "e7fc307b";
 
     private static final String BUILD = """
         set -e

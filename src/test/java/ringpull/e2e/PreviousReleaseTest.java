@@ -13,7 +13,6 @@ import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Instant;
 import java.util.List;
-import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
@@ -27,7 +26,6 @@ import ringpull.core.manifest.ManifestJson;
 import ringpull.core.pki.RingSecret;
 import ringpull.demo.NodeConfig;
 import ringpull.demo.NodeProcess;
-import ringpull.demo.Programs;
 import ringpull.inprocess.SmallFileTree;
 import ringpull.store.BlobStore;
 import ringpull.store.TestBlob;
@@ -183,7 +181,7 @@ class PreviousReleaseTest extends ClusterFixture {
     }
 
     @Test
-    void theLastReleaseRefusesAPackedTreeAndGivesAnyOtherTheSameDigest() throws IOException, InterruptedException {
+    void theLastReleasePullsAPackedTreeAndGivesAnOrdinaryOneTheSameDigest() throws IOException, InterruptedException {
         NodeProcess old = lastRelease.start(cluster, config("o1", "127.0.0.1"));
         NodeProcess current = cluster.start(config("n1", "127.0.0.1").joining(old.control()));
         Cluster.awaitAllEligible(List.of(old, current));
@@ -199,19 +197,10 @@ class PreviousReleaseTest extends ClusterFixture {
                 .path("root")
                 .asText();
         assertThat(lastRelease.run(old, "add", small.toString()).output()).contains(root);
-        lastRelease.ringpull(old, "pull", "ring://env", "--to", to.toString());
-        Map<String, String> before = SmallFileTree.describe(to);
 
         Ran.against(current.socket(), "add", "--name", "env", tree.toString());
+        lastRelease.ringpull(old, "pull", "ring://env", "--to", to.toString());
 
-        for (String platform : List.of("linux/amd64", "ringpull/0.9.0-or-later")) {
-            Programs.Outcome refused =
-                    lastRelease.run(old, "pull", "ring://env", "--platform", platform, "--to", to.toString());
-            assertThat(refused.exit()).as(refused.output()).isNotZero();
-        }
-        assertThat(lastRelease.run(old, "pull", "ring://env").output()).contains("0.9.0-or-later");
-        assertThat(SmallFileTree.describe(to)).isEqualTo(before);
-        Ran.against(current.socket(), "pull", "ring://env", "--to", to.toString());
         assertThat(SmallFileTree.describe(to).keySet())
                 .isEqualTo(SmallFileTree.describe(tree).keySet());
     }
