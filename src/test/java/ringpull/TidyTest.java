@@ -102,15 +102,15 @@ class TidyTest {
             "Database", "RocksDB has one code for all I/O errors",
             "LeasedContent", "containerd has no code of its own for a locked ingest");
 
-    /** The number of a release before 0.8.0, or a phrase for such releases. */
+    /** The number of a release before 0.9.0, or a phrase for such releases. */
     private static final Pattern OLD_RELEASE =
-            Pattern.compile("(?i)(?<![\\w.-])0\\.[1-7]\\.0(?!\\.?\\d)|\\b(release|ringpull)"
-                    + " 0\\.[1-7]\\b|(earlier|older)[\\s*/#]+release");
+            Pattern.compile("(?i)(?<![\\w.-])0\\.[1-8]\\.0(?!\\.?\\d)|\\b(release|ringpull)"
+                    + " 0\\.[1-8]\\b|(earlier|older)[\\s*/#]+release");
 
     /** The files that may name one, by the reason. */
     private static final Map<String, String> MAY_NAME_OLD_RELEASES = Map.of(
             "migrations of the store",
-            "LostWrites PrivateTail MarkerBlobs PointRecords AccessMigration DerivedNames",
+            "Migration StoredManifests LostWrites PrivateTail MarkerBlobs PointRecords AccessMigration DerivedNames",
             "migrations that need the hub's records or containerd",
             "OutageAnswers UnpackLoop KeptLease",
             "migrations of an installation, and their tests",

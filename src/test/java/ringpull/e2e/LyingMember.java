@@ -120,7 +120,7 @@ final class LyingMember {
                 data.address().getPort(),
                 "",
                 "",
-                List.of("tcp", "swarm"),
+                List.of("tcp"),
                 WEIGHT);
         ring = FixedBlobs.start(control, self, TestConfig.ring(cluster, seed), Map.of());
     }

@@ -202,7 +202,7 @@ class EverywhereTest extends LocalRingFixture {
                 9,
                 "",
                 "",
-                List.of("tcp", "v=0.8.0"),
+                List.of("tcp", "v=0.9.0"),
                 0); // never a home
         try (RingNode _ = FixedBlobs.start(
                 port, self, TestConfig.ring(LocalRing.CLUSTER, first.control()), Map.of(), Timeouts.STRETCHED)) {
@@ -219,7 +219,7 @@ class EverywhereTest extends LocalRingFixture {
             assertThat(first.ringpull("members", "--json").json().path("members"))
                     .allMatch(member -> !member.path("transports").toString().contains("v="))
                     .map(member -> member.path("version").asText())
-                    .containsExactly(CommandLineApp.version(), CommandLineApp.version(), "0.8.0");
+                    .containsExactly(CommandLineApp.version(), CommandLineApp.version(), "0.9.0");
             assertThat(first.metric("ringpull_build_info", Map.of("version", CommandLineApp.version())))
                     .isOne();
         } finally {

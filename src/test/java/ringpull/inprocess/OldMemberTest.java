@@ -33,7 +33,7 @@ class OldMemberTest extends LocalRingFixture {
                     9,
                     "",
                     "",
-                    List.of("tcp", "v=0.7.0"));
+                    List.of("tcp", "v=0.8.0"));
             try (RingNode _ = FixedBlobs.start(
                     port, old, TestConfig.ring(LocalRing.CLUSTER, node.control()), Map.of(), Timeouts.STRETCHED)) {
                 Await.until("the problem", () -> node.run("status").out().contains("refuses old"));

@@ -14,7 +14,6 @@ import ringpull.cluster.ring.MemberId;
 import ringpull.cluster.ring.wire.ControlPort;
 import ringpull.cluster.ring.wire.FixedBlobs;
 import ringpull.cluster.ring.wire.RingNode;
-import ringpull.cluster.swarm.wire.SwarmNode;
 import ringpull.core.config.TestConfig;
 import ringpull.core.limits.Timeouts;
 import ringpull.transport.Await;
@@ -49,7 +48,7 @@ final class SilentMember implements AutoCloseable {
                 data.getLocalPort(),
                 "",
                 "",
-                List.of("tcp", SwarmNode.TRANSPORT));
+                List.of("tcp"));
         ring = FixedBlobs.start(control, self, TestConfig.ring(LocalRing.CLUSTER, seed), Map.of(), Timeouts.STRETCHED);
     }
 

@@ -117,7 +117,7 @@ class SharedTagsTest extends LookupFixture {
 
     @Test
     void aHomesRateLimitDoesNotStopThisNode() throws Exception {
-        members.home = () -> new HomeAnswers.Busy(Duration.ofMinutes(1));
+        members.home = () -> NoDigest.PAUSED;
 
         assertThat(digest(tags.resolve(PATH, new Loader(true)))).contains(OLD);
     }

@@ -90,7 +90,7 @@ class WithdrawnTagsTest {
                     1,
                     "",
                     "",
-                    List.of("tcp", SwarmNode.TRANSPORT));
+                    List.of("tcp"));
             String[] seeds = nodes.stream()
                     .limit(1)
                     .map(first -> "127.0.0.1:" + first.ring.self().controlPort())

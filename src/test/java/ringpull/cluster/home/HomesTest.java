@@ -101,7 +101,7 @@ class HomesTest {
 
     private static RingNode join(ControlPort port, String... seeds) throws IOException {
         MemberId id = MemberId.random(RandomGenerator.getDefault());
-        List<String> transports = List.of("tcp", SwarmNode.TRANSPORT);
+        List<String> transports = List.of("tcp");
         Member self = new Member(
                 id, 1, "node-" + id, List.of("127.0.0.1"), port.address().getPort(), 1, "", "", transports);
         return FixedBlobs.start(port, self, TestConfig.ring("test", seeds), Map.of(), Timeouts.STRETCHED);

@@ -68,15 +68,7 @@ class ImportedNamesTest {
         open.add(port);
         MemberId id = MemberId.random(RandomGenerator.getDefault());
         Member self = new Member(
-                id,
-                1,
-                "node-" + id,
-                List.of("127.0.0.1"),
-                port.address().getPort(),
-                1,
-                "",
-                "",
-                List.of("tcp", SwarmNode.TRANSPORT));
+                id, 1, "node-" + id, List.of("127.0.0.1"), port.address().getPort(), 1, "", "", List.of("tcp"));
         String[] seeds = ring.isEmpty()
                 ? new String[0]
                 : new String[] {new Address("127.0.0.1", ring.getFirst().self().controlPort()).toString()};

@@ -120,7 +120,7 @@ public final class SharedTags implements AutoCloseable {
         private Optional<TagOutcome> poll() throws InterruptedException {
             Optional<HomeAnswers.TagResolution> fromHome =
                     Tasks.within(POLL, home, e -> new IllegalStateException("resolving " + path, e));
-            if (fromHome.orElse(null) instanceof HomeAnswers.Tag(var digest, var mediaType, long sizeBytes, var _)) {
+            if (fromHome.orElse(null) instanceof HomeAnswers.Tag(var digest, var mediaType, long sizeBytes)) {
                 return Optional.of(records.found(path, new Origin.TagAnswer(digest, mediaType, sizeBytes), asked));
             }
             if (fromHome.isEmpty() && own == null) {
@@ -171,18 +171,13 @@ public final class SharedTags implements AutoCloseable {
         long nowNanos = lookups.now();
         long sinceNanos = since.orElse(0) == 0 || since.getAsLong() - nowNanos > 0 ? nowNanos : since.getAsLong();
         Lookups.Lookup lookup = since.isPresent() ? lookups.since(tag, sinceNanos) : lookups.recent(tag);
-        String credential = records.access().credential(tag.source());
         lookups.waiting.incrementAndGet();
         try {
             return switch (lookup.await(timeouts.of(Wait.HOME_ANSWER)).orElse(null)) {
                 case TagOutcome.Resolved(var digest, var mediaType, var sizeBytes, var _) ->
-                    new HomeAnswers.Tag(digest, mediaType, sizeBytes, credential);
-                case TagOutcome.Unresolved limit
-                when limit.reason() == Reason.BUSY -> new HomeAnswers.Busy(limit.retryAfter());
+                    new HomeAnswers.Tag(digest, mediaType, sizeBytes);
                 case TagOutcome.Unresolved missing
                 when missing.isAnswer() && missing.reason() == Reason.NOT_FOUND -> HomeAnswers.NoDigest.ABSENT;
-                case TagOutcome.Unresolved denied
-                when denied.isAnswer() && records.wasDenied(tag) -> new HomeAnswers.Denied(credential);
                 case TagOutcome.Unresolved _ -> HomeAnswers.NoDigest.UNKNOWN;
                 case null -> new HomeAnswers.Asking(sinceNanos, lookup.watch.lastResponse());
             };

@@ -54,8 +54,7 @@ final class GatewayCodec {
             case FORBIDDEN -> new OriginException.Forbidden(message);
             case MALFORMED -> new OriginException.Malformed(message);
         };
-        OriginException decoded = failure.getConclusive() ? e : e.inconclusive();
-        return failure.hasOutage() ? decoded.asOutage(failure.getOutage()) : decoded;
+        return (failure.getConclusive() ? e : e.inconclusive()).asOutage(failure.getOutage());
     }
 
     /** Limits the length of a text from another member. */

@@ -49,26 +49,8 @@ public interface HomeAnswers {
     /** A home's answer for a tag. */
     sealed interface TagResolution {}
 
-    /**
-     * The digest that the origin has just returned for a tag.
-     *
-     * @param credential identifies the credentials that the home used; empty if it has none
-     */
-    record Tag(Digest digest, String mediaType, long sizeBytes, String credential) implements TagResolution {
-        public Tag(Digest digest, String mediaType, long sizeBytes) {
-            this(digest, mediaType, sizeBytes, "");
-        }
-    }
-
-    /** The origin is limiting requests. The duration is zero if it sent no Retry-After. */
-    record Busy(Duration retryAfter) implements TagResolution {}
-
-    /**
-     * The origin has denied the repository to the home. The caller may still succeed, because its network may differ.
-     *
-     * @param credential identifies the credentials that the home used; empty if it has none
-     */
-    record Denied(String credential) implements TagResolution {}
+    /** The digest that the origin has just returned for a tag. */
+    record Tag(Digest digest, String mediaType, long sizeBytes) implements TagResolution {}
 
     /**
      * The home is still waiting for the origin.

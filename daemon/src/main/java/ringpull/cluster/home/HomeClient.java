@@ -186,8 +186,7 @@ public final class HomeClient implements HomeAnswers, AutoCloseable {
                         Optional.of(VerdictCodec.age(answer.getAgeMillis())).filter(_ -> answer.getHasResponded()));
 
             case ABSENT -> NoDigest.ABSENT;
-            case DENIED -> new Denied(VerdictCodec.credential(answer.getCredential()));
-            case BUSY, PAUSED, UNRECOGNIZED -> NoDigest.UNKNOWN;
+            case PAUSED, UNRECOGNIZED -> NoDigest.UNKNOWN;
         };
     }
 
@@ -325,8 +324,7 @@ public final class HomeClient implements HomeAnswers, AutoCloseable {
      * Ignores the media type and the size until the manifest has arrived, because a client would act on a wrong size at once.
      */
     private static Tag answer(SwarmTagAnswer answer) {
-        return new Tag(
-                SwarmDecoder.digest(answer.getDigest()), "", -1, VerdictCodec.credential(answer.getCredential()));
+        return new Tag(SwarmDecoder.digest(answer.getDigest()), "", -1);
     }
 
     @Override

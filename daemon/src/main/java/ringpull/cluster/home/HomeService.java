@@ -117,31 +117,21 @@ public final class HomeService extends SwarmGrpc.SwarmImplBase {
                         .setHasResponded(lastResponse.isPresent())
                         .setAgeMillis(lastResponse.orElse(Duration.ZERO).toMillis())
                         .build());
-            case HomeAnswers.Busy(Duration retryAfter) ->
-                Optional.of(paused(tag(question))
-                        .orElseGet(SwarmTagAnswer::newBuilder)
-                        .setState(SwarmTagAnswer.State.BUSY)
-                        .setRetryAfterMillis(Math.clamp(retryAfter.toMillis(), 0, Integer.MAX_VALUE))
-                        .build());
-            case HomeAnswers.NoDigest.UNKNOWN -> paused(tag(question)).map(SwarmTagAnswer.Builder::build);
-            case HomeAnswers.Denied(String credential) ->
+            case HomeAnswers.NoDigest.UNKNOWN, HomeAnswers.NoDigest.PAUSED -> paused(tag(question));
+            case HomeAnswers.NoDigest.ABSENT ->
                 Optional.of(SwarmTagAnswer.newBuilder()
-                        .setState(SwarmTagAnswer.State.DENIED)
-                        .setCredential(credential)
+                        .setState(SwarmTagAnswer.State.ABSENT)
                         .build());
-            case HomeAnswers.NoDigest noDigest ->
-                state(noDigest)
-                        .map(state ->
-                                SwarmTagAnswer.newBuilder().setState(state).build());
         });
     }
 
-    private Optional<SwarmTagAnswer.Builder> paused(ImageName tag) {
+    private Optional<SwarmTagAnswer> paused(ImageName tag) {
         return homes.pauses()
                 .forMember(RequestKind.lookup(tag.source(), tag.reference()))
                 .map(pause -> SwarmTagAnswer.newBuilder()
                         .setState(SwarmTagAnswer.State.PAUSED)
-                        .setPause(PauseCodec.encode(pause)));
+                        .setPause(PauseCodec.encode(pause))
+                        .build());
     }
 
     @Override
@@ -153,13 +143,6 @@ public final class HomeService extends SwarmGrpc.SwarmImplBase {
                 () -> filter.accepts(SwarmDecoder.member(question.getSender()))
                         ? Optional.of(PauseCalls.answer(homes.pauses(), question))
                         : Optional.empty());
-    }
-
-    private static Optional<SwarmTagAnswer.State> state(HomeAnswers.NoDigest noDigest) {
-        return switch (noDigest) {
-            case ABSENT -> Optional.of(SwarmTagAnswer.State.ABSENT);
-            case PAUSED, UNKNOWN -> Optional.empty();
-        };
     }
 
     @Override
@@ -236,8 +219,7 @@ public final class HomeService extends SwarmGrpc.SwarmImplBase {
         return SwarmTagAnswer.newBuilder()
                 .setDigest(SwarmEncoder.bytes(tag.digest()))
                 .setMediaType(tag.mediaType())
-                .setSizeBytes(tag.sizeBytes())
-                .setCredential(tag.credential());
+                .setSizeBytes(tag.sizeBytes());
     }
 
     @Override

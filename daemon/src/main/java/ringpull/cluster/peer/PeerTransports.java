@@ -2,7 +2,6 @@ package ringpull.cluster.peer;
 
 import java.util.ArrayList;
 import java.util.List;
-import ringpull.cluster.ring.Holders;
 import ringpull.cluster.ring.Member;
 import ringpull.cluster.swarm.wire.SwarmNode;
 import ringpull.core.config.Config;
@@ -35,11 +34,9 @@ public final class PeerTransports {
         if (rdma) {
             names.add(RDMA);
         }
-        names.add(SwarmNode.TRANSPORT);
         if (config.node().rack().isEmpty() && !config.node().zone().isEmpty()) {
             names.add(SwarmNode.ZONE_TRANSPORT);
         }
-        names.add(Holders.PRIVATE_TRANSPORT);
         if (nvmeof) {
             names.add(NVMEOF);
         }

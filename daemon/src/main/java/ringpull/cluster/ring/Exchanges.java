@@ -128,7 +128,7 @@ final class Exchanges {
         return new GossipMessage(
                 cluster,
                 GossipMessage.PROTOCOL,
-                GossipMessage.FAST_REPAIR,
+                0,
                 peers.self(),
                 peers.health().score(),
                 bundle.rumors(),

@@ -29,12 +29,6 @@ public record GossipMessage(
     /** The protocol version of this release. */
     public static final int PROTOCOL = 2;
 
-    /**
-     * The capability to receive the first copy of an inventory at a high rate, and to search for holders until then. Every member has
-     * it, and release 0.8.0 checks it.
-     */
-    static final long FAST_REPAIR = 1;
-
     public GossipMessage {
         rumors = List.copyOf(rumors);
         claims = List.copyOf(claims);

@@ -7,9 +7,6 @@ import ringpull.core.blob.Digest;
 
 /** Looks up which members hold a blob. Only {@link #find} uses the network. */
 public interface Holders {
-    /** Every member announces this, because release 0.8.0 distrusts one that does not. */
-    String PRIVATE_TRANSPORT = "private";
-
     /** Returns the members, including this node, that announce a restraint. */
     default Set<MemberId> with(Restriction restriction) {
         return Set.of();

@@ -11,10 +11,10 @@ import ringpull.core.text.ProblemType;
  * example, offer private blobs as public ones. Only the ring thread writes.
  */
 final class OldMembers {
-    private static final String OLDEST = "0.8.0";
+    private static final String OLDEST = "0.9.0";
 
     /** The first release announces no version. */
-    private static final Pattern UNSUPPORTED = Pattern.compile("(0\\.[0-7]\\..*)?");
+    private static final Pattern UNSUPPORTED = Pattern.compile("(0\\.[0-8]\\..*)?");
 
     /** Longer than the interval at which a node contacts its seeds, so that the problem lasts as long as its cause. */
     static final long REMEMBERED_NANOS = 3 * Seeds.REVISIT_NANOS;

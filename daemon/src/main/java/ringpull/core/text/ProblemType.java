@@ -554,19 +554,11 @@ public enum ProblemType {
     DATA_PORT_UNREACHABLE(Text.PUBLIC, "a data port between two nodes is unreachable"),
 
     /**
-     * A node of a release before 0.8.0 is trying to take part in the ring. This node shares nothing with it.
+     * A node of a release before 0.9.0 is trying to take part in the ring. This node shares nothing with it.
      *
-     * <p>Fix: Update all nodes to 0.8.0 first, and then to this release. Or update all nodes together.
+     * <p>Fix: Update all nodes to 0.9.0 first, and then to this release. Or update all nodes together.
      */
-    OLD_MEMBER(Text.PUBLIC, "the node refuses a node of a release before 0.8.0"),
-
-    /**
-     * A node of release 0.8.0 has more blobs than it can announce to much older nodes in its ring. They do not find the
-     * remaining blobs.
-     *
-     * <p>Fix: Update those nodes. `ringpull members` on the node with the problem shows each node's version.
-     */
-    INVENTORY_LIMIT(Text.PUBLIC, "the node announces only some of its blobs"),
+    OLD_MEMBER(Text.PUBLIC, "the node refuses a node of a release before 0.9.0"),
 
     /**
      * The ring has more blobs than this node can index in its memory. It asks other nodes before a download, and

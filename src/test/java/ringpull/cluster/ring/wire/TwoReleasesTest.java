@@ -191,9 +191,11 @@ class TwoReleasesTest {
     @CsvSource({
         "'', false",
         "0.2.0, false",
-        "0.7.0+20261226043000.1a2b3c4, false",
-        "0.8.0, true",
+        "0.8.0+20261226043000.1a2b3c4, false",
+        "0.9.0, true",
         "0.10.0, true",
+        "0.10.0+20270109043000.1a2b3c4, true",
+        "0.80.0, true",
         "1.0.0, true"
     })
     void onlyASupportedReleaseIsAdmitted(String version, boolean isAdmitted) {
@@ -212,21 +214,21 @@ class TwoReleasesTest {
 
     @Test
     void anOldSeedIsRefused() {
-        var _ = new Node(1, UnaryOperator.identity(), "0.7.0");
+        var _ = new Node(1, UnaryOperator.identity(), "0.8.0");
         Node node = new Node(2, UnaryOperator.identity());
         run(15);
 
         assertThat(node.ring.members()).hasSize(1);
         assertThat(node.ring.oldMember().orElseThrow().text())
-                .isEqualTo("this node refuses n1 and any other node before release 0.8.0: update to 0.8.0 first, or"
+                .isEqualTo("this node refuses n1 and any other node before release 0.9.0: update to 0.9.0 first, or"
                         + " update all nodes together");
     }
 
     @Test
     void anOldMemberIsNotLearnedFromOthers() {
         Node node = new Node(1, UnaryOperator.identity());
-        Rumor last = new Rumor(new Node(2, UnaryOperator.identity(), "0.8.0").member, 0, Status.ALIVE);
-        Rumor old = new Rumor(new Node(3, UnaryOperator.identity(), "0.7.0").member, 0, Status.ALIVE);
+        Rumor last = new Rumor(new Node(2, UnaryOperator.identity(), "0.9.0").member, 0, Status.ALIVE);
+        Rumor old = new Rumor(new Node(3, UnaryOperator.identity(), "0.8.0").member, 0, Status.ALIVE);
         GossipMessage gossip = new GossipMessage("ring", 2, 1, last, List.of(old), List.of(), new MessageBody.Ping());
 
         var _ = node.ring.handle(new RingEvent.Asked(1, gossip), now);

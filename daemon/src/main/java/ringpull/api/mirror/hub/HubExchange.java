@@ -275,7 +275,7 @@ record HubExchange(
         long sizeBytes = answer.file().orElseThrow().sizeBytes();
         Digest digest = blob.digest();
         EarlierResponses earlier = hub.earlier();
-        // Behind a Service, a request under /hf could be resumed at a node of 0.8.0, which continues it.
+        // Behind a Service, a request under /hf could be resumed at a node of 0.9.0, which continues it.
         boolean mayResumeElsewhere = !request.address().prefix().equals(HubAddress.ROOT)
                 && !exchange.reply().isClientOnLoopback();
         Loader.Request read =

@@ -33,9 +33,6 @@ import ringpull.v1.SwarmTold;
  * other than sending messages are passed to a {@link Work}. Thread-safe.
  */
 public final class SwarmNode implements Closeable {
-    /** The transport name that a member announces to indicate that it supports swarms. */
-    public static final String TRANSPORT = "swarm";
-
     /** Announced by a member that has a zone but no rack, and pulls together with its zone. */
     public static final String ZONE_TRANSPORT = "swarm-zone";
 

@@ -10,9 +10,6 @@ import ringpull.v1.SwarmTold;
 
 /** Receives the messages about running downloads on the control port. */
 public final class SwarmService implements SwarmGrpc.AsyncService {
-    private static final SwarmHeard HEARD =
-            SwarmHeard.newBuilder().setTakesQuiet(true).build();
-
     private final MessageReceiver receiver;
 
     /** @param filter decides which members and statements are trusted */
@@ -36,7 +33,7 @@ public final class SwarmService implements SwarmGrpc.AsyncService {
                 }
                 receiver.receive(envelope).ifPresent(this::end);
                 if (!ended && !envelope.getQuiet()) {
-                    responses.onNext(HEARD);
+                    responses.onNext(SwarmHeard.getDefaultInstance());
                 }
             }
 
