@@ -16,6 +16,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import ringpull.BesideOthers;
 import ringpull.catalog.hub.WholeModels;
 import ringpull.cli.Ran;
@@ -258,10 +260,30 @@ class MountTest extends MountFixture {
     }
 
     @Test
-    void aContainerCannotMakeItsCopyWritable() throws Exception {
+    void aBindMountShowsTheStoresFileSystem() throws Exception {
+        LocalNode node = grow(1).getFirst();
+
+        mount(node, 0, NAME, "m", "--bind");
+
+        assertThat(Files.getAttribute(temp.resolve("m/" + WEIGHTS_FILE), "unix:dev"))
+                .isEqualTo(Files.getAttribute(node.storedFile(Digest.of(WEIGHTS)), "unix:dev"));
+        assertThat(options("self", temp.resolve("m"))).startsWith("ro,nosuid,nodev");
+        // runc makes its copy read-only like this, which clears the other flags.
+        Process docker = container(
+                "private",
+                "mount --rbind %s %1$s; mount -o remount,bind,ro,suid,dev %1$s".formatted(temp.resolve("m")));
+        docker.getOutputStream().close();
+        docker.waitFor();
+        unmount(node, 0, "m");
+        assertThat(leftOver(node)).isEmpty();
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"--bind=false", "--bind"})
+    void aContainerCannotMakeItsCopyWritable(String type) throws Exception {
         LocalNode node = grow(1).getFirst();
         Path volume = Files.createDirectory(temp.resolve("volume"));
-        assertThat(mount(node, 0, NAME, "m").err()).doesNotContain("warning");
+        assertThat(mount(node, 0, NAME, "m", type).err()).doesNotContain("warning");
 
         // runc clears the flag like this if the container has no :ro.
         Process docker = container(

@@ -79,6 +79,12 @@ public final class MountCommand extends ControlCommand {
                     + " HF_HUB_CACHE=DIR and HF_HUB_OFFLINE=1. Default: files.")
     private String layout = MountLayout.FILES;
 
+    @Option(
+            names = "--bind",
+            description = "Make a bind mount in place of an overlay, so that GPUDirect Storage can read the files."
+                    + " Containers then need :ro.")
+    private boolean bind;
+
     @Option(names = "--user", paramLabel = "NAME|UID", description = "Let only this user and root read the files.")
     private Optional<String> user = Optional.empty();
 
@@ -162,8 +168,8 @@ public final class MountCommand extends ControlCommand {
 
     private Mounter.Mounted mount(ControlClient daemon, Mounter mounter, BucketLister lister, Path point)
             throws IOException, InterruptedException {
-        Mounter.Readers readers =
-                new Mounter.Readers(Optional.of(reader()), user.isEmpty(), MountType.OVERLAY_IF_POSSIBLE);
+        Mounter.Readers readers = new Mounter.Readers(
+                Optional.of(reader()), user.isEmpty(), bind ? MountType.LOCKED_BIND : MountType.OVERLAY_IF_POSSIBLE);
         MountSource source = MountSource.of(name, sha256, requests(), lister, shares(Optional.empty()))
                 .withPath(files.path());
         PullView view = new PullView(out(), terminal, System::nanoTime);

@@ -105,6 +105,10 @@ public interface Libc {
 
     int umount2(@In byte[] target, int flags);
 
+    int unshare(int flags);
+
+    int setns(int fd, int nstype);
+
     int socket(int domain, int type, int protocol);
 
     int bind(int sockfd, Pointer addr, int addrlen);
@@ -144,8 +148,11 @@ public interface Libc {
 
     int setpriority(int which, int who, int prio);
 
-    /** For mknodat, which has a function only since glibc 2.33. */
+    /** For mknodat and open_tree, which have functions only since glibc 2.33 and 2.36. */
     long syscall(long number, long dirfd, @In byte[] path, long mode, long dev);
+
+    /** For move_mount. */
+    long syscall(long number, long fromDirfd, @In byte[] fromPath, long toDirfd, @In byte[] toPath, long flags);
 
     /** For seccomp and ioprio_set, which have no function. */
     long syscall(long number, long first, long second, long third);

@@ -30,16 +30,36 @@ public final class Mounts {
     /**
      * Binds a folder to the target, with {@code ro,nosuid,nodev}. A remount would not reach the copies of a mount in other
      * namespaces, so the folder is first bound to itself, and the target inherits the flags from there.
+     *
+     * @param isLocked whether no copy of the mount may become writable
      */
-    public static void bind(Descriptor parent, String name, Descriptor target) throws IOException {
+    public static void bind(Descriptor parent, String name, Descriptor target, boolean isLocked) throws IOException {
         Path path = parent.path().resolve(name);
         try (Descriptor folder = Descriptor.openFolderItself(path)) {
             mount(folder.path(), folder, "none", MS_BIND, "");
+            if (isLocked) {
+                try (Descriptor locked = takeLocked(path)) {
+                    LockedMount.attach(locked, folder);
+                }
+            }
         }
         try (Descriptor bound = Descriptor.openFolderItself(path)) {
             mount(bound.path(), bound, "none", MS_PRIVATE, "");
             mount(bound.path(), bound, "none", MS_REMOUNT | MS_BIND | MS_RDONLY | MS_NOSUID | MS_NODEV, "");
             mount(bound.path(), target, "none", MS_BIND, "");
+        } finally {
+            detach(path);
+        }
+    }
+
+    /**
+     * Removes the mount at this path, and returns a locked read-only copy. The other flags stay unlocked, because container runtimes
+     * clear them when they make their own copy read-only.
+     */
+    private static Descriptor takeLocked(Path path) throws IOException {
+        try (Descriptor bound = Descriptor.openFolderItself(path)) {
+            mount(bound.path(), bound, "none", MS_REMOUNT | MS_BIND | MS_RDONLY, "");
+            return LockedMount.copy(bound);
         } finally {
             detach(path);
         }

@@ -102,9 +102,10 @@ public final class MountFolder implements AutoCloseable {
             if (reader.isPresent()) {
                 Files.setOwner(files.path(), reader.get());
             }
-            Optional<String> obstacle = type == MountType.BIND ? Optional.empty() : overlay(files, target, type);
-            if (type == MountType.BIND || obstacle.isPresent()) {
-                Mounts.bind(folder, FILES, target);
+            boolean isBind = type == MountType.BIND || type == MountType.LOCKED_BIND;
+            Optional<String> obstacle = isBind ? Optional.empty() : overlay(files, target, type);
+            if (isBind || obstacle.isPresent()) {
+                Mounts.bind(folder, FILES, target, type == MountType.LOCKED_BIND);
             }
             return obstacle;
         } finally {
