@@ -42,6 +42,7 @@ volumeMounts:
   - {name: state, mountPath: /var/lib/ringpull}
   - {name: run, mountPath: /run/ringpull}
   - {name: csi-tmp, mountPath: /tmp}
+  - {name: csi-requests, mountPath: /run/ringpull-csi}
   - {name: kubelet-pods, mountPath: {{ $kubelet }}/pods, mountPropagation: Bidirectional}
   - {name: kubelet-plugins, mountPath: {{ $kubelet }}/plugins_registry}
   {{- if .Values.ca }}

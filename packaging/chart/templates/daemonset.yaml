@@ -275,6 +275,8 @@ spec:
         {{- end }}
         {{- if (.Values.csi).enabled }}
         - {name: csi-tmp, emptyDir: {}}
+        # The next Pod continues the downloads of early volumes with these secrets. The host's /run is in memory.
+        - {name: csi-requests, hostPath: {path: /run/ringpull-csi, type: DirectoryOrCreate}}
         # With a wrong csi.kubeletDir the Pod still starts, so the mirror works and ringpull status reports the problem.
         - {name: kubelet-pods, hostPath: {path: {{ include "ringpull.kubeletDir" . }}/pods, type: DirectoryOrCreate}}
         - {name: kubelet-plugins, hostPath: {path: {{ include "ringpull.kubeletDir" . }}/plugins_registry, type: DirectoryOrCreate}}

@@ -95,8 +95,12 @@ public record Ran(int exitCode, String out, String err) {
 
     /** Runs a command that the test has constructed. */
     public static Ran command(Object command, String... arguments) {
+        return command(command, new StringWriter(), arguments);
+    }
+
+    /** The same, with an error output that can be read while it runs. */
+    public static Ran command(Object command, StringWriter err, String... arguments) {
         StringWriter out = new StringWriter();
-        StringWriter err = new StringWriter();
         CommandLine parser = new CommandLine(command)
                 .setOut(new PrintWriter(out))
                 .setErr(new PrintWriter(err))

@@ -62,7 +62,7 @@ public final class TestKubelet implements AutoCloseable {
     /** Starts the driver in this process. */
     public CsiServer startDriver(Path socket, Path state, String... allowed) throws IOException {
         CsiServer server = CsiServer.start(
-                new CsiServer.Settings(root, "node-1", "1.2.3", releaseWait),
+                new CsiServer.Settings(root, requests(), "node-1", "1.2.3", releaseWait),
                 new CsiVolumes(
                         socket,
                         state,
@@ -72,6 +72,10 @@ public final class TestKubelet implements AutoCloseable {
                         environment));
         channel.enterIdle();
         return server;
+    }
+
+    public Path requests() {
+        return root.resolveSibling(root.getFileName() + "-requests");
     }
 
     public ManagedChannel channel() {

@@ -16,9 +16,11 @@ import ringpull.BesideOthers;
 import ringpull.LongRun;
 import ringpull.api.control.MountPinsService;
 import ringpull.api.control.TestDaemon;
+import ringpull.api.early.EarlyMounts;
 import ringpull.cli.Ran;
 import ringpull.core.blob.Digest;
 import ringpull.core.config.TestConfig;
+import ringpull.core.limits.Timeouts;
 import ringpull.e2e.NeedsRoot;
 import ringpull.host.os.TestMount;
 import ringpull.origin.OriginContract;
@@ -123,11 +125,12 @@ class MountMistakesTest extends CsiFixture {
     @Test
     void aFullStateDiskIsNamed() throws Exception {
         Path state = Files.createDirectory(temp.resolve("state"));
+        EarlyMounts early = new EarlyMounts(state.resolve("early-mounts"), Timeouts.STRETCHED);
         try (TestMount _ = TestMount.tmpfs(state, "size=128m");
                 TestDaemon daemon = new TestDaemon(
                         temp,
                         RocksBlobStore.open(state, TestConfig.quota(4 << 20), InstantSource.system()),
-                        started -> List.of(new MountPinsService(started.store, started.names)))) {
+                        started -> List.of(new MountPinsService(started.store, started.names, early)))) {
             Digest digest = daemon.hold(SLOW);
             assertThat(succeeds("cp", "/dev/zero", "--copy-contents", state + "/filler"))
                     .isFalse();

@@ -18,6 +18,7 @@ import ringpull.api.control.MountPinsService;
 import ringpull.api.control.VolumeReports;
 import ringpull.api.diagnose.DiagnoseService;
 import ringpull.api.diagnose.SpeedCheckup;
+import ringpull.api.early.EarlyMounts;
 import ringpull.api.handover.CopyService;
 import ringpull.api.handover.Cordon;
 import ringpull.api.handover.CordonPins;
@@ -60,7 +61,13 @@ final class AdminSide {
     final OtherMembers others;
     final RemoteCommands remote;
 
-    AdminSide(NodeContext context, MemberSide members, FetchSide fetching, JobSide jobs, KeptImages unpacked)
+    AdminSide(
+            NodeContext context,
+            MemberSide members,
+            FetchSide fetching,
+            JobSide jobs,
+            KeptImages unpacked,
+            EarlyMounts early)
             throws IOException {
         Config config = context.config();
         FileBlobStore store = context.store();
@@ -104,7 +111,7 @@ final class AdminSide {
         roster.start(() -> drain.isFinished() || cordon.isFinished());
         Intake intake = new Intake(store, fetching.pulls, ring, published, records, cordon);
         copying = new CopyService(store, ring, others, published);
-        mounts = new MountPinsService(store, fetching.names);
+        mounts = new MountPinsService(store, fetching.names, early);
         VolumeReports volumes = mounts.volumes();
         meters.problems().watch(ProblemList.Kind.VOLUME, volumes::problems);
         Map.<String, ToDoubleFunction<VolumeReport>>of(

@@ -26,6 +26,7 @@ import ringpull.api.control.FileLoans;
 import ringpull.api.control.MemberProblems;
 import ringpull.api.control.StatusAnswer;
 import ringpull.api.control.UserSocket;
+import ringpull.api.early.EarlyMounts;
 import ringpull.api.mirror.MirrorServer;
 import ringpull.api.mirror.Watchdog;
 import ringpull.api.mirror.exchange.AccessLog;
@@ -103,6 +104,7 @@ final class Daemon implements AutoCloseable {
     private final UnpackSide unpack;
     private final JobSide jobs;
     private final HostWatch host;
+    private final EarlyMounts earlyMounts;
     private final MirrorServer mirror;
     private final Optional<MirrorServer> hubPort;
     private final Instant readySince;
@@ -177,7 +179,8 @@ final class Daemon implements AutoCloseable {
         parts.add("idle heap", IdleHeap.start(fetching.fetcher::isBusy));
         parts.add("spare carriers", SpareCarriers.start());
         DaemonMeters.register(node, members, fetching, tls);
-        AdminSide admin = new AdminSide(node, members, fetching, jobs, unpack.kept);
+        earlyMounts = new EarlyMounts(node.state("early-mounts"), timeouts);
+        AdminSide admin = new AdminSide(node, members, fetching, jobs, unpack.kept, earlyMounts);
         watchProblems(limits);
         problems().watch(Kind.CONFIG, nativeCode::problems);
         HealthSide health = new HealthSide(node, members, admin, this::isMirrorUsed);
@@ -393,7 +396,7 @@ final class Daemon implements AutoCloseable {
                                         0,
                                         store.usage().quotaBytes()
                                                 - store.pins().pinnedBytes()))
-                        .serving(fetching.catalog.publishedModels()),
+                        .serving(fetching.catalog.publishedModels(), earlyMounts),
                 held);
         return Ports.bind(
                 "[mirror] port",
@@ -490,6 +493,7 @@ final class Daemon implements AutoCloseable {
         reply.setHasher(Sha256.fastest().name())
                 .addAllTransports(StatusAnswer.transports(metrics.meters().recentlyCarried()))
                 .addAllProblems(problems().all())
+                .addAllFillingMounts(earlyMounts.filling())
                 .addAllDownloads(DownloadList.of(fetching.fetcher.downloads()));
         jobs.prefetched().forEach(item -> reply.addPrefetch(StatusAnswer.prefetched(item)));
         unpack.unpacking.status().ifPresent(reply::setUnpacker);

@@ -326,7 +326,10 @@ public final class ModelHub implements AutoCloseable {
 
     private void api(HttpExchange exchange, String question, String body, boolean masked) throws IOException {
         exchange.getResponseHeaders().set("Content-Type", "application/json; charset=utf-8");
-        Optional<Object> answer = new ModelHubApi(url(), model, commit, files, masked).answer(exchange, question, body);
+        String named =
+                history.keySet().stream().filter(question::contains).findAny().orElse(commit);
+        Optional<Object> answer = new ModelHubApi(url(), model, named, history.getOrDefault(named, files), masked)
+                .answer(exchange, question, body);
         if (answer.isPresent()) {
             LocalServer.send(exchange, 200, new ObjectMapper().writeValueAsBytes(answer.get()));
         } else {

@@ -126,6 +126,14 @@ final class ContentCall {
             } else {
                 pinStored(resolved instanceof Resolved.FileList list ? list.extras() : resolved.blobs());
             }
+            if (request.getReserves()) {
+                pin(resolved.blobs().keySet());
+                contents.setIsPrivate(resolved.blobs().keySet().stream()
+                        .anyMatch(part -> part.digest().isPrivate()));
+            }
+            if (request.getWantsSmallFiles() && resolved instanceof Resolved.FileList list) {
+                downloadSmallFiles(list, contents);
+            }
             if (!request.getCopy() || resolved instanceof Resolved.Blob || resolved instanceof Resolved.Web) {
                 contents.setId(granted.add(new Granted.Name(resolved, request, current)));
             }
@@ -134,6 +142,19 @@ final class ContentCall {
             if (contents.getId().isEmpty()) {
                 resolved.close();
             }
+        }
+    }
+
+    /** The events tell the caller if one has failed. */
+    private void downloadSmallFiles(Resolved.FileList list, Contents.Builder contents)
+            throws PullFailed, StoreFull, InterruptedException {
+        Map<String, ContentPart> small = SmallFiles.of(list);
+        Map<ContentPart, Source> blobs = new HashMap<>(list.sources());
+        blobs.keySet().retainAll(Set.copyOf(small.values()));
+        var _ = download(Resolved.FileList.of(blobs), this::whileResolving);
+        for (Contents.File.Builder file : contents.getFilesBuilderList()) {
+            Optional.ofNullable(small.get(file.getPath()))
+                    .ifPresent(part -> file.setStoredName(part.digest().fileName()));
         }
     }
 

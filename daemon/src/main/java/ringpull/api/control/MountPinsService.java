@@ -12,6 +12,7 @@ import java.util.Map;
 import java.util.Set;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import ringpull.api.early.EarlyMounts;
 import ringpull.catalog.hub.WholeModels;
 import ringpull.catalog.name.Holdings;
 import ringpull.catalog.name.NamePattern;
@@ -22,6 +23,8 @@ import ringpull.store.FileBlobStore;
 import ringpull.store.NamedContent;
 import ringpull.store.PinOwner;
 import ringpull.store.Pins;
+import ringpull.v1.EarlyMountState;
+import ringpull.v1.FillReply;
 import ringpull.v1.MountListReply;
 import ringpull.v1.MountListRequest;
 import ringpull.v1.MountPinReply;
@@ -38,11 +41,13 @@ public final class MountPinsService extends MountPinsGrpc.MountPinsImplBase {
 
     private final FileBlobStore store;
     private final NameRecorder names;
+    private final EarlyMounts early;
     private final VolumeReports volumes = new VolumeReports(System::nanoTime);
 
-    public MountPinsService(FileBlobStore store, NameRecorder names) {
+    public MountPinsService(FileBlobStore store, NameRecorder names, EarlyMounts early) {
         this.store = store;
         this.names = names;
+        this.early = early;
     }
 
     /** What the CSI driver has last reported. */
@@ -130,8 +135,16 @@ public final class MountPinsService extends MountPinsGrpc.MountPinsImplBase {
                     .of(PinOwner.Kind.MOUNT)
                     .forEach(pin -> reply.addMountPoints(pin.key())
                             .putVersions(pin.key(), pin.content().version()));
+            early.points().stream()
+                    .filter(point -> !reply.containsVersions(point))
+                    .forEach(reply::addMountPoints);
             return reply.build();
         });
+    }
+
+    @Override
+    public void fill(EarlyMountState request, StreamObserver<FillReply> observer) {
+        CallFailures.MOUNT_PINS.answer(observer, () -> early.report(request));
     }
 
     @Override
@@ -143,6 +156,7 @@ public final class MountPinsService extends MountPinsGrpc.MountPinsImplBase {
     @Override
     public void release(MountReleaseRequest request, StreamObserver<MountReleaseReply> observer) {
         CallFailures.MOUNT_PINS.answer(observer, () -> {
+            early.release(request.getMountPoint());
             for (Pins.Pin pin : store.pins().of(PinOwner.Kind.MOUNT)) {
                 if (pin.key().equals(request.getMountPoint())) {
                     store.pins().release(pin);

@@ -23,6 +23,7 @@ import ringpull.cli.common.Text;
 import ringpull.core.config.Config;
 import ringpull.core.config.ConfigException;
 import ringpull.core.config.HostAndPort;
+import ringpull.core.text.MountPoints;
 import ringpull.core.text.SafeText;
 import ringpull.host.setup.Bypass;
 import ringpull.v1.SavingsReply;
@@ -57,7 +58,8 @@ import ringpull.v1.StatusReply;
                 + " share}, week}, ring} (week is like day, and ring like node), unpacker {unpacked, declined} (null:"
                 + " off), labels, last_containerd_request_age_seconds, last_verifier_request_age_seconds, downloads"
                 + " [name, received_bytes, size_bytes, bytes_per_second] (empty for ordinary users), transports [name,"
-                + " received_bytes, share] (from other nodes, in the last hour)",
+                + " received_bytes, share] (from other nodes, in the last hour), filling_mounts [directory, source,"
+                + " progress, error]",
             "",
             "Keys with --everywhere: nodes, nodes_answered, nodes_with_problems, problems and notes [id, summary,"
                     + " nodes, details [text, nodes], details_omitted], missed [node, reason, detail]"
@@ -202,6 +204,7 @@ public final class StatusCommand extends ControlCommand {
                     + layers.getDeclined() + " left to containerd");
         }
         printDownloads(status.getDownloadsList(), out);
+        printFilling(status.getFillingMountsList(), out);
         printPrefetch(status.getPrefetchList(), out);
         for (StatusReply.Policy policy : status.getPoliciesList()) {
             out.println("policy               " + String.join(", ", policy.getCoversList()) + " (" + policy.getMode()
@@ -249,6 +252,18 @@ public final class StatusCommand extends ControlCommand {
                 ? Text.bytes(download.getReceivedBytes()) + " of " + Text.bytes(download.getSizeBytes()) + ", at "
                         + Text.bytes(download.getBytesPerSecond()) + "/s"
                 : "waiting for a source";
+    }
+
+    private void printFilling(List<StatusReply.FillingMount> all, PrintWriter out) {
+        if (all.isEmpty()) {
+            return;
+        }
+        out.println("early mounts         " + all.size() + " incomplete");
+        for (StatusReply.FillingMount mount : all) {
+            String line = SafeText.line(MountPoints.label(mount.getDirectory()) + " (" + mount.getSource() + "): "
+                    + (mount.getError().isEmpty() ? mount.getProgress() : "failing: " + mount.getError()));
+            out.println(terminal ? Text.wrapped("  - " + line) : "  - " + line);
+        }
     }
 
     /** Failed items are listed under problems instead. */

@@ -11,7 +11,9 @@ import java.nio.file.attribute.UserPrincipal;
 import java.nio.file.attribute.UserPrincipalNotFoundException;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Consumer;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -51,16 +53,21 @@ import ringpull.volume.pull.PullRequests;
         footer = {
             "  sudo ringpull mount --exclude '*.bin' hf://Qwen/Qwen3-8B /models/qwen",
             "  sudo ringpull mount --layout hub-cache hf://Qwen/Qwen3-8B /models/cache",
+            "  sudo ringpull mount --early --layout hub-cache hf://Qwen/Qwen3-8B /models/cache &",
             "  sudo ringpull mount --path /models registry.example/modelcars/granite:1 /models/granite",
             "  sudo -E ringpull mount --warm --user alice s3://models/llama/ /models/llama",
             "",
-            "Keys of --json: source, version, directory, files, size_bytes, user (empty: all)"
+            "Keys of --json: source, version, directory, files, size_bytes, user (empty: all), endpoint (for --early"
+                    + " with hub-cache)"
         })
 public final class MountCommand extends ControlCommand {
     private static final int WARM_STEP_BYTES = 1 << 20;
 
     private final boolean terminal;
     private final Map<String, String> environment;
+
+    /** With {@code --early}, it lasts from one daemon to the next. */
+    private @Nullable EarlyCommand running;
 
     @Parameters(
             index = "0",
@@ -84,6 +91,14 @@ public final class MountCommand extends ControlCommand {
             description = "Make a bind mount in place of an overlay, so that GPUDirect Storage can read the files."
                     + " Containers then need :ro.")
     private boolean bind;
+
+    @Option(
+            names = "--early",
+            description = "Mount before the download, so that a server can start meanwhile. The files appear together"
+                    + " when all are verified. Programs wait for DIR/.ready. With hub-cache, they set HF_ENDPOINT as"
+                    + " printed, and not HF_HUB_OFFLINE. The command runs until the end, and unmounts DIR if it fails."
+                    + " Implies --bind.")
+    private boolean early;
 
     @Option(names = "--user", paramLabel = "NAME|UID", description = "Let only this user and root read the files.")
     private Optional<String> user = Optional.empty();
@@ -133,7 +148,9 @@ public final class MountCommand extends ControlCommand {
         try (Mounter mounter = Mounter.ofCommand(daemon, socket());
                 BucketLister lister = sources.lister(environment)) {
             Path point = Mounter.point(directory);
-            checkEmpty(point);
+            if (running == null || !running.isFilling()) {
+                checkEmpty(point);
+            }
             var _ = mounter.sweep(); // the pins from before a reboot may take the space that is needed
             Mounter.Mounted mounted = mount(daemon, mounter, lister, point);
             if (warm) {
@@ -148,6 +165,11 @@ public final class MountCommand extends ControlCommand {
         } catch (InterruptedException e) {
             throw new CommandFailed(ExitCode.FAILED, "interrupted");
         }
+    }
+
+    @Override
+    protected void afterAsking() {
+        Optional.ofNullable(running).ifPresent(EarlyCommand::close);
     }
 
     private static void checkEmpty(Path point) throws IOException {
@@ -169,17 +191,27 @@ public final class MountCommand extends ControlCommand {
     private Mounter.Mounted mount(ControlClient daemon, Mounter mounter, BucketLister lister, Path point)
             throws IOException, InterruptedException {
         Mounter.Readers readers = new Mounter.Readers(
-                Optional.of(reader()), user.isEmpty(), bind ? MountType.LOCKED_BIND : MountType.OVERLAY_IF_POSSIBLE);
-        MountSource source = MountSource.of(name, sha256, requests(), lister, shares(Optional.empty()))
+                Optional.of(reader()),
+                user.isEmpty(),
+                bind || early ? MountType.LOCKED_BIND : MountType.OVERLAY_IF_POSSIBLE);
+        if (early && running == null) {
+            running = new EarlyCommand(this, name, point, layout(), readers);
+        }
+        EarlyCommand filling = running;
+        MountSource source = MountSource.of(
+                        filling == null ? name : filling.exactName(),
+                        sha256,
+                        requests(),
+                        lister,
+                        shares(Optional.empty()))
                 .withPath(files.path());
         PullView view = new PullView(out(), terminal, System::nanoTime);
         try {
-            return mounter.mount(
-                    source,
-                    layout(),
-                    point,
-                    readers,
-                    view.listener(err(), state -> !json() && state != ImagePullEvent.State.HERE));
+            Consumer<ImagePullEvent> events =
+                    view.listener(err(), state -> !json() && state != ImagePullEvent.State.HERE);
+            return filling == null
+                    ? mounter.mount(source, layout(), point, readers, events)
+                    : filling.fill(daemon, mounter, source, events, view);
         } catch (IOException e) {
             mounter.trySweep();
             if (e instanceof CommandFailed failed) {
@@ -244,14 +276,15 @@ public final class MountCommand extends ControlCommand {
                             .put("directory", point.toString())
                             .put("files", mounted.files())
                             .put("size_bytes", mounted.sizeBytes())
-                            .put("user", reader));
+                            .put("user", reader)
+                            .put("endpoint", running == null ? "" : running.endpoint()));
         } else {
             out().println("mounted " + name + " at " + point + ": " + mounted.files()
                     + (mounted.files() == 1 ? " file, " : " files, ") + Text.bytes(mounted.sizeBytes())
                     + (reader.isEmpty()
                             ? ""
                             : ", readable only by " + unsigned(Files.getOwner(point)) + " (see --user)"));
-            if (layout.equals(MountLayout.HUB_CACHE)) {
+            if (layout.equals(MountLayout.HUB_CACHE) && !early) {
                 out().println("load it with HF_HUB_CACHE=" + point + " HF_HUB_OFFLINE=1");
             }
         }

@@ -209,7 +209,7 @@ public final class PullView {
     }
 
     /** Erases the bars, prints lines in their place, and draws the bars below. */
-    private void redraw(Runnable lines) {
+    synchronized void redraw(Runnable lines) {
         if (terminal && barsOnScreen > 0) {
             out.print("\u001b[" + barsOnScreen + "F\u001b[J");
         }

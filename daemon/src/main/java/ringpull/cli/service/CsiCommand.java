@@ -65,6 +65,14 @@ public final class CsiCommand implements Callable<Integer> {
     private Path kubelet = Path.of("");
 
     @Option(
+            names = "--requests-dir",
+            paramLabel = "DIR",
+            defaultValue = "/run/ringpull-csi",
+            description = "A folder in memory that outlasts the driver. It has the secrets of early volumes until they"
+                    + " are complete. Default: ${DEFAULT-VALUE}.")
+    private Path requests = Path.of("");
+
+    @Option(
             names = "--node",
             paramLabel = "NAME",
             defaultValue = "${env:RINGPULL_NODE:-}",
@@ -159,7 +167,7 @@ public final class CsiCommand implements Callable<Integer> {
         }
         Mounter.checkRoot("csi");
         CsiServer.Settings settings =
-                new CsiServer.Settings(kubelet.toAbsolutePath().normalize(), node, version);
+                new CsiServer.Settings(kubelet.toAbsolutePath().normalize(), requests, node, version);
         try (IdleHeap _ = IdleHeap.start();
                 CsiServer server = CsiServer.start(
                         settings, new CsiVolumes(socket, state, allowList, limits, servers, System.getenv()))) {

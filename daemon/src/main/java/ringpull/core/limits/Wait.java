@@ -305,6 +305,8 @@ public enum Wait {
     CLIENT_CALL_MIN(Duration.ZERO),
     /** A command whose daemon has stopped, until the next one is ready. */
     DAEMON_RESTART(ofMinutes(2)),
+    /** The next report of the process that fills an early mount. */
+    MOUNT_REPORT(ofSeconds(30)),
     /** A command's question whether its daemon still runs. */
     DAEMON_PROBE(ofSeconds(10)),
     /** A credential helper that a command runs. */

@@ -100,6 +100,13 @@ public record HubPath(String text) {
                 : this;
     }
 
+    /** Changes the revision in the text of a {@link HubQuestion} about this repository. */
+    public static String withRevision(String text, HubRepository repository, String commit) {
+        String name = "(?:api/\\w+/|" + PREFIX + ")" + Pattern.quote(repository.name());
+        return text.replaceFirst("^(" + name + "/(?:resolve|revision|tree|paths-info)/)[^/?]+", "$1" + commit)
+                .replaceFirst("^" + name + "(?=\\?|$)", "$0/revision/" + commit);
+    }
+
     /** Empty if the path is too long for the ring to keep. */
     public Optional<Source> source() {
         return text.length() > Source.Hub.CHARS_MAX ? Optional.empty() : Optional.of(new Source.Hub(text));

@@ -75,11 +75,12 @@ public final class CsiServer implements AutoCloseable {
 
     /**
      * @param kubelet its root directory
+     * @param requests see {@link EarlyRequests}
      * @param releaseWait how long a call waits until the space of an ended or failed volume is released
      */
-    public record Settings(Path kubelet, String node, String version, Duration releaseWait) {
-        public Settings(Path kubelet, String node, String version) {
-            this(kubelet, node, version, Duration.ofSeconds(2));
+    public record Settings(Path kubelet, Path requests, String node, String version, Duration releaseWait) {
+        public Settings(Path kubelet, Path requests, String node, String version) {
+            this(kubelet, requests, node, version, Duration.ofSeconds(2));
         }
     }
 
@@ -88,7 +89,13 @@ public final class CsiServer implements AutoCloseable {
         this.volumes = volumes;
         this.health = new DriverHealth(settings.kubelet, InstantSource.system());
         this.sweeper = new Sweeper(volumes, settings.releaseWait);
-        this.node = new NodeService(volumes, health, sweeper, settings.kubelet.resolve("pods"), settings.node);
+        this.node = new NodeService(
+                volumes,
+                health,
+                sweeper,
+                new EarlyRequests(settings.requests),
+                settings.kubelet.resolve("pods"),
+                settings.node);
         for (String driver : List.of(PERSISTENT, INLINE)) {
             Path socket = socket(settings.kubelet, driver);
             servers.put(
@@ -114,6 +121,12 @@ public final class CsiServer implements AutoCloseable {
     public static CsiServer start(Settings settings, CsiVolumes volumes) throws IOException {
         volumes.load(settings.kubelet.resolve("pods"));
         CsiServer csi = new FailingJobs().collect(() -> new CsiServer(settings, volumes));
+        try {
+            csi.node.resume();
+        } catch (IOException e) {
+            csi.close();
+            throw e;
+        }
         for (Map.Entry<Path, Server> server : csi.servers.entrySet()) {
             Path socket = server.getKey();
             try {

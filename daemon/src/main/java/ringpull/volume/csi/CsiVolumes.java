@@ -1,5 +1,6 @@
 package ringpull.volume.csi;
 
+import com.google.common.collect.Comparators;
 import io.grpc.Status;
 import io.grpc.StatusException;
 import java.io.IOException;
@@ -10,8 +11,6 @@ import java.time.Duration;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.concurrent.atomic.AtomicReference;
-import java.util.function.Consumer;
 import ringpull.api.client.CommandFailed;
 import ringpull.api.client.ControlClient;
 import ringpull.api.client.ExitCode;
@@ -24,10 +23,11 @@ import ringpull.origin.bucket.PodCredentials;
 import ringpull.origin.bucket.TokenServers;
 import ringpull.origin.cloud.BucketProviders;
 import ringpull.origin.s3.S3Session;
-import ringpull.v1.ImagePullEvent;
 import ringpull.v1.ResolveRequest;
 import ringpull.v1.VolumeReport;
 import ringpull.volume.folder.ArtifactLinks;
+import ringpull.volume.mount.EarlyMount;
+import ringpull.volume.mount.MountProgress;
 import ringpull.volume.mount.MountSource;
 import ringpull.volume.mount.MountTable;
 import ringpull.volume.mount.MountType;
@@ -46,6 +46,9 @@ public final class CsiVolumes {
     /** A sweep holds the lock that mounts need, so it must not wait long for a daemon that hangs. */
     private static final Duration DAEMON_TIMEOUT = Duration.ofSeconds(5);
 
+    private static final Duration RETRY_PAUSE_MIN = Duration.ofSeconds(1);
+    private static final Duration RETRY_PAUSE_MAX = Duration.ofMinutes(1);
+
     /** The chart's values that decide about each kind of failure. */
     private static final Map<Reason, String> VALUES = Map.of(
             Reason.FORBIDDEN, "config.registry and config.mirror",
@@ -61,16 +64,23 @@ public final class CsiVolumes {
     private final Map<String, String> environment;
 
     /** Receives the progress of a download, and may delay the steps of a mount. */
-    interface Steps extends Consumer<ImagePullEvent> {
+    interface Steps {
         /** The newest that kubelet has sent. */
         PodCredentials credentials();
 
-        /** Reports the size of all files, if a listing has told it. */
-        void listed(long totalBytes);
+        MountProgress progress();
+
+        EarlyMount.Status status();
 
         void beforeDownload() throws InterruptedException;
 
         void beforeMount() throws InterruptedException;
+
+        /** An early volume is mounted, and its download follows. */
+        void mountedEarly() throws InterruptedException;
+
+        /** The download of an early volume has failed. */
+        void beforeRetry(Status failure, Duration pause) throws InterruptedException;
     }
 
     /** @param environment only its proxies and CAs are used */
@@ -174,94 +184,129 @@ public final class CsiVolumes {
 
     /**
      * Mounts a volume, and returns its version. One that was mounted before a reboot gets the same folder again, or else the same
-     * version from its origin.
+     * version from its origin. For an early volume, this returns when it is complete.
      */
     String mount(Volume volume, boolean isOnRecord, Steps steps) throws StatusException, InterruptedException {
         // runc clears the read-only flag of a bind mount if the Pod does not ask for it.
         Mounter.Readers readers =
                 new Mounter.Readers(Optional.empty(), false, volume.readOnly() ? MountType.BIND : MountType.OVERLAY);
         try {
-            Optional<String> earlier = VolumeRecord.read(volume.recordFile()).map(VolumeRecord::version);
-            if (isOnRecord) {
-                try (ControlClient daemon = ControlClient.open(socket);
-                        Mounter mounter = new Mounter(daemon, socket, state, SCOPE)) {
-                    if (mounter.mountAgain(volume.point(), readers, steps::beforeMount)) {
-                        return earlier.orElse("unchanged");
-                    }
+            if (!isOnRecord || !mountAgain(volume, readers, steps)) {
+                if (volume.isEarly()) {
+                    fill(volume, readers, steps);
+                } else {
+                    download(volume, readers, steps);
                 }
             }
-            if (earlier.isEmpty()) {
-                steps.beforeDownload();
-            }
-            return download(volume, earlier, readers, steps);
-        } catch (IOException e) {
+            return volume.recordedVersion().orElse("unchanged");
+        } catch (IOException | UncheckedIOException e) {
             throw failure(volume, e);
-        } catch (UncheckedIOException e) {
-            throw failure(volume, Objects.requireNonNull(e.getCause()));
         }
     }
 
-    private String download(Volume volume, Optional<String> earlier, Mounter.Readers readers, Steps steps)
-            throws IOException, StatusException, InterruptedException {
-        String allowed = allowedName(volume);
-        S3Session.Account attributes = new S3Session.Account(volume.region(), volume.endpoint());
+    private boolean mountAgain(Volume volume, Mounter.Readers readers, Steps steps)
+            throws IOException, InterruptedException {
         try (ControlClient daemon = ControlClient.open(socket);
-                Mounter mounter = new Mounter(daemon, socket, state, SCOPE);
-                BucketLister buckets = new BucketLister(
+                Mounter mounter = new Mounter(daemon, socket, state, SCOPE)) {
+            return mounter.mountAgain(volume.point(), readers, steps::beforeMount);
+        }
+    }
+
+    private void download(Volume volume, Mounter.Readers readers, Steps steps)
+            throws IOException, StatusException, InterruptedException {
+        if (volume.recordedVersion().isEmpty()) {
+            steps.beforeDownload();
+        }
+        try (VolumeAttempt attempt = attempt(volume, steps)) {
+            var _ = attempt.mounter()
+                    .mount(
+                            source(volume, attempt),
+                            volume.layout(),
+                            volume.point(),
+                            readers,
+                            attempt.events(),
+                            (version, ofContent) -> {
+                                attempt.requireVersion(version, ofContent);
+                                steps.beforeMount();
+                                attempt.record(version, ofContent);
+                            });
+        }
+    }
+
+    /** kubelet does not call again for a volume that is mounted, so failures are retried here. */
+    private void fill(Volume volume, Mounter.Readers readers, Steps steps)
+            throws IOException, StatusException, InterruptedException {
+        try (EarlyMount early = new EarlyMount(socket, volume.point(), volume.layout(), readers, steps.status())) {
+            for (Duration pause = RETRY_PAUSE_MIN; ; pause = Comparators.min(pause.multipliedBy(2), RETRY_PAUSE_MAX)) {
+                try (VolumeAttempt attempt = attempt(volume, steps)) {
+                    if (!early.resume(attempt.mounter())) {
+                        var _ = early.fill(attempt.mounter(), source(volume, attempt), attempt.events(), attempt);
+                    }
+                    return;
+                } catch (IOException | UncheckedIOException | StatusException e) {
+                    if (!MountTable.has(volume.point())) {
+                        throw e;
+                    }
+                    Status status = failure(volume, e).getStatus();
+                    pause = status.getCode() == Status.Code.UNAVAILABLE ? RETRY_PAUSE_MIN : pause;
+                    steps.beforeRetry(status, pause);
+                }
+            }
+        }
+    }
+
+    private VolumeAttempt attempt(Volume volume, Steps steps) throws IOException {
+        S3Session.Account attributes = new S3Session.Account(volume.region(), volume.endpoint());
+        return new VolumeAttempt(
+                volume,
+                steps,
+                socket,
+                daemon -> new Mounter(daemon, socket, state, SCOPE),
+                limits,
+                new BucketLister(
                         Map.of(),
                         provider ->
-                                BucketProviders.ofPod(provider, environment, attributes, servers, steps::credentials));
-                VolumeSize size = new VolumeSize(limits, volume.namespace())) {
-            ResolveRequest options = ResolveRequest.newBuilder()
-                    .setTenantDockerConfig(volume.secret(".dockerconfigjson").orElse(""))
-                    .setTenantNamespace(volume.namespace())
-                    .setTenantNameAllowed(allowList.allowsAsPublished(volume.namespace(), allowed))
-                    .setTenantServerAllowed(volume.endpoint().stream()
-                            .allMatch(server -> allowList.namesServer(volume.namespace(), server)))
-                    .build();
-            String name = earlier.map(version -> ExactName.of(allowed, version)).orElse(allowed);
-            PullRequests requests = new PullRequests(
-                    options, volume.filter(), () -> token(volume).orElse(""));
-            MountSource source = MountSource.of(
-                            name,
-                            volume.sha256(),
-                            requests,
-                            buckets,
-                            new ShareLister(socket, Optional.empty(), _ -> {}))
-                    .withPath(volume.path());
-            checkListed(volume, source);
-            size.expect(source.targets());
-            steps.listed(source.targets().stream()
-                    .mapToLong(file -> file.listedBytes().orElse(0L))
-                    .sum());
-            AtomicReference<String> mounted = new AtomicReference<>("");
-            var _ = mounter.mount(
-                    source, volume.layout(), volume.point(), readers, steps.andThen(size), (version, ofContent) -> {
-                        requireVersion(earlier.orElse(version), version, ofContent);
-                        steps.beforeMount();
-                        VolumeRecord record = new VolumeRecord(
-                                volume.namespace(), ofContent.isEmpty() ? version : ofContent, size.blobs());
-                        record.write(volume.recordFile());
-                        limits.keep(volume.recordFile(), record);
-                        mounted.set(version);
-                    });
-            return Objects.requireNonNull(mounted.get());
-        }
+                                BucketProviders.ofPod(provider, environment, attributes, servers, steps::credentials)));
     }
 
-    /** See {@link Mounter.Downloads} for the two versions of a download. */
-    private static void requireVersion(String ofPod, String version, String ofContent) throws IOException {
-        if (!ofPod.equals(version) && !ofPod.equals(ofContent)) {
-            throw new IOException("it has changed since this Pod started, and the node has lost the Pod's version "
-                    + ofPod + ": delete the Pod, so that a new one gets the current files");
-        }
+    private MountSource source(Volume volume, VolumeAttempt attempt) throws IOException, StatusException {
+        String allowed = allowedName(volume);
+        ResolveRequest options = ResolveRequest.newBuilder()
+                .setTenantDockerConfig(volume.secret(".dockerconfigjson").orElse(""))
+                .setTenantNamespace(volume.namespace())
+                .setTenantNameAllowed(allowList.allowsAsPublished(volume.namespace(), allowed))
+                .setTenantServerAllowed(volume.endpoint().stream()
+                        .allMatch(server -> allowList.namesServer(volume.namespace(), server)))
+                .build();
+        String name =
+                attempt.earlier().map(version -> ExactName.of(allowed, version)).orElse(allowed);
+        PullRequests requests =
+                new PullRequests(options, volume.filter(), () -> token(volume).orElse(""));
+        MountSource source = MountSource.of(
+                        name,
+                        volume.sha256(),
+                        requests,
+                        attempt.buckets(),
+                        new ShareLister(socket, Optional.empty(), _ -> {}))
+                .withPath(volume.path());
+        checkListed(volume, source);
+        attempt.expect(source);
+        return source;
     }
 
     private static Optional<String> token(Volume volume) {
         return volume.secret("HF_TOKEN").or(() -> volume.secret("token"));
     }
 
-    private StatusException failure(Volume volume, IOException e) {
+    private StatusException failure(Volume volume, Exception e) {
+        return switch (e) {
+            case StatusException status -> status;
+            case UncheckedIOException unchecked -> explain(volume, Objects.requireNonNull(unchecked.getCause()));
+            default -> explain(volume, (IOException) e);
+        };
+    }
+
+    private StatusException explain(Volume volume, IOException e) {
         String message = Mounter.describe(e);
         CommandFailed failure =
                 e instanceof CommandFailed failed ? failed : new CommandFailed(ExitCode.FAILED, message);

@@ -73,6 +73,7 @@ final class NodeService extends NodeGrpc.NodeImplBase implements AutoCloseable {
     private final CsiVolumes volumes;
     private final DriverHealth health;
     private final Sweeper sweeper;
+    private final EarlyRequests early;
     private final Path pods;
     private final String node;
     private final AtomicBoolean hasChanged = new AtomicBoolean();
@@ -81,12 +82,32 @@ final class NodeService extends NodeGrpc.NodeImplBase implements AutoCloseable {
     /** Those that are running, or whose result kubelet has not seen, by target. Guarded by the monitor. */
     private final Map<Path, Publication> publications = new HashMap<>();
 
-    NodeService(CsiVolumes volumes, DriverHealth health, Sweeper sweeper, Path pods, String node) {
+    NodeService(CsiVolumes volumes, DriverHealth health, Sweeper sweeper, EarlyRequests early, Path pods, String node) {
         this.volumes = volumes;
         this.health = health;
         this.sweeper = sweeper;
+        this.early = early;
         this.pods = pods;
         this.node = node;
+    }
+
+    /** Continues to fill the early volumes of the driver's last run. */
+    synchronized void resume() throws IOException {
+        for (NodePublishVolumeRequest request : early.load(pods)) {
+            Path target = Path.of(request.getTargetPath()).normalize();
+            try {
+                if (volumes.isMounted(target)) {
+                    add(request, Volume.of(request, pods), false).resume();
+                    continue;
+                }
+            } catch (StatusException e) {
+                log.warn(
+                        "the early volume at {} stays incomplete: {}",
+                        target,
+                        e.getStatus().getDescription());
+            }
+            early.delete(target);
+        }
     }
 
     @Override
@@ -107,10 +128,10 @@ final class NodeService extends NodeGrpc.NodeImplBase implements AutoCloseable {
         Status status;
         try {
             if (volumes.isMounted(target)) {
-                find(target).ifPresent(this::forget);
+                find(target).ifPresent(this::answered);
                 status = Status.OK;
             } else {
-                status = attempt(Volume.of(request, pods), isOnRecord);
+                status = attempt(request, Volume.of(request, pods), isOnRecord);
             }
             health.clear(request.getTargetPath());
         } catch (StatusException | IOException | InterruptedException e) {
@@ -139,20 +160,24 @@ final class NodeService extends NodeGrpc.NodeImplBase implements AutoCloseable {
     }
 
     /** Returns a success or the progress, and throws a failure. */
-    private Status attempt(Volume volume, boolean isOnRecord)
+    private Status attempt(NodePublishVolumeRequest request, Volume volume, boolean isOnRecord)
             throws StatusException, IOException, InterruptedException {
         Publication publication;
         Duration limit;
         synchronized (this) {
             Publication known = publications.get(volume.target());
+            if (known != null && known.isEarlyMount() && known.hasResult() && !volumes.isMounted(volume.target())) {
+                known.cancel(); // its mount has failed, or somebody has removed it
+                known = null;
+            }
             // A failure is out of date if the Secret has changed since.
             boolean isNew =
-                    known == null || (known.hasEnded() && !known.volume().equals(volume));
+                    known == null || (known.hasResult() && !known.volume().equals(volume));
             // The Pods of a PersistentVolume share one backoff.
             boolean isFirst = publications.values().stream()
                     .noneMatch(other -> other.volume().id().equals(volume.id()));
             limit = isOnRecord ? CALL_ON_RECORD : isFirst ? FIRST_CALL : CALL_MAX;
-            publication = known == null || isNew ? start(volume, isOnRecord) : known;
+            publication = known == null || isNew ? start(request, volume, isOnRecord) : known;
             publication.renew(volume);
         }
         Files.createDirectories(volume.target());
@@ -164,38 +189,59 @@ final class NodeService extends NodeGrpc.NodeImplBase implements AutoCloseable {
             // An answer so close to the deadline may be lost, which leaves the volume on record.
             boolean staysOnRecord = isOnRecord || publication.mayBeMounted() || !allowed.equals(limit);
             return (staysOnRecord ? Status.ABORTED : Status.FAILED_PRECONDITION)
-                    .withDescription(volume + ": " + publication.progress());
+                    .withDescription(volume + ": " + publication.describe());
         }
-        forget(publication);
-        if (!result.get().isOk()) {
+        if (result.get().isOk()) {
+            answered(publication);
+        } else {
+            forget(publication);
             sweeper.requestAndWait();
             throw result.get().asException();
         }
         return Status.OK;
     }
 
-    private synchronized Publication start(Volume volume, boolean isOnRecord) throws StatusException {
+    private synchronized Publication start(NodePublishVolumeRequest request, Volume volume, boolean isOnRecord)
+            throws StatusException, IOException {
         volumes.check(volume);
-        List<Publication> own = publications.values().stream()
+        long own = publications.values().stream()
                 .filter(other -> other.volume().namespace().equals(volume.namespace()))
-                .toList();
-        if (own.size() >= PER_NAMESPACE_MAX || publications.size() >= PUBLICATIONS_MAX) {
+                .count();
+        if (own >= PER_NAMESPACE_MAX || publications.size() >= PUBLICATIONS_MAX) {
             throw Status.RESOURCE_EXHAUSTED
                     .withDescription("too many volumes are being mounted on this node already")
                     .asException();
         }
-        Optional<Publication> leader = own.stream()
+        if (volume.isEarly()) {
+            early.save(volume.target(), request);
+        }
+        Publication publication = add(request, volume, isOnRecord);
+        publication.start();
+        return publication;
+    }
+
+    private synchronized Publication add(NodePublishVolumeRequest request, Volume volume, boolean isOnRecord) {
+        Optional<Publication> leader = publications.values().stream()
                 .filter(other -> other.leads() && other.volume().download().equals(volume.download()))
                 .findAny();
-        Publication publication = new Publication(volume, isOnRecord, leader, volumes);
+        Publication publication = new Publication(request, volume, isOnRecord, leader, volumes);
         publications.put(volume.target(), publication);
-        publication.start();
         hasChanged.set(true);
         return publication;
     }
 
+    /** kubelet is told that the volume is mounted. An early one stays known until it is complete. */
+    private void answered(Publication publication) {
+        if (!publication.isEarlyMount()) {
+            forget(publication);
+        }
+    }
+
     private synchronized void forget(Publication publication) {
-        publications.remove(publication.volume().target(), publication);
+        Volume volume = publication.volume();
+        if (publications.remove(volume.target(), publication) && volume.isEarly() && !isStopping) {
+            early.delete(volume.target());
+        }
         hasChanged.set(true);
     }
 
@@ -235,8 +281,7 @@ final class NodeService extends NodeGrpc.NodeImplBase implements AutoCloseable {
         Publication running = find(target).orElse(null);
         if (running != null) {
             running.cancel();
-            if (running.mayBeMounted()
-                    && running.await(beforeDeadline(CALL_MAX)).isEmpty()) {
+            if (running.mayBeMounted() && !running.awaitEnd(beforeDeadline(CALL_MAX))) {
                 throw Status.ABORTED
                         .withDescription("the volume is still being mounted")
                         .asException();
@@ -248,17 +293,37 @@ final class NodeService extends NodeGrpc.NodeImplBase implements AutoCloseable {
         sweeper.requestAndWait();
     }
 
-    /** Cancels the downloads of Pods that have ended without a call. */
+    /** Cancels the downloads of Pods that have ended without a call, and forgets the early volumes that are complete. */
     void cancelAbandoned() {
         for (Publication publication : running()) {
             Volume volume = publication.volume();
-            if (Files.notExists(Volume.podFolder(pods, volume.target()))
+            if (publication.isEarlyMount()) {
+                watchEarly(publication);
+            } else if (Files.notExists(Volume.podFolder(pods, volume.target()))
                     || publication.idle().compareTo(IDLE_MAX) > 0) {
                 publication.cancel();
                 forget(publication);
                 log.info("the Pod {} no longer waits for {}", volume.podName(), volume);
                 sweeper.request();
             }
+        }
+    }
+
+    private synchronized void watchEarly(Publication publication) {
+        if (publications.get(publication.volume().target()) != publication) {
+            return;
+        }
+        NodePublishVolumeRequest request = publication.request();
+        if (publication.isRunning()) {
+            publication
+                    .failure()
+                    .ifPresentOrElse(
+                            status -> health.failed(request, brief(status)),
+                            () -> health.clear(request.getTargetPath()));
+        } else {
+            forget(publication);
+            health.clear(request.getTargetPath());
+            sweeper.request();
         }
     }
 
@@ -269,7 +334,7 @@ final class NodeService extends NodeGrpc.NodeImplBase implements AutoCloseable {
 
     VolumeReport report() throws IOException {
         List<Duration> waits = running().stream()
-                .filter(publication -> !publication.hasEnded())
+                .filter(Publication::isRunning)
                 .map(Publication::age)
                 .toList();
         return health.report()

@@ -6,18 +6,22 @@ import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import ringpull.core.limits.Tasks;
 import ringpull.core.limits.Timeouts;
+import ringpull.core.text.Quantities;
 import ringpull.core.text.SafeText;
 import ringpull.origin.bucket.PodCredentials;
-import ringpull.v1.ImagePullEvent;
+import ringpull.v1.kubelet.NodePublishVolumeRequest;
+import ringpull.volume.mount.EarlyMount;
+import ringpull.volume.mount.MountProgress;
 
 /**
  * Downloads one volume on a thread of its own, which outlives kubelet's calls. It mounts the volume only while a call is open, because
- * kubelet would not unmount it otherwise. Thread-safe.
+ * kubelet would not unmount it otherwise. An early volume is mounted first, and the thread continues until it is complete. Thread-safe.
  */
 final class Publication implements CsiVolumes.Steps {
     private static final Logger log = LoggerFactory.getLogger(Publication.class);
@@ -28,13 +32,18 @@ final class Publication implements CsiVolumes.Steps {
     /** Of the latest call, which has the newest credentials. */
     private volatile Volume volume;
 
+    private final NodePublishVolumeRequest request;
     private final Optional<Publication> leader;
     private final Thread thread;
     private final CountDownLatch downloaded = new CountDownLatch(1);
+
+    /** The answer for kubelet. */
     private final CompletableFuture<Status> result = new CompletableFuture<>();
+
+    private volatile Optional<Failure> failure = Optional.empty();
     private final long beganNanos = System.nanoTime();
 
-    private final VolumeProgress progress = new VolumeProgress(Timeouts.STANDARD);
+    private final MountProgress progress = new MountProgress(Timeouts.STANDARD);
 
     /** This and the following are guarded by the monitor. */
     private int openCalls;
@@ -43,12 +52,20 @@ final class Publication implements CsiVolumes.Steps {
     private boolean isCancelled;
     private boolean isMounting;
 
+    private record Failure(Status status, long atBytes) {}
+
     /**
      * @param isOnRecord whether the volume may have been mounted before
      * @param leader downloads the same files. This one waits for it, so that the replicas of a Deployment do not take all of their
      *     namespace's turns for downloads
      */
-    Publication(Volume volume, boolean isOnRecord, Optional<Publication> leader, CsiVolumes volumes) {
+    Publication(
+            NodePublishVolumeRequest request,
+            Volume volume,
+            boolean isOnRecord,
+            Optional<Publication> leader,
+            CsiVolumes volumes) {
+        this.request = request;
         this.volume = volume;
         this.leader = leader;
         this.thread = Thread.ofPlatform().daemon().name("publish").unstarted(() -> {
@@ -59,6 +76,17 @@ final class Publication implements CsiVolumes.Steps {
 
     void start() {
         thread.start();
+    }
+
+    /** Continues to fill an early volume that another run of the driver has mounted. */
+    synchronized void resume() {
+        isMounting = true;
+        result.complete(Status.OK);
+        thread.start();
+    }
+
+    NodePublishVolumeRequest request() {
+        return request;
     }
 
     Volume volume() {
@@ -75,8 +103,27 @@ final class Publication implements CsiVolumes.Steps {
     }
 
     @Override
-    public void listed(long totalBytes) {
-        progress.listed(totalBytes);
+    public MountProgress progress() {
+        return progress;
+    }
+
+    @Override
+    public EarlyMount.Status status() {
+        return new EarlyMount.Status() {
+            @Override
+            public MountProgress progress() {
+                return active().progress;
+            }
+
+            @Override
+            public String error() {
+                return failure().map(Status::getDescription).orElse("");
+            }
+        };
+    }
+
+    private Publication active() {
+        return leader.filter(Publication::isDownloading).orElse(this);
     }
 
     boolean isDownloading() {
@@ -88,8 +135,27 @@ final class Publication implements CsiVolumes.Steps {
         return isDownloading() && leader.filter(Publication::isDownloading).isEmpty();
     }
 
-    boolean hasEnded() {
+    boolean hasResult() {
         return result.isDone();
+    }
+
+    /** Whether it is an early volume that kubelet has been given, or is about to be. */
+    synchronized boolean isEarlyMount() {
+        return volume.isEarly() && isMounting;
+    }
+
+    boolean isRunning() {
+        return thread.isAlive();
+    }
+
+    /** Returns false if it is still running after that time. */
+    boolean awaitEnd(Duration limit) throws InterruptedException {
+        return thread.join(limit);
+    }
+
+    /** Why the last attempt to fill an early volume has failed, until a later one gets further. */
+    Optional<Status> failure() {
+        return failure.filter(last -> progress.receivedBytes() <= last.atBytes).map(Failure::status);
     }
 
     private Status run(CsiVolumes volumes, boolean isOnRecord) {
@@ -129,14 +195,11 @@ final class Publication implements CsiVolumes.Steps {
     }
 
     @Override
-    public void accept(ImagePullEvent event) {
-        progress.accept(event);
-    }
-
-    @Override
     public synchronized void beforeMount() throws InterruptedException {
-        downloaded.countDown();
-        progress.mounting();
+        if (!volume.isEarly()) {
+            downloaded.countDown();
+            progress.mounting();
+        }
         while (openCalls == 0 && !isCancelled) {
             wait();
         }
@@ -144,6 +207,30 @@ final class Publication implements CsiVolumes.Steps {
             throw new InterruptedException();
         }
         isMounting = true;
+    }
+
+    @Override
+    public synchronized void mountedEarly() throws InterruptedException {
+        log.info("mounted {} before its download for the Pod {} at {}", volume, volume.podName(), volume.target());
+        result.complete(Status.OK);
+        if (isCancelled) {
+            throw new InterruptedException();
+        }
+    }
+
+    @Override
+    public synchronized void beforeRetry(Status why, Duration pause) throws InterruptedException {
+        downloaded.countDown(); // the credentials of another Pod may work
+        result.complete(Status.OK);
+        if (!isCancelled) {
+            String message = SafeText.line(String.valueOf(why.getDescription()));
+            log.info("cannot fill {} for the Pod {} yet: {}", volume, volume.podName(), message);
+            failure = Optional.of(new Failure(why, progress.receivedBytes()));
+            TimeUnit.NANOSECONDS.timedWait(this, pause.toNanos());
+        }
+        if (isCancelled) {
+            throw new InterruptedException();
+        }
     }
 
     /**
@@ -175,7 +262,7 @@ final class Publication implements CsiVolumes.Steps {
     }
 
     /** Empty if it is still running after that time. */
-    Optional<Status> await(Duration limit) throws InterruptedException {
+    private Optional<Status> await(Duration limit) throws InterruptedException {
         return Tasks.within(limit, result, IllegalStateException::new);
     }
 
@@ -196,7 +283,7 @@ final class Publication implements CsiVolumes.Steps {
     /** Does not wait. A mount that has begun continues, and the daemon finishes the files that it has begun. */
     synchronized void cancel() {
         isCancelled = true;
-        if (!isMounting) {
+        if (!isMounting || hasResult()) {
             thread.interrupt();
         }
     }
@@ -206,8 +293,9 @@ final class Publication implements CsiVolumes.Steps {
     }
 
     /** For an event of the Pod. */
-    String progress() {
-        Publication active = leader.filter(Publication::isDownloading).orElse(this);
-        return active.progress.describe(active.age());
+    String describe() {
+        Publication active = active();
+        return active.progress.summary() + " after " + Quantities.age(active.age()) + ". "
+                + active.progress.stall().orElse("This is not a failure: the Pod starts when all files are verified");
     }
 }

@@ -29,6 +29,7 @@ import ringpull.volume.mount.Mounter;
  * @param recordFile see {@link VolumeRecord}
  * @param namespace the Pod's
  * @param readOnly whether kubelet tells the container runtime to keep the mount read-only
+ * @param isEarly whether it is mounted before its download
  * @param sha256 may be empty
  * @param version that a bucket's folder must have, or its first digits
  * @param path a folder of an image; may be empty
@@ -41,6 +42,7 @@ public record Volume(
         String namespace,
         String pod,
         boolean readOnly,
+        boolean isEarly,
         String source,
         PathFilter filter,
         String sha256,
@@ -51,7 +53,17 @@ public record Volume(
         Optional<String> version,
         PodCredentials credentials) {
     private static final List<String> ATTRIBUTES = List.of(
-            "source", "include", "exclude", "sha256", "path", "layout", "endpoint", "region", "identity", "version");
+            "source",
+            "include",
+            "exclude",
+            "sha256",
+            "path",
+            "layout",
+            "early",
+            "endpoint",
+            "region",
+            "identity",
+            "version");
     private static final String OF_KUBELET = "csi.storage.k8s.io/";
     private static final Pattern TARGET =
             Pattern.compile("([^\\x00]{0,255})/pods/[\\w-]+/volumes/kubernetes\\.io~csi/[\\w.~-]+/mount");
@@ -93,6 +105,7 @@ public record Volume(
                     ofPod(request, "namespace"),
                     ofPod(request, "name"),
                     request.getReadonly(),
+                    isEarly(request),
                     source,
                     new PathFilter(patterns(attributes.get("include")), patterns(attributes.get("exclude"))),
                     attributes.getOrDefault("sha256", ""),
@@ -110,6 +123,16 @@ public record Volume(
         } catch (IllegalArgumentException e) {
             throw invalid(String.valueOf(e.getMessage()));
         }
+    }
+
+    private static boolean isEarly(NodePublishVolumeRequest request) {
+        boolean isEarly = matching(request.getVolumeContextMap(), "early", "true|false", "\"true\" or \"false\"")
+                .map(Boolean::parseBoolean)
+                .orElse(false);
+        if (isEarly && !request.getReadonly()) {
+            throw new IllegalArgumentException("an early volume needs readOnly: true");
+        }
+        return isEarly;
     }
 
     private static PodCredentials credentials(NodePublishVolumeRequest request) {
@@ -174,6 +197,11 @@ public record Volume(
     /** The target's parent has the volume's name. */
     static Path recordFile(Path pods, Path target) {
         return podFolder(pods, target).resolve(VolumeRecord.FOLDER).resolve(target.getName(target.getNameCount() - 2));
+    }
+
+    /** The version that the Pod has had, if the volume was mounted before. */
+    Optional<String> recordedVersion() throws IOException {
+        return VolumeRecord.read(recordFile).map(VolumeRecord::version);
     }
 
     String podName() {

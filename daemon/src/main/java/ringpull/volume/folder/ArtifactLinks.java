@@ -13,9 +13,9 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongConsumer;
-import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
+import ringpull.core.files.WeightFiles;
 import ringpull.core.manifest.ContentPart;
 import ringpull.core.text.Quantities;
 import ringpull.host.os.Descriptor;
@@ -37,10 +37,6 @@ public final class ArtifactLinks implements AutoCloseable {
 
     /** Programs compare the mtimes of sources. A larger file is data, whose time is not worth a second copy. */
     private static final long TIMED_BYTES_MAX = 64L << 20;
-
-    /** These are executable only by accident, as after {@code chmod -R 777}, and are too large to copy. */
-    private static final Pattern WEIGHTS =
-            Pattern.compile(".*\\.(safetensors|gguf|onnx|pt|pth|ckpt|distcp)|.*model[^/]*\\.bin");
 
     private final TargetFolder target;
     private final ArtifactSource source;
@@ -126,6 +122,20 @@ public final class ArtifactLinks implements AutoCloseable {
                 throw failure(layer, e);
             }
         }
+    }
+
+    /** The names of the files that are known before the layers are read. */
+    public static List<String> fileNames(List<Entry> entries) {
+        return entries.stream()
+                .map(Entry::layer)
+                .filter(layer -> layer.form() == ArtifactLayer.Form.FILE)
+                .map(ArtifactLayer::name)
+                .toList();
+    }
+
+    /** Returns the path that a file gets in the folder. Empty if its name is invalid. */
+    public static Optional<Path> path(String name) {
+        return RelativePath.ofEntry(name).map(path -> Path.of(path.text()));
     }
 
     /** The sizes of the layers, by digest, of the images that are unpacked whole. */
@@ -231,11 +241,14 @@ public final class ArtifactLinks implements AutoCloseable {
         }
     }
 
-    /** A link has the mode and the mtime of the stored blob, which other mounts share. So a file that needs its own is copied. */
+    /**
+     * A link has the mode and the mtime of the stored blob, which other mounts share. So a file that needs its own is copied. Weights are
+     * executable only by accident, as after {@code chmod -R 777}, and are too large to copy.
+     */
     private static boolean needsCopy(ArtifactLayer layer) {
         return layer.packOffset().isPresent()
                 || (layer.original().modified().isPresent() && layer.part().sizeBytes() <= TIMED_BYTES_MAX)
-                || (layer.isExecutable() && !WEIGHTS.matcher(layer.name()).matches());
+                || (layer.isExecutable() && !WeightFiles.matches(layer.name()));
     }
 
     private boolean linkStored(ArtifactLayer layer) throws IOException {

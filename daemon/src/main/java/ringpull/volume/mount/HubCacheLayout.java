@@ -32,8 +32,7 @@ record HubCacheLayout(ModelName model) implements MountLayout {
         if (!commit.matches("[0-9a-f]+")) {
             throw new IOException("the daemon names a version that is not a commit");
         }
-        Path repository = top.resolve(model.kind() + "--" + model.repository().replace("/", "--"));
-        Path refs = repository.resolve("refs");
+        Path refs = home(top).resolve("refs");
         if (!model.revision().equals(commit)) {
             writeRef(refs.resolve(model.revision()), commit);
         }
@@ -41,9 +40,25 @@ record HubCacheLayout(ModelName model) implements MountLayout {
         if (!Files.exists(refs.resolve(DEFAULT_REVISION))) {
             writeRef(refs.resolve(DEFAULT_REVISION), commit);
         }
-        Path snapshot = repository.resolve("snapshots").resolve(commit);
+        Path snapshot = content(top, commit);
         Folders.createOpen(snapshot);
         return snapshot;
+    }
+
+    @Override
+    public Path content(Path top, String commit) {
+        return home(top).resolve("snapshots").resolve(commit);
+    }
+
+    @Override
+    public Path home(Path top) {
+        return top.resolve(model.kind() + "--" + model.repository().replace("/", "--"));
+    }
+
+    /** A loader that is online fails if it cannot create these folders, even if it then finds its file. */
+    void createEmptyFolders(Path top) throws IOException {
+        Folders.createOpen(home(top).resolve("blobs"));
+        Folders.createOpen(top.resolve(".locks").resolve(home(top).getFileName()));
     }
 
     private static void writeRef(Path file, String commit) throws IOException {

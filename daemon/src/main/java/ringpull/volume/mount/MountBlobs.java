@@ -24,10 +24,12 @@ import ringpull.core.blob.Source;
 import ringpull.core.manifest.ContentPart;
 import ringpull.core.manifest.ManifestJson;
 import ringpull.host.os.Descriptor;
+import ringpull.v1.Contents;
 import ringpull.v1.ImagePullEvent;
 import ringpull.v1.MountPinReply;
 import ringpull.v1.MountPinRequest;
 import ringpull.v1.PinRequest;
+import ringpull.v1.ResolveRequest;
 import ringpull.v1.SpaceRequest;
 import ringpull.volume.folder.ArtifactLayers.Entry;
 import ringpull.volume.folder.ArtifactLinks;
@@ -56,10 +58,23 @@ final class MountBlobs implements ArtifactSource, ArtifactLinks.Originals, AutoC
     /** The files in the store that this mount may read, by digest. */
     private Map<String, String> fileNames = new HashMap<>();
 
+    /** The target that {@link #announce} has resolved. */
+    private Optional<Announced> announced = Optional.empty();
+
     private record Pending(PullTarget target, PullReport report) {}
 
     /** See {@link Mounter.Downloads} for the versions. */
     record Downloaded(List<Entry> entries, String version, String contentVersion, String note) {}
+
+    /**
+     * What is known before the download.
+     *
+     * @param names of the files, except those in archives
+     * @param small the files that are in the store
+     */
+    record Announcement(String version, List<String> names, List<Entry> small, boolean isPrivate) {}
+
+    private record Announced(PullReport report, List<Entry> entries) {}
 
     MountBlobs(
             ControlClient daemon,
@@ -77,6 +92,47 @@ final class MountBlobs implements ArtifactSource, ArtifactLinks.Originals, AutoC
         this.pin = MountPinRequest.newBuilder().setMountPoint(point.toString());
     }
 
+    /** Checks the access, the signatures and the space, which stays reserved. {@link #download} continues from there. */
+    Announcement announce(boolean wantsSmallFiles) throws IOException, InterruptedException {
+        PullTarget target = source.targets().getFirst();
+        if (target.listed().isPresent()) {
+            return announceListed();
+        }
+        PullReport report = new PullReport();
+        resolve(
+                target,
+                report,
+                source.options().toBuilder()
+                        .setReserves(true)
+                        .setWantsSmallFiles(wantsSmallFiles)
+                        .build());
+        List<Entry> entries = mountable(target, report);
+        announced = Optional.of(new Announced(report, entries));
+
+        List<Entry> small = new ArrayList<>();
+        for (int i = 0; i < report.contents().getFilesCount(); i++) {
+            Contents.File file = report.contents().getFiles(i);
+            if (!file.getStoredName().isEmpty()) {
+                fileNames.put(file.getDigest(), file.getStoredName());
+                small.add(entries.get(i));
+            }
+        }
+        List<String> names = target.isFile() ? List.of(target.file()) : ArtifactLinks.fileNames(entries);
+        return new Announcement(report.root(), names, small, report.contents().getIsPrivate());
+    }
+
+    /** The digests are not known yet. So no space is reserved, and the store may have any of these files already. */
+    private Announcement announceListed() throws CommandFailed {
+        ShareLister.check(daemon, source.targets());
+        var _ = daemon.availableBytes(
+                Math.max(0, source.listedBytes() - daemon.status().getStoreUsedBytes()));
+        return new Announcement(
+                source.listing().folderVersion().orElse(""),
+                source.targets().stream().map(PullTarget::file).toList(),
+                List.of(),
+                true);
+    }
+
     /** Downloads and pins the source. What cannot be mounted is refused before its layers or files are downloaded. */
     Downloaded download() throws IOException, InterruptedException {
         List<PullReport> reports = new ArrayList<>();
@@ -86,13 +142,15 @@ final class MountBlobs implements ArtifactSource, ArtifactLinks.Originals, AutoC
         // A check of a folder's total size would count the files that another mount has pinned twice.
         try (FilesAhead ahead = FilesAhead.of(daemon, source.targets(), true, source.options())) {
             for (PullTarget target : source.targets()) {
-                PullReport report = new PullReport();
-                List<Entry> listed = List.of();
+                PullReport report = announced.map(Announced::report).orElseGet(PullReport::new);
+                List<Entry> listed = announced.map(Announced::entries).orElse(List.of());
                 ahead.advance();
                 if (!ahead.await(events.andThen(report::add))) {
                     try {
-                        resolve(target, report);
-                        listed = mountable(target, report);
+                        if (announced.isEmpty()) {
+                            resolve(target, report, source.options());
+                            listed = mountable(target, report);
+                        }
                         fetchPending();
                     } catch (CommandFailed e) {
                         throw source.listing().objects().isEmpty()
@@ -135,9 +193,9 @@ final class MountBlobs implements ArtifactSource, ArtifactLinks.Originals, AutoC
         return new Downloaded(entries, pin.getVersion(), root.isEmpty() ? reply.getBlobsVersion() : root, first.note());
     }
 
-    private void resolve(PullTarget target, PullReport report) throws CommandFailed {
-        fileNames.putAll(target.resolve(daemon, source.options(), events.andThen(report::add))
-                .getManifestsMap());
+    private void resolve(PullTarget target, PullReport report, ResolveRequest options) throws CommandFailed {
+        fileNames.putAll(
+                target.resolve(daemon, options, events.andThen(report::add)).getManifestsMap());
         report.checkArrived();
         pending.add(new Pending(target, report));
     }
@@ -177,7 +235,7 @@ final class MountBlobs implements ArtifactSource, ArtifactLinks.Originals, AutoC
             throw new IOException("it is not the name of an artifact");
         }
         PullReport report = new PullReport();
-        resolve(PullTarget.of(reference, false), report);
+        resolve(PullTarget.of(reference, false), report, source.options());
         return PullReport.artifact(report.contents());
     }
 
@@ -211,7 +269,8 @@ final class MountBlobs implements ArtifactSource, ArtifactLinks.Originals, AutoC
                 if (layer.part().sizeBytes() == 0) {
                     return InputStream.nullInputStream();
                 }
-                if (!pending.isEmpty()) {
+                if (!pending.isEmpty()
+                        && !fileNames.containsKey(layer.part().digest().toString())) {
                     fetchConfig(layer);
                 }
                 return read(layer.part().digest());

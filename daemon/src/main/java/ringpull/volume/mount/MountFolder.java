@@ -19,6 +19,9 @@ public final class MountFolder implements AutoCloseable {
     /** Has an empty folder for the key of each unpacked layer that this mount uses. */
     private static final String USES = "uses";
 
+    /** Exists while an early mount is incomplete, and has its {@code EarlyMountState}. */
+    static final String FILLING = "filling";
+
     private static final String UNFINISHED = "new";
 
     private static final Path SELINUX_MODE = Path.of("/sys/fs/selinux/enforce");
@@ -27,10 +30,20 @@ public final class MountFolder implements AutoCloseable {
     private final Descriptor folder;
     private final String name;
 
-    MountFolder(Descriptor root, Descriptor folder, String name) {
-        this.root = root;
+    /** Takes over the folder. It may outlive the descriptor of the root. */
+    MountFolder(Descriptor root, Descriptor folder, String name) throws IOException {
+        this.root = Descriptor.openFolder(root.path());
         this.folder = folder;
         this.name = name;
+    }
+
+    String name() {
+        return name;
+    }
+
+    /** The folder around the mounted one, which no reader of the mount can see. */
+    Descriptor outside() {
+        return folder;
     }
 
     static List<String> layers(Descriptor folder) throws IOException {
@@ -98,10 +111,7 @@ public final class MountFolder implements AutoCloseable {
                     || !Folders.names(target).isEmpty()) {
                 throw new IOException(point + " was changed or mounted during the download: run the command again");
             }
-            Files.setAttribute(files.path(), "unix:mode", reader.isPresent() ? 0700 : 0755);
-            if (reader.isPresent()) {
-                Files.setOwner(files.path(), reader.get());
-            }
+            admit(reader);
             boolean isBind = type == MountType.BIND || type == MountType.LOCKED_BIND;
             Optional<String> obstacle = isBind ? Optional.empty() : overlay(files, target, type);
             if (isBind || obstacle.isPresent()) {
@@ -110,6 +120,16 @@ public final class MountFolder implements AutoCloseable {
             return obstacle;
         } finally {
             Mounts.unlock(root);
+        }
+    }
+
+    /** See {@link #mount} for the reader. */
+    void admit(Optional<UserPrincipal> reader) throws IOException {
+        try (Descriptor files = files()) {
+            Files.setAttribute(files.path(), "unix:mode", reader.isPresent() ? 0700 : 0755);
+            if (reader.isPresent()) {
+                Files.setOwner(files.path(), reader.get());
+            }
         }
     }
 
@@ -136,5 +156,6 @@ public final class MountFolder implements AutoCloseable {
     @Override
     public void close() {
         folder.close();
+        root.close();
     }
 }

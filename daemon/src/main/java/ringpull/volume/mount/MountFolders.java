@@ -98,7 +98,7 @@ public final class MountFolders implements AutoCloseable {
     }
 
     /**
-     * Syncs the mounted folders of this scope. From then on each is kept for as long as its mount point exists, also when a reboot has
+     * Syncs the complete, mounted folders of this scope. From then on each is kept for as long as its mount point exists, also when a reboot has
      * ended the mount. This can take long, and holds no lock meanwhile.
      */
     public void preserve() throws IOException {
@@ -107,6 +107,7 @@ public final class MountFolders implements AutoCloseable {
             try (Descriptor folder = Folders.open(root, name)) {
                 if (mounted.contains(name)
                         && !isPreserved(folder)
+                        && Files.notExists(folder.path().resolve(MountFolder.FILLING))
                         && MountRecord.read(folder)
                                 .filter(record -> record.scope().equals(scope))
                                 .isPresent()) {
@@ -159,6 +160,18 @@ public final class MountFolders implements AutoCloseable {
             return Optional.empty();
         } finally {
             Mounts.unlock(root);
+        }
+    }
+
+    /** Opens a folder that is mounted, to continue filling it. */
+    MountFolder resume(String name) throws IOException {
+        Descriptor folder = Folders.open(root, name);
+        try {
+            Mounts.lock(folder);
+            return new MountFolder(root, folder, name);
+        } catch (IOException e) {
+            folder.close();
+            throw e;
         }
     }
 

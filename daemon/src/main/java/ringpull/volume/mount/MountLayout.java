@@ -31,4 +31,14 @@ public interface MountLayout {
      * @param top an empty folder that only root can reach
      */
     Path create(Path top, String version) throws IOException;
+
+    /** The folder that {@link #create} returns. */
+    default Path content(Path top, String version) {
+        return top;
+    }
+
+    /** A folder that has all of this source, also if it is mounted apart from the rest. */
+    default Path home(Path top) {
+        return top;
+    }
 }

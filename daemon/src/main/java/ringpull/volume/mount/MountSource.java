@@ -54,6 +54,11 @@ public record MountSource(
                 : new MountSource(name, List.of(targets.getFirst().withPath(path)), options, sha256, listing);
     }
 
+    /** The size of the files of a bucket or a share; otherwise 0. */
+    public long listedBytes() {
+        return targets.stream().mapToLong(file -> file.listedBytes().orElse(0L)).sum();
+    }
+
     /** Whether the name or the environment may have given credentials for a file. The daemon knows that for other sources. */
     boolean hasSignedUrls() {
         PullTarget first = targets.getFirst();

@@ -9,6 +9,7 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -29,7 +30,15 @@ public final class MountTable {
 
     /** Whether one of Ringpull's folders is mounted at this path, which must have no symbolic links. */
     public static boolean has(Path point) throws IOException {
-        return read(Path.of("/proc/self")).stream().anyMatch(mount -> mount.point.equals(point.toString()));
+        return folderAt(point).isPresent();
+    }
+
+    /** The name of the folder that is mounted at this path. */
+    static Optional<String> folderAt(Path point) throws IOException {
+        return read(Path.of("/proc/self")).stream()
+                .filter(mount -> mount.point.equals(point.toString()))
+                .map(Mount::folder)
+                .findFirst();
     }
 
     /** Where Ringpull's folders are mounted for this process. */

@@ -41,7 +41,12 @@ public final class Mounter implements AutoCloseable {
      * @param user empty: all who can reach the mount point
      * @param ifPrivate whether that user's limit applies only to content that needed credentials
      */
-    public record Readers(Optional<UserPrincipal> user, boolean ifPrivate, MountType type) {}
+    public record Readers(Optional<UserPrincipal> user, boolean ifPrivate, MountType type) {
+        /** @param isPrivate whether a blob needed the caller's credentials */
+        Optional<UserPrincipal> of(MountSource source, boolean isPrivate) {
+            return user.filter(_ -> !ifPrivate || isPrivate || source.hasSignedUrls());
+        }
+    }
 
     /**
      * @param version empty for a shared folder
@@ -132,16 +137,14 @@ public final class Mounter implements AutoCloseable {
             throws IOException, InterruptedException {
         boolean createsPoint = !Files.exists(point, LinkOption.NOFOLLOW_LINKS);
         try (MountFolder folder = folders.create(point, createsPoint);
-                MountBlobs blobs = new MountBlobs(daemon, source, store, folder, point, events);
+                MountBlobs blobs = blobs(source, folder, point, events);
                 Descriptor files = folder.files()) {
             MountBlobs.Downloaded downloaded = blobs.download();
             try (Descriptor content = Descriptor.openFolder(layout.create(files.path(), downloaded.version()));
                     ArtifactLinks links = new ArtifactLinks(content, blobs, blobs)) {
                 links.add(downloaded.entries());
                 links.add(source.listing().others());
-                boolean isRestricted = readers.user.isPresent()
-                        && (!readers.ifPrivate || blobs.hasPrivate() || source.hasSignedUrls());
-                Optional<UserPrincipal> reader = isRestricted ? readers.user : Optional.empty();
+                Optional<UserPrincipal> reader = readers.of(source, blobs.hasPrivate());
                 ready.complete(downloaded.version(), downloaded.contentVersion());
                 if (createsPoint) {
                     Folders.createOpen(point);
@@ -158,6 +161,18 @@ public final class Mounter implements AutoCloseable {
         } catch (IOException e) {
             throw withDiskAdvice(e);
         }
+    }
+
+    MountBlobs blobs(MountSource source, MountFolder folder, Path point, Consumer<ImagePullEvent> events) {
+        return new MountBlobs(daemon, source, store, folder, point, events);
+    }
+
+    MountFolders folders() {
+        return folders;
+    }
+
+    ControlClient daemon() {
+        return daemon;
     }
 
     /** Mounts the folder that was {@linkplain #preserve preserved} for this point. Returns false if there is none. Asks no daemon. */
@@ -177,7 +192,7 @@ public final class Mounter implements AutoCloseable {
     }
 
     /** The kernel's error for a full disk names no disk, and the paths of descriptors mean nothing to a user. */
-    private IOException withDiskAdvice(IOException failure) {
+    IOException withDiskAdvice(IOException failure) {
         File disk = store.hostPath().toFile();
         if (disk.getTotalSpace() == 0 || disk.getUsableSpace() >= FULL_BYTES) {
             return failure;

@@ -45,6 +45,11 @@ public record Listing(
         };
     }
 
+    /** The version of a bucket's folder. */
+    public Optional<String> folderVersion() {
+        return objects.filter(BucketFiles::isFolder).map(BucketFiles::version);
+    }
+
     /** The hub would be asked for a model of the organization "buckets", and answer that it does not exist. */
     public static void refuseHubBucket(String name) throws CommandFailed {
         if (Reference.parse(name) instanceof Reference.Model model && model.isStorageBucket()) {

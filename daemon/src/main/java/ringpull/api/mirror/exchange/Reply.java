@@ -152,7 +152,8 @@ public final class Reply implements ResponseSink {
      * Sends a little more of the headers, to restart the client's timeout. {@link #start} completes them. Until {@link #started} is
      * true, the response may still be another one.
      */
-    void sendHeadersSlowly(HttpResponseStatus code, HttpHeaders headers) throws ClientGone, InterruptedException {
+    public void sendHeadersSlowly(HttpResponseStatus code, HttpHeaders headers)
+            throws ClientGone, InterruptedException {
         SlowHeaders slow = slowHeaders;
         if (slow == null) {
             slow = new SlowHeaders(channel);

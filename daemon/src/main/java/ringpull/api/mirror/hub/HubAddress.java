@@ -2,11 +2,13 @@ package ringpull.api.mirror.hub;
 
 import com.google.common.base.CharMatcher;
 import java.util.Optional;
+import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import ringpull.api.early.EarlyMounts;
 import ringpull.origin.hub.HubPath;
 
 /**
- * The target of a request for the model hub, which is served at the root and under {@code /hf}.
+ * The target of a request for the model hub, which is served at the root, under {@code /hf}, and at the endpoints of mounts.
  *
  * @param prefix the path of the client's endpoint, with a trailing slash
  * @param path the rest, with the query
@@ -14,6 +16,8 @@ import ringpull.origin.hub.HubPath;
 record HubAddress(String prefix, String path) {
     static final String ROOT = "/";
     private static final String FOLDER = "/hf/";
+
+    private static final Pattern MOUNT = Pattern.compile("(?:/hf)?" + EarlyMounts.ENDPOINT + "([\\w$()-]{1,64})/");
 
     /** Requests are forwarded with their credentials, so a registry's paths must never count as the hub's. */
     private static final Pattern OF_REGISTRY = Pattern.compile("v[12]/|api/v[0-9]");
@@ -26,13 +30,19 @@ record HubAddress(String prefix, String path) {
         if (!uri.startsWith(ROOT)) {
             return Optional.empty();
         }
-        String prefix = uri.startsWith(FOLDER) ? FOLDER : ROOT;
+        Matcher mount = MOUNT.matcher(uri);
+        String prefix = mount.lookingAt() ? mount.group() : uri.startsWith(FOLDER) ? FOLDER : ROOT;
         // Some loaders keep a final slash of HF_ENDPOINT.
         String path = CharMatcher.is('/').trimLeadingFrom(uri.substring(prefix.length()));
-        boolean isOfHub = prefix.equals(FOLDER)
+        boolean isOfHub = !prefix.equals(ROOT)
                 || (!OF_REGISTRY.matcher(path).lookingAt()
                         && OF_HUB.matcher(path).lookingAt());
         return isOfHub ? Optional.of(new HubAddress(prefix, path)) : Optional.empty();
+    }
+
+    /** The ID of the mount whose endpoint this is. It may be a Pod's variable that was not expanded. */
+    Optional<String> mountId() {
+        return Optional.of(MOUNT.matcher(prefix)).filter(Matcher::matches).map(mount -> mount.group(1));
     }
 
     boolean isDownload() {

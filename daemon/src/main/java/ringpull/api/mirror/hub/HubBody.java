@@ -44,6 +44,10 @@ final class HubBody {
         this.lengthBytes = length == null ? UNKNOWN : Long.parseLong(length);
     }
 
+    HttpResponseStatus status() {
+        return status;
+    }
+
     boolean isError() {
         return status.code() >= 400;
     }

@@ -2,6 +2,7 @@ package ringpull.api.mirror.hub;
 
 import java.util.Optional;
 import java.util.function.LongSupplier;
+import ringpull.api.early.EarlyMounts;
 import ringpull.catalog.grant.HubGrants;
 import ringpull.catalog.grant.PrivateImages;
 import ringpull.catalog.name.Arrivals;
@@ -13,6 +14,7 @@ import ringpull.catalog.signature.ModelSignatures;
  *
  * @param storeLimitBytes the current size limit of the store, less what is pinned for longer than a command
  * @param published empty if the configuration lists no name
+ * @param mounts empty if this mirror has no endpoints for mounts
  */
 public record HubContext(
         HubGrants grants,
@@ -21,6 +23,7 @@ public record HubContext(
         Optional<ModelSignatures> signatures,
         LongSupplier storeLimitBytes,
         Optional<PublishedModels> published,
+        Optional<EarlyMounts> mounts,
         XorbKeys xorbKeys,
         EarlierResponses earlier) {
     public HubContext(
@@ -36,13 +39,23 @@ public record HubContext(
                 signatures,
                 storeLimitBytes,
                 Optional.empty(),
+                Optional.empty(),
                 new XorbKeys(),
                 new EarlierResponses());
     }
 
-    /** The same, with the published names that stand in for models. */
-    public HubContext serving(PublishedModels models) {
+    /** The same, with the published names that stand in for models, and the endpoints of early mounts. */
+    public HubContext serving(PublishedModels models, EarlyMounts early) {
         Optional<PublishedModels> listed = models.isEmpty() ? Optional.empty() : Optional.of(models);
-        return new HubContext(grants, privateImages, names, signatures, storeLimitBytes, listed, xorbKeys, earlier);
+        return new HubContext(
+                grants,
+                privateImages,
+                names,
+                signatures,
+                storeLimitBytes,
+                listed,
+                Optional.of(early),
+                xorbKeys,
+                earlier);
     }
 }

@@ -192,6 +192,10 @@ record HubExchange(
         if (xet.isPresent() && !content.isError()) {
             throw HubRefusals.expired("the hub no longer names this file by its SHA-256");
         }
+        Optional<MountEndpoint> mount = MountEndpoint.of(request.address(), hub);
+        if (mount.isPresent() && !content.isError()) {
+            mount.get().hold(request, exchange, content.status(), headers);
+        }
         content.send(exchange.reply(), !exchange.request().protocolVersion().equals(HttpVersion.HTTP_1_0));
         exchange.finish(reason);
     }

@@ -36,7 +36,10 @@ public final class HubProtocol implements Exchange.Protocol {
 
     @Override
     public void answer() throws Refusal, Abort, IOException, InterruptedException {
-        HubAddress address = HubAddress.of(exchange.request().uri()).orElseThrow();
+        HubAddress named = HubAddress.of(exchange.request().uri()).orElseThrow();
+        MountEndpoint.checkKnown(named, hub);
+        HubAddress address =
+                MountEndpoint.of(named, hub).map(MountEndpoint::atMountedCommit).orElse(named);
         HubClient client = HubClient.of(exchange.request(), exchange.reply().port());
         Optional<XetExchange> xet = Optional.empty();
         if (XetExchange.handles(address)) {

@@ -1,8 +1,7 @@
-package ringpull.volume.csi;
+package ringpull.volume.mount;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.time.Duration;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 import ringpull.core.limits.TestClock;
@@ -10,10 +9,10 @@ import ringpull.core.limits.Timeouts;
 import ringpull.core.limits.Wait;
 import ringpull.v1.ImagePullEvent;
 
-class VolumeProgressTest {
+class MountProgressTest {
     private final AtomicLong nanos = new AtomicLong();
     private final Timeouts timeouts = TestClock.showing(nanos);
-    private final VolumeProgress progress = new VolumeProgress(timeouts);
+    private final MountProgress progress = new MountProgress(timeouts);
 
     private void receive(long bytes) {
         progress.accept(ImagePullEvent.newBuilder()
@@ -32,7 +31,7 @@ class VolumeProgressTest {
     }
 
     private boolean isStalled() {
-        return progress.describe(Duration.ZERO).contains("No data has arrived");
+        return progress.stall().isPresent();
     }
 
     @Test
