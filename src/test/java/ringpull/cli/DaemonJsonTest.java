@@ -72,7 +72,7 @@ class DaemonJsonTest {
             """;
 
         assertThat(printed(StatusReply.class, List.of(full), "status")).isEqualTo(json("""
-            {"version": "1.2.3", "hasher": "java", "labels": {}, "downloads": [], "transports": [], "ready_since": "2026-01-02T03:04:05.678Z",
+            {"version": "1.2.3", "hasher": "java", "labels": {}, "downloads": [], "filling_mounts": [], "transports": [], "ready_since": "2026-01-02T03:04:05.678Z",
              "ports": [{"name": "mirror", "address": "127.0.0.1:7745"}],
              "last_client_request_age_seconds": 61.5,
              "last_containerd_request_age_seconds": 62.5, "last_verifier_request_age_seconds": 63.5,
