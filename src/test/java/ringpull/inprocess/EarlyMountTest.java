@@ -1,6 +1,7 @@
 package ringpull.inprocess;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIOException;
 import static ringpull.inprocess.LocalRing.outcomeOf;
 
 import java.io.IOException;
@@ -13,6 +14,7 @@ import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.Future;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -21,10 +23,12 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import ringpull.BesideOthers;
+import ringpull.api.client.ControlClient;
 import ringpull.api.client.Reconnection;
 import ringpull.cli.Ran;
 import ringpull.cli.pull.MountCommand;
 import ringpull.core.blob.Digest;
+import ringpull.core.files.PathFilter;
 import ringpull.core.limits.Timeouts;
 import ringpull.core.limits.Wait;
 import ringpull.core.tar.TestTar;
@@ -33,7 +37,17 @@ import ringpull.e2e.NeedsRoot;
 import ringpull.e2e.Python;
 import ringpull.origin.hub.ModelHub;
 import ringpull.transport.Await;
+import ringpull.v1.ResolveRequest;
+import ringpull.volume.mount.EarlyMount;
+import ringpull.volume.mount.MountLayout;
+import ringpull.volume.mount.MountProgress;
+import ringpull.volume.mount.MountSource;
 import ringpull.volume.mount.MountTable;
+import ringpull.volume.mount.MountType;
+import ringpull.volume.mount.Mounter;
+import ringpull.volume.pull.BucketLister;
+import ringpull.volume.pull.PullRequests;
+import ringpull.volume.pull.ShareLister;
 
 /** {@code ringpull mount --early}, and the endpoint of such a mount. */
 @NeedsRoot
@@ -93,7 +107,7 @@ class EarlyMountTest extends EarlyFixture {
 
         // A program that lists the shards finds all names, and fails when it opens one.
         assertThat(files(point())).isEmpty();
-        for (String name : List.of(".ready", "config.json", WEIGHTS_FILE, LAST_FILE)) {
+        for (String name : List.of("config.json", WEIGHTS_FILE, LAST_FILE)) {
             assertThat(Files.exists(point().resolve(name), LinkOption.NOFOLLOW_LINKS))
                     .as(name)
                     .isTrue();
@@ -108,8 +122,8 @@ class EarlyMountTest extends EarlyFixture {
         Path seen = Path.of("/proc/" + docker.pid() + "/root" + volume);
         assertThat(seen.resolve(".ready")).isRegularFile();
         assertComplete(seen);
-        assertThat(Files.getAttribute(point().resolve(LAST_FILE), "unix:ino"))
-                .isEqualTo(inode(node.storedFile(Digest.of(LAST))));
+        assertThat(files(point())).containsExactlyInAnyOrder(".ready", "config.json", "empty", WEIGHTS_FILE, LAST_FILE);
+        assertThat(inode(point().resolve(LAST_FILE))).isEqualTo(inode(node.storedFile(Digest.of(LAST))));
         assertThat(canRead(1001, point().resolve(WEIGHTS_FILE))).isTrue();
         assertThat(listing(node)).contains(point().toString());
         docker.getOutputStream().close();
@@ -144,6 +158,53 @@ class EarlyMountTest extends EarlyFixture {
         assertThat(outcomeOf(stored)).isEqualTo("200 true");
         node.stop();
         assertComplete(snapshot);
+    }
+
+    @Test
+    void aFileThatIsNotMountedIsNotWaitedFor() throws Exception {
+        hub.with("README.md", CONFIG);
+        LocalNode node = grow(1).getFirst();
+        Future<Ran> command = begin(node, NAME, HUB_CACHE, "--exclude=*.md");
+
+        assertThat(outcomeOf(head(node, endpoint().getPath(), point(), "README.md")))
+                .isEqualTo("200 false");
+
+        finish(command);
+    }
+
+    /** The daemon cannot store the last report, which fails the attempt after the files have appeared. */
+    @Test
+    void anAttemptAfterTheFilesHaveAppearedOnlyTellsTheDaemon() throws Exception {
+        LocalNode node = grow(1).getFirst();
+        Mounter.Readers readers = new Mounter.Readers(Optional.empty(), false, MountType.BIND);
+        MountProgress progress = new MountProgress(Timeouts.STANDARD);
+        PullRequests requests = new PullRequests(ResolveRequest.getDefaultInstance(), PathFilter.ALL, () -> "");
+        Path obstacle = state(node).resolve("early-mounts/next/file");
+        EarlyMount.Steps steps = new EarlyMount.Steps() {
+            @Override
+            public void downloaded(String version, String contentVersion) throws IOException {
+                Files.createDirectories(obstacle);
+            }
+        };
+        released.countDown();
+        try (ControlClient daemon = ControlClient.open(node.socket());
+                Mounter mounter = Mounter.ofCommand(daemon, node.socket());
+                BucketLister buckets = new BucketLister(Map.of(), _ -> {
+                    throw new AssertionError();
+                });
+                EarlyMount mount =
+                        new EarlyMount(node.socket(), point(), MountLayout.AT_TOP, readers, () -> progress)) {
+            MountSource source = MountSource.of(
+                    NAME, "", requests, buckets, new ShareLister(node.socket(), Optional.empty(), _ -> {}));
+            assertThatIOException().isThrownBy(() -> mount.fill(mounter, source, progress, steps));
+            assertThat(point().resolve(".ready")).exists();
+            Files.delete(obstacle);
+            Files.delete(obstacle.resolveSibling(""));
+            hub.stop();
+
+            assertThat(mount.fill(mounter, source, progress, steps).files()).isEqualTo(4);
+        }
+        assertComplete(point());
     }
 
     @Test

@@ -79,6 +79,12 @@ class EarlyMountsTest {
 
         mounts.report(MOUNT.toBuilder().setReceivedBytes(11).build());
         assertThat(has(mounts, "model.safetensors")).isFalse();
+
+        nanos.addAndGet(timeouts.nanos(Wait.LOADER_STALL) + 1);
+        mounts.report(MOUNT.toBuilder().setIsBusy(true).build());
+        assertThat(has(mounts, "model.safetensors"))
+                .as("while it waits for its turn")
+                .isFalse();
     }
 
     @Test

@@ -119,8 +119,8 @@ public final class EarlyMounts {
             known.state = state;
         }
         known.reportedNanos = now();
-        if (state.getReceivedBytes() > known.mostBytes) {
-            known.mostBytes = state.getReceivedBytes();
+        if (state.getReceivedBytes() > known.mostBytes || state.getIsBusy()) {
+            known.mostBytes = Math.max(known.mostBytes, state.getReceivedBytes());
             known.advancedNanos = known.reportedNanos;
         }
         notifyAll();
@@ -135,6 +135,7 @@ public final class EarlyMounts {
                             .clearProgress()
                             .clearReceivedBytes()
                             .clearError()
+                            .clearIsBusy()
                             .build());
             if (lasting.equals(Optional.ofNullable(stored.get(point)))) {
                 return false;

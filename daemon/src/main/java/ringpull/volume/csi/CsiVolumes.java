@@ -243,7 +243,7 @@ public final class CsiVolumes {
                         var _ = early.fill(attempt.mounter(), source(volume, attempt), attempt.events(), attempt);
                     }
                     return;
-                } catch (IOException | UncheckedIOException | StatusException e) {
+                } catch (IOException | RuntimeException | StatusException e) {
                     if (!MountTable.has(volume.point())) {
                         throw e;
                     }
@@ -302,7 +302,8 @@ public final class CsiVolumes {
         return switch (e) {
             case StatusException status -> status;
             case UncheckedIOException unchecked -> explain(volume, Objects.requireNonNull(unchecked.getCause()));
-            default -> explain(volume, (IOException) e);
+            case IOException checked -> explain(volume, checked);
+            default -> Publication.defect(volume, e).asException();
         };
     }
 

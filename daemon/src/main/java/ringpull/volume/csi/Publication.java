@@ -181,9 +181,13 @@ final class Publication implements CsiVolumes.Steps {
         } catch (InterruptedException e) {
             return CANCELLED;
         } catch (RuntimeException | Error e) {
-            log.error("mounting {} failed unexpectedly", volume, e);
-            return Status.INTERNAL.withDescription(volume + ": an internal error in the CSI driver: see its log");
+            return defect(volume, e);
         }
+    }
+
+    static Status defect(Volume volume, Throwable cause) {
+        log.error("mounting {} failed unexpectedly", volume, cause);
+        return Status.INTERNAL.withDescription(volume + ": an internal error in the CSI driver: see its log");
     }
 
     @Override

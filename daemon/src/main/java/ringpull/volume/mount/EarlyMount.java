@@ -6,6 +6,7 @@ import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.nio.file.attribute.UserPrincipal;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -42,6 +43,9 @@ public final class EarlyMount implements AutoCloseable {
 
     /** The connection of the current attempt. */
     private volatile @Nullable ControlClient daemon;
+
+    /** Set before the files appear. */
+    private Mounter.@Nullable Mounted result;
 
     /** Guarded by the monitor. */
     private boolean isAbandoned;
@@ -117,7 +121,7 @@ public final class EarlyMount implements AutoCloseable {
             }
         }
         Filling current = filling;
-        if (current == null || current.files.stage() != EarlyMountState.Stage.ALL_FILES) {
+        if (current == null || !current.files.isShown()) {
             return false;
         }
         finish(current, mounter);
@@ -145,6 +149,10 @@ public final class EarlyMount implements AutoCloseable {
             throws IOException, InterruptedException {
         daemon = mounter.daemon();
         Filling earlier = filling;
+        if (earlier != null && earlier.files.isShown()) {
+            finish(earlier, mounter);
+            return Objects.requireNonNull(result, "another process's mount must be resumed first");
+        }
         MountFolder folder = earlier != null
                 ? earlier.folder
                 : mounter.folders().create(point, !Files.exists(point, LinkOption.NOFOLLOW_LINKS));
@@ -188,6 +196,9 @@ public final class EarlyMount implements AutoCloseable {
                     .setKind(model.kind())
                     .setRepository(model.repository())
                     .setRevision(model.revision())
+                    .setFile(model.file())
+                    .addAllInclude(source.options().getIncludeList())
+                    .addAllExclude(source.options().getExcludeList())
                     .setIsPrivate(announced.isPrivate())
                     .addAllSmallFiles(small);
         }
@@ -238,13 +249,14 @@ public final class EarlyMount implements AutoCloseable {
             throw new IOException("it is not mounted");
         }
         current.folder.admit(reader); // a layer may have turned out to be private
-        current.files.showAll();
+        result = mounted;
         finish(current, mounter);
         return mounted;
     }
 
     /** The mount counts as incomplete until the daemon knows better, because loaders wait for that. */
     private void finish(Filling current, Mounter mounter) throws IOException {
+        current.files.showAll();
         var _ = current.reporter.send(mounter.daemon());
         Files.delete(stateFile(current.folder));
         close();

@@ -52,6 +52,7 @@ final class FillReporter implements AutoCloseable {
                 .setStage(files.stage())
                 .setProgress(now.summary() + now.stall().map(why -> ". " + why).orElse(""))
                 .setReceivedBytes(now.receivedBytes())
+                .setIsBusy(!now.awaitsData() && status.error().isEmpty())
                 .setError(SafeText.shorten(status.error(), ERROR_CHARS_MAX, "…"))
                 .build();
         return daemon.mounts(stub -> stub.fill(state));

@@ -15,11 +15,17 @@ import ringpull.volume.folder.ArtifactLinks;
 /**
  * The files of an early mount. Each is a symbolic link into a hidden folder, which is filled outside the mount and then moved into it. So
  * they appear in one step, and a program that comes too soon sees all names and can open none. The small files of a hub cache have a
- * hidden folder of their own. One thread stages files, and another may show the small ones.
+ * hidden folder of their own. In the layout {@code files}, the links are then replaced with the files, because a recursive reader would
+ * find each twice. One thread stages files, and another may show the small ones.
  */
 final class LateFiles {
     private static final String SMALL = ".ringpull-small-files";
     private static final String ALL = ".ringpull-files";
+
+    /** The hidden folder of the layout {@code files}, when it has left the mount again. */
+    private static final String RETIRED = "retired";
+
+    private static final Path READY = Path.of(EarlyMount.READY);
 
     private final MountFolder folder;
     private final MountLayout layout;
@@ -37,8 +43,6 @@ final class LateFiles {
             var _ = layout.create(top.path(), version);
             if (layout instanceof HubCacheLayout cache) {
                 cache.createEmptyFolders(top.path());
-            } else {
-                link(top, Path.of(EarlyMount.READY), ALL);
             }
             for (String name : names) {
                 for (Path path : ArtifactLinks.path(name).stream().toList()) {
@@ -52,13 +56,17 @@ final class LateFiles {
     private void link(Descriptor top, Path path, String hidden) throws IOException {
         checkName(path);
         Path link = layout.content(top.path(), version).resolve(path);
-        if (!Files.isSymbolicLink(link)) {
+        if (!isMarker(path) && !Files.isSymbolicLink(link)) {
             Path parent = link.resolveSibling("");
             Folders.createOpen(parent);
             Files.createSymbolicLink(
                     link,
                     parent.relativize(layout.home(top.path()).resolve(hidden).resolve(path)));
         }
+    }
+
+    private boolean isMarker(Path path) {
+        return layout == MountLayout.AT_TOP && path.startsWith(READY);
     }
 
     private static void checkName(Path path) throws IOException {
@@ -89,27 +97,47 @@ final class LateFiles {
         show(SMALL);
     }
 
-    /** The small files come last, so that an offline program never has a configuration without its weights. */
+    /**
+     * Shows the staged files, or continues that if {@link #isShown}. The small files come last, so that an offline program never has a
+     * configuration without its weights.
+     */
     synchronized void showAll() throws IOException {
-        if (layout == MountLayout.AT_TOP && Folders.hasFolder(folder.outside(), ALL)) {
-            completeLinks(folder.outside().path().resolve(ALL));
+        boolean isAtTop = layout == MountLayout.AT_TOP;
+        if (!isShown()) {
+            if (isAtTop) {
+                completeLinks(folder.outside().path().resolve(ALL));
+            }
+            show(ALL);
         }
-        show(ALL);
         show(SMALL);
+        if (isAtTop) {
+            replaceLinks();
+        }
+    }
+
+    /** Whether all files can be opened. They must not be staged again then. */
+    synchronized boolean isShown() throws IOException {
+        return has(ALL) || Folders.hasFolder(folder.outside(), RETIRED);
+    }
+
+    private boolean has(String hidden) throws IOException {
+        try (Descriptor top = folder.files()) {
+            return Files.isDirectory(layout.home(top.path()).resolve(hidden));
+        }
     }
 
     /** Adds the names that were not announced, such as those in archives, and removes those that a shared folder has lost since. */
     private void completeLinks(Path staged) throws IOException {
-        if (!Files.exists(staged.resolve(EarlyMount.READY), LinkOption.NOFOLLOW_LINKS)) {
-            Files.setAttribute(Files.createFile(staged.resolve(EarlyMount.READY)), "unix:mode", 0444);
+        if (!Files.exists(staged.resolve(READY), LinkOption.NOFOLLOW_LINKS)) {
+            Files.setAttribute(Files.createFile(staged.resolve(READY)), "unix:mode", 0444);
         }
         try (Descriptor top = folder.files()) {
             for (Path path : below(staged)) {
-                if (Files.isDirectory(staged.resolve(path), LinkOption.NOFOLLOW_LINKS)) {
+                if (!Files.isDirectory(staged.resolve(path), LinkOption.NOFOLLOW_LINKS)) {
+                    link(top, path, ALL);
+                } else if (!isMarker(path)) {
                     checkName(path);
                     Folders.createOpen(top.path().resolve(path));
-                } else {
-                    link(top, path, ALL);
                 }
             }
             for (Path path : below(top.path().resolve("."))) {
@@ -117,6 +145,36 @@ final class LateFiles {
                         && !Files.exists(staged.resolve(path), LinkOption.NOFOLLOW_LINKS)) {
                     Files.delete(top.path().resolve(path));
                 }
+            }
+        }
+    }
+
+    /** Each file can be opened throughout, and the marker comes last. */
+    private void replaceLinks() throws IOException {
+        Path next = folder.outside().path().resolve("next");
+        Path retired = folder.outside().path().resolve(RETIRED);
+        try (Descriptor top = folder.files()) {
+            Path hidden = top.path().resolve(ALL);
+            if (has(ALL)) {
+                for (Path path : below(hidden)) {
+                    if (!isMarker(path) && !Files.isDirectory(hidden.resolve(path), LinkOption.NOFOLLOW_LINKS)) {
+                        Files.deleteIfExists(next);
+                        Files.move(
+                                Files.createLink(next, hidden.resolve(path)),
+                                top.path().resolve(path),
+                                StandardCopyOption.ATOMIC_MOVE);
+                    }
+                }
+                Files.deleteIfExists(next);
+                Files.move(hidden, retired, StandardCopyOption.ATOMIC_MOVE);
+            }
+            if (Files.exists(retired.resolve(READY), LinkOption.NOFOLLOW_LINKS)) {
+                Files.move(retired.resolve(READY), top.path().resolve(READY), StandardCopyOption.ATOMIC_MOVE);
+            }
+        }
+        try (Descriptor left = Folders.open(folder.outside(), RETIRED)) {
+            for (String name : Folders.names(left)) {
+                Folders.delete(left, name);
             }
         }
     }
@@ -140,13 +198,9 @@ final class LateFiles {
     }
 
     synchronized Stage stage() throws IOException {
-        try (Descriptor top = folder.files()) {
-            Path home = layout.home(top.path());
-            if (Files.isDirectory(home.resolve(ALL))) {
-                show(SMALL); // a process may have ended between the two steps
-                return Stage.ALL_FILES;
-            }
-            return Files.isDirectory(home.resolve(SMALL)) ? Stage.SMALL_FILES : Stage.NO_FILES;
+        if (isShown() && !Folders.hasFolder(folder.outside(), SMALL)) {
+            return Stage.ALL_FILES;
         }
+        return has(SMALL) ? Stage.SMALL_FILES : Stage.NO_FILES;
     }
 }

@@ -94,6 +94,10 @@ public final class MountProgress implements Consumer<ImagePullEvent> {
                 .sum();
     }
 
+    synchronized boolean awaitsData() {
+        return awaitsData;
+    }
+
     private long totalBytes() {
         return Math.max(
                 Math.max(listedBytes, resolvedBytes),

@@ -11,7 +11,9 @@ import ringpull.api.mirror.exchange.ClientGone;
 import ringpull.api.mirror.exchange.Exchange;
 import ringpull.api.mirror.exchange.Loader;
 import ringpull.api.mirror.exchange.Refusal;
+import ringpull.catalog.hub.ModelName;
 import ringpull.core.blob.Reason;
+import ringpull.core.files.PathFilter;
 import ringpull.core.limits.Wait;
 import ringpull.origin.hub.HubPath;
 import ringpull.origin.hub.HubQuestion;
@@ -99,11 +101,18 @@ record MountEndpoint(EarlyMounts mounts, HubAddress address, HubQuestion questio
                     || (isFile && request.read().authorization().isPresent());
             if (mayRead && mount.getVersion().equals(question.revision())) {
                 mounts.requestSmallFiles(mount);
-                if (isFile && request.head()) {
+                if (isFile && request.head() && selects(mount.getHubCache())) {
                     awaitFile(mount, request, exchange, status, headers);
                 }
             }
         }
+    }
+
+    /** vLLM asks for every small file of a repository, and continues without those that it cannot write. */
+    private boolean selects(EarlyMountState.HubCache cache) {
+        PathFilter filter = new PathFilter(cache.getIncludeList(), cache.getExcludeList());
+        return new ModelName(cache.getKind(), cache.getRepository(), cache.getRevision(), cache.getFile(), filter)
+                .has(question.file());
     }
 
     private void awaitFile(
