@@ -23,6 +23,8 @@ import ringpull.inprocess.DurabilityContent.Version;
 import ringpull.inprocess.DurabilityPlan.Action;
 import ringpull.inprocess.DurabilityPlan.Command;
 import ringpull.inprocess.DurabilityPlan.Subject;
+import ringpull.store.PinOwner;
+import ringpull.store.Pins;
 
 /** The command lines of a {@link DurabilityPlan}, and what the manual promises for each. */
 final class DurabilityCommands {
@@ -241,9 +243,24 @@ final class DurabilityCommands {
                     .filter(one -> one.digests().equals(found))
                     .findAny()
                     .orElseThrow(() -> new AssertionError("the mount has wrong files: " + found));
+            if (!isSynced(node, point)) {
+                Mounts.detach(point);
+                return;
+            }
             mounts.put(point, version);
             acknowledged.get(node).keep(Reason.MOUNT, List.of(version));
         });
+    }
+
+    /** A mount promises nothing until its files are on disk. */
+    private boolean isSynced(int node, Path point) {
+        Pins pins = nodes.get(node).store().pins();
+        Pins.Pin pin = pins.find(PinOwner.Kind.MOUNT, point.toString()).orElseThrow();
+        try {
+            return pins.syncedBlobs(pin).containsAll(pin.sizes().keySet());
+        } catch (IOException e) {
+            return false;
+        }
     }
 
     private Attempt unmount(int node, Subject subject) {

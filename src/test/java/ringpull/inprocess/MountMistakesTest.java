@@ -130,7 +130,7 @@ class MountMistakesTest extends CsiFixture {
                 TestDaemon daemon = new TestDaemon(
                         temp,
                         RocksBlobStore.open(state, TestConfig.quota(4 << 20), InstantSource.system()),
-                        started -> List.of(new MountPinsService(started.store, started.names, early)))) {
+                        started -> List.of(new MountPinsService(started.store, started.names, early, _ -> {})))) {
             Digest digest = daemon.hold(SLOW);
             assertThat(succeeds("cp", "/dev/zero", "--copy-contents", state + "/filler"))
                     .isFalse();

@@ -37,9 +37,11 @@ import ringpull.cluster.ring.Keepers;
 import ringpull.cluster.ring.wire.RingNode;
 import ringpull.core.blob.Digest;
 import ringpull.core.config.Config;
+import ringpull.core.limits.Periodic;
 import ringpull.core.metrics.Meters;
 import ringpull.core.metrics.ProblemList;
 import ringpull.host.kubernetes.CordonWatch;
+import ringpull.jobs.pages.MountedPages;
 import ringpull.jobs.pins.PinKeeper;
 import ringpull.jobs.unpack.KeptImages;
 import ringpull.store.EvictionOrder;
@@ -111,7 +113,11 @@ final class AdminSide {
         roster.start(() -> drain.isFinished() || cordon.isFinished());
         Intake intake = new Intake(store, fetching.pulls, ring, published, records, cordon);
         copying = new CopyService(store, ring, others, published);
-        mounts = new MountPinsService(store, fetching.names, early);
+        MountedPages pages = context.parts().add("read-ahead", new MountedPages(store));
+        context.parts()
+                .add("mounted pages", Periodic.platform("mounted-pages"))
+                .start(MountedPages.PERIOD, pages::dropIfShort);
+        mounts = new MountPinsService(store, fetching.names, early, pages::readAhead);
         VolumeReports volumes = mounts.volumes();
         meters.problems().watch(ProblemList.Kind.VOLUME, volumes::problems);
         Map.<String, ToDoubleFunction<VolumeReport>>of(

@@ -67,6 +67,7 @@ import ringpull.core.tls.NativeCrypto;
 import ringpull.core.tls.PeerTls;
 import ringpull.core.trace.Journal;
 import ringpull.host.os.HeldPorts;
+import ringpull.host.os.MemoryUse;
 import ringpull.host.os.Ports;
 import ringpull.host.os.Systemd;
 import ringpull.jobs.local.AddPort;
@@ -151,6 +152,7 @@ final class Daemon implements AutoCloseable {
         RocksBlobStore blobs =
                 parts.add("store", RocksBlobStore.open(config.node().state(), limits, privateNames, clock));
         store = blobs;
+        blobs.pages().limitBy(new MemoryUse(Path.of("/proc"))::left);
         blobs.migrate(Migration.REPOSITORY_ACCESS, () -> AccessMigration.run(blobs));
         blobs.migrate(Migration.NAMES, () -> DerivedNames.migrate(blobs, clock));
         Reputation reputation = Reputation.in(config.node().state(), clock);

@@ -48,7 +48,7 @@ final class ArrivingBlob implements PartialBlob {
 
     @Override
     public void bypassPageCache(boolean bypass) {
-        file.bypassPageCache(bypass);
+        file.bypassPageCache(bypass && !files.pages().allows(digest()));
     }
 
     @Override

@@ -37,6 +37,8 @@ final class BlobPins {
     /** Counts the changes that may move a blob to the front of the eviction order. */
     final AtomicLong reorderings = new AtomicLong();
 
+    final PageBudget pages;
+
     private final CompleteBlobs complete;
     private final InstantSource clock;
     private final Map<Digest, Pin> pins = new ConcurrentHashMap<>();
@@ -78,6 +80,7 @@ final class BlobPins {
     BlobPins(CompleteBlobs complete, InstantSource clock) {
         this.clock = clock;
         this.complete = complete;
+        this.pages = new PageBudget(pins::containsKey, complete::has, clock);
     }
 
     /** Sets the pins whose content says where its blobs can be downloaded. The supplier must not take a lock. */
@@ -218,6 +221,7 @@ final class BlobPins {
         Pin before = pin.owners.isEmpty() ? pins.remove(digest) : pins.put(digest, pin);
         if (pin.owners.isEmpty()) {
             complete.blobs.unpin(digest);
+            pages.release(digest);
         } else if (before == null) {
             complete.blobs.pin(digest, pin.chargedBytes);
         }

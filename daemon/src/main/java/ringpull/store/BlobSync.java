@@ -3,6 +3,7 @@ package ringpull.store;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Collection;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -20,6 +21,9 @@ final class BlobSync implements AutoCloseable {
 
     /** Files up to this size are written together. For a larger one, a journal commit of its own costs comparatively little. */
     private static final long SMALL_BYTES_MAX = 8 << 20;
+
+    /** Limit on the files that stay open for one mount. */
+    private static final int WATCHED_MAX = 1_024;
 
     private final StoreLayout layout;
     private final CompleteBlobs complete;
@@ -49,6 +53,23 @@ final class BlobSync implements AutoCloseable {
                 throw new IOException(
                         digest + " is no longer in the store: it was evicted, or a disk error damaged it");
             }
+        }
+    }
+
+    /** Prepares blobs for a mount that does not wait for their sync. If there are very many new ones, the smallest are synced now. */
+    void watch(Collection<Digest> digests) throws IOException {
+        List<Digest> largestFirst = digests.stream()
+                .filter(unrecorded::has)
+                .flatMap(digest -> complete.summary(digest).stream())
+                .sorted(Comparator.comparingLong(BlobSummary::sizeBytes).reversed())
+                .map(BlobSummary::digest)
+                .toList();
+        int watched = Math.min(largestFirst.size(), WATCHED_MAX);
+        if (watched < largestFirst.size()) {
+            sync(largestFirst.subList(watched, largestFirst.size()));
+        }
+        for (Digest digest : largestFirst.subList(0, watched)) {
+            complete.watch(digest);
         }
     }
 
@@ -123,5 +144,6 @@ final class BlobSync implements AutoCloseable {
     @Override
     public void close() {
         disk.close();
+        unrecorded.unwatchAll();
     }
 }

@@ -416,6 +416,17 @@ final class CompleteBlobs {
         return has(digest) && !unrecorded.has(digest);
     }
 
+    /**
+     * Opens a new blob's file for its later sync, before a mount shows it to other programs. If one of those synced it first, the kernel
+     * would not report a write error to a descriptor that is opened afterwards.
+     */
+    synchronized void watch(Digest digest) throws IOException {
+        UnrecordedBlobs.Arrived arrived = unrecorded.find(digest);
+        if (arrived != null) {
+            arrived.watch(layout.blob(digest));
+        }
+    }
+
     /** Syncs a new blob's file, and removes the blob if that fails. False if the file is gone. */
     boolean syncFile(Digest digest, UnrecordedBlobs.Arrived arrived) throws IOException {
         FileChannel file;
@@ -430,13 +441,27 @@ final class CompleteBlobs {
             return true;
         } catch (IOException e) {
             synchronized (this) {
-                if (unrecorded.find(digest) == arrived && drop(digest)) {
-                    log.warn(
-                            "removed {} from the store because it cannot be written to disk: {}", digest, e.toString());
+                if (unrecorded.find(digest) == arrived) {
+                    dropUnwritable(digest, arrived, e);
                 }
             }
             notifyListeners();
             throw e;
+        }
+    }
+
+    /** A mount keeps its link to the file, and would show wrong bytes once the pages have left the cache. So the file is emptied. */
+    private void dropUnwritable(Digest digest, UnrecordedBlobs.Arrived arrived, IOException cause) throws IOException {
+        if (arrived.isMounted()) {
+            try (FileChannel file = FileChannel.open(layout.blob(digest), StandardOpenOption.WRITE)) {
+                file.truncate(0);
+            } catch (IOException e) {
+                cause.addSuppressed(e);
+            }
+            log.warn("the mounts of {} have lost that file: mount them again, or delete their Pods", digest);
+        }
+        if (drop(digest)) {
+            log.warn("removed {} from the store because it cannot be written to disk: {}", digest, cause.toString());
         }
     }
 

@@ -518,6 +518,10 @@ public abstract class FileBlobStore implements BlobStore {
         return namedContent;
     }
 
+    public final PageBudget pages() {
+        return pins.pages;
+    }
+
     public final Evictions evictions() {
         return evictions;
     }

@@ -29,7 +29,7 @@ public interface PartialBlob extends AutoCloseable {
     /**
      * Says whether chunks that are written from now on will stay unread for a while, so that they are better kept out of the page
      * cache. Only a hint: it may change at any time, and applies only to whole chunks in {@link #buffers}, on a disk that is not
-     * slow. Initially false.
+     * slow, and not to a blob that the {@link PageBudget} allows. Initially false.
      */
     void bypassPageCache(boolean bypass);
 

@@ -90,6 +90,10 @@ final class PartialFiles {
         return new PartialFile(digest, known.sizeBytes(), layout.partial(digest), progress, disk);
     }
 
+    PageBudget pages() {
+        return pins.pages;
+    }
+
     Optional<PartialFile> find(Digest digest) {
         return Optional.ofNullable(files.get(digest));
     }

@@ -30,6 +30,7 @@ public final class PinOwner implements AutoCloseable {
     private final Queue<Runnable> afterClose = new ConcurrentLinkedQueue<>();
 
     private volatile boolean closed;
+    private volatile boolean willRead;
 
     /** Written under the monitor of {@link #pins}. */
     private volatile boolean isExempt;
@@ -97,6 +98,14 @@ public final class PinOwner implements AutoCloseable {
         } else {
             share.pin(this, blobs);
         }
+        if (willRead) {
+            pins.pages.admit(blobs);
+        }
+    }
+
+    /** Says that a program will soon read the blobs that this owner pins from now on. They are offered to the {@link PageBudget}. */
+    public void willRead() {
+        willRead = true;
     }
 
     void pinInStore(Map<Digest, Long> blobs) throws StoreFull {

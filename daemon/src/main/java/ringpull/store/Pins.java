@@ -32,6 +32,11 @@ public final class Pins {
             this(owner, key, content, Optional.empty());
         }
 
+        /** The sizes of its blobs by digest, without the empty ones. */
+        public Map<Digest, Long> sizes() {
+            return Pins.sizes(content);
+        }
+
         private String id() {
             return Pins.id(owner, key);
         }
@@ -73,6 +78,9 @@ public final class Pins {
             PinOwner owner = new PinOwner(pin.owner, blobs, capacity);
             owner.set(sizes(pin.content));
             held.put(pin.id(), new Held(pin, owner));
+            if (pin.owner == PinOwner.Kind.MOUNT) {
+                blobs.pages.restore(pin.sizes());
+            }
         }
         blobs.follow(this::all);
     }
@@ -114,6 +122,23 @@ public final class Pins {
      * @throws StoreFull if the missing blobs do not fit beside the other pins
      */
     public void pin(PinOwner.Kind owner, String key, NamedContent content) throws StoreFull, IOException {
+        pin(owner, key, content, sync::sync);
+    }
+
+    /**
+     * Like {@link #pin} for a mount, but leaves the blobs to the periodic sync. A power cut or a write error may lose them until
+     * {@link #syncedBlobs} has listed them.
+     */
+    public void pinAndSyncLater(String point, NamedContent content) throws StoreFull, IOException {
+        pin(PinOwner.Kind.MOUNT, point, content, sync::watch);
+    }
+
+    private interface BeforeWrite {
+        void run(Set<Digest> stored) throws IOException;
+    }
+
+    private void pin(PinOwner.Kind owner, String key, NamedContent content, BeforeWrite beforeWrite)
+            throws StoreFull, IOException {
         Pin pin = new Pin(owner, key, names.asStored(content));
         Map<Digest, Long> stored = sizes(pin.content.with(pin.content.parts().stream()
                 .filter(part -> !names.isMissing(part))
@@ -121,9 +146,23 @@ public final class Pins {
         // The sync may take long, so it does not hold the lock that other pins need.
         try (PinOwner syncing = new PinOwner(PinOwner.Kind.COMMAND, blobs, capacity)) {
             syncing.set(stored);
-            sync.sync(stored.keySet());
+            beforeWrite.run(stored.keySet());
             write(pin, content);
         }
+    }
+
+    /** Syncs the stored blobs of a pin, and returns them. */
+    public List<Digest> syncedBlobs(Pin pin) throws IOException {
+        List<Digest> stored = pin.content.parts().stream()
+                .flatMap(part -> names.stored(part).stream())
+                .map(BlobSummary::digest)
+                .toList();
+        sync.sync(stored);
+        return stored;
+    }
+
+    public Optional<Pin> find(PinOwner.Kind owner, String key) {
+        return Optional.ofNullable(held.get(id(owner, key))).map(Held::pin);
     }
 
     private synchronized void write(Pin next, NamedContent content) throws StoreFull, IOException {

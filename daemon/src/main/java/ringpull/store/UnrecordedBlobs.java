@@ -2,11 +2,16 @@ package ringpull.store;
 
 import java.io.IOException;
 import java.nio.channels.FileChannel;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.Ladder;
@@ -26,6 +31,11 @@ final class UnrecordedBlobs {
         private final Ladder ladder;
         private volatile @Nullable IOException failure;
 
+        /** See {@link CompleteBlobs#watch}. The thread that takes it closes it. */
+        private final AtomicReference<@Nullable FileChannel> watched = new AtomicReference<>();
+
+        private volatile boolean isMounted;
+
         private Arrived(Ladder ladder) {
             this.ladder = ladder;
         }
@@ -34,14 +44,34 @@ final class UnrecordedBlobs {
             return ladder;
         }
 
+        boolean isMounted() {
+            return isMounted;
+        }
+
+        /** Keeps the file open until it is synced or removed. Calls must not overlap. */
+        void watch(Path file) throws IOException {
+            if (!isMounted) {
+                watched.set(FileChannel.open(file, StandardOpenOption.READ));
+                isMounted = true;
+            }
+        }
+
+        private void unwatch() {
+            try (FileChannel _ = watched.getAndSet(null)) {
+                // It only needs to be closed.
+            } catch (IOException e) {
+                // Nothing was written through it.
+            }
+        }
+
         /**
          * Syncs the file. After a failure every further call fails too: the kernel reports a write error only once, and then
          * treats the lost pages as clean.
          */
         synchronized void sync(FileChannel file) throws IOException {
-            try {
+            try (FileChannel earlier = watched.getAndSet(null)) {
                 if (failure == null) {
-                    file.force(true);
+                    Objects.requireNonNullElse(earlier, file).force(true);
                 }
             } catch (IOException e) {
                 failure = e;
@@ -67,7 +97,11 @@ final class UnrecordedBlobs {
     }
 
     void remove(Digest digest) {
-        blobs.remove(digest);
+        Optional.ofNullable(blobs.remove(digest)).ifPresent(Arrived::unwatch);
+    }
+
+    void unwatchAll() {
+        blobs.values().forEach(Arrived::unwatch);
     }
 
     /** Makes the sync of each of these files fail. */

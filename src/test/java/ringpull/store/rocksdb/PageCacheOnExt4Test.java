@@ -4,10 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static ringpull.store.TestBlob.CHUNK;
 
 import java.io.IOException;
-import java.lang.foreign.Arena;
-import java.lang.foreign.MemorySegment;
 import java.nio.ByteBuffer;
-import java.nio.channels.FileChannel;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -17,11 +14,11 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 import ringpull.core.blob.BlobFile;
 import ringpull.core.blob.ByteRange;
 import ringpull.core.blob.Chunk;
+import ringpull.host.os.CachedPages;
 import ringpull.host.os.TestMount;
 import ringpull.store.ChunkBuffers;
 import ringpull.store.PartialBlob;
@@ -32,7 +29,6 @@ import ringpull.store.TestBlob;
 class PageCacheOnExt4Test extends MountedStore {
     private static final int CHUNKS = 48;
 
-    private static final int PAGE_BYTES = 4096;
     private static final int STREAMS = 12;
 
     private final TestBlob blob = TestBlob.of(1, CHUNKS * CHUNK + 77);
@@ -50,17 +46,6 @@ class PageCacheOnExt4Test extends MountedStore {
         partial.write(range.offset(), bytes.put(0, blob.bytes(), (int) range.offset(), bytes.limit()));
         buffers.give(buffer);
         partial.received(range);
-    }
-
-    /** Asks the kernel (mincore), which reads nothing for it. */
-    private static long cachedBytes(BlobFile file) throws IOException {
-        try (Arena arena = Arena.ofConfined()) {
-            MemorySegment mapped = file.channel().map(FileChannel.MapMode.READ_ONLY, 0, file.sizeBytes(), arena);
-            return PAGE_BYTES
-                    * LongStream.range(0, file.sizeBytes() / PAGE_BYTES)
-                            .filter(page -> mapped.asSlice(page * PAGE_BYTES, 1).isLoaded())
-                            .count();
-        }
     }
 
     private void assertReads(BlobFile file, ByteRange range) throws IOException {
@@ -83,13 +68,13 @@ class PageCacheOnExt4Test extends MountedStore {
             for (int chunk = 0; chunk < CHUNKS - 8; chunk++) {
                 deliver(partial, chunk);
             }
-            assertThat(cachedBytes(file)).isZero();
+            assertThat(CachedPages.bytes(file.channel())).isZero();
 
             partial.bypassPageCache(false);
             for (int chunk = CHUNKS - 8; chunk <= CHUNKS; chunk++) {
                 deliver(partial, chunk);
             }
-            assertThat(cachedBytes(file)).isEqualTo(8L * CHUNK);
+            assertThat(CachedPages.bytes(file.channel())).isEqualTo(8L * CHUNK);
 
             partial.complete(blob.verification(), "", "");
             assertReads(file, new ByteRange(0, blob.size()));

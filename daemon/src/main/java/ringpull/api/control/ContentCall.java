@@ -93,6 +93,9 @@ final class ContentCall {
         if (!request.getCopy()) {
             pins.exempt(); // a copy can bypass the store, and may need the same disk
         }
+        if (request.getWillRead()) {
+            pins.willRead();
+        }
         // With a URL, the name only identifies the file.
         boolean isShared = Reference.parse(request.getName()) instanceof Reference.Shared;
         if (isShared && !request.getDigest().isEmpty()) {

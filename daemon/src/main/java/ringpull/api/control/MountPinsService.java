@@ -10,6 +10,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import ringpull.api.early.EarlyMounts;
@@ -30,8 +31,12 @@ import ringpull.v1.MountListRequest;
 import ringpull.v1.MountPinReply;
 import ringpull.v1.MountPinRequest;
 import ringpull.v1.MountPinsGrpc;
+import ringpull.v1.MountReadAheadReply;
+import ringpull.v1.MountReadAheadRequest;
 import ringpull.v1.MountReleaseReply;
 import ringpull.v1.MountReleaseRequest;
+import ringpull.v1.MountSyncReply;
+import ringpull.v1.MountSyncRequest;
 import ringpull.v1.VolumeReport;
 import ringpull.v1.VolumeReportReply;
 
@@ -42,12 +47,14 @@ public final class MountPinsService extends MountPinsGrpc.MountPinsImplBase {
     private final FileBlobStore store;
     private final NameRecorder names;
     private final EarlyMounts early;
+    private final Consumer<Pins.Pin> readAhead;
     private final VolumeReports volumes = new VolumeReports(System::nanoTime);
 
-    public MountPinsService(FileBlobStore store, NameRecorder names, EarlyMounts early) {
+    public MountPinsService(FileBlobStore store, NameRecorder names, EarlyMounts early, Consumer<Pins.Pin> readAhead) {
         this.store = store;
         this.names = names;
         this.early = early;
+        this.readAhead = readAhead;
     }
 
     /** What the CSI driver has last reported. */
@@ -62,14 +69,18 @@ public final class MountPinsService extends MountPinsGrpc.MountPinsImplBase {
             if (pulled.isEmpty()) {
                 throw new IOException("the daemon was restarted during the download: run the command again");
             }
-            // Listed before the pin, which syncs them: the mount must not link a file that arrives later.
+            // Listed before the pin, which syncs or watches them: the mount must not link a file that arrives later.
             MountPinReply.Builder reply = MountPinReply.newBuilder().setBlobsVersion(version(pulled.keySet()));
             pulled.keySet().stream()
                     .filter(digest -> store.summary(digest).isPresent())
                     .forEach(digest -> reply.putFiles(digest.toString(), digest.fileName()));
 
             NamedContent content = content(request, pulled);
-            store.pins().pin(PinOwner.Kind.MOUNT, request.getMountPoint(), content);
+            if (request.getSyncLater()) {
+                store.pins().pinAndSyncLater(request.getMountPoint(), content);
+            } else {
+                store.pins().pin(PinOwner.Kind.MOUNT, request.getMountPoint(), content);
+            }
             log.info("pinned {} for the mount {}", content.name(), request.getMountPoint());
             return reply.build();
         });
@@ -151,6 +162,26 @@ public final class MountPinsService extends MountPinsGrpc.MountPinsImplBase {
     public void report(VolumeReport request, StreamObserver<VolumeReportReply> observer) {
         volumes.accept(request);
         CallFailures.MOUNT_PINS.answer(observer, VolumeReportReply::getDefaultInstance);
+    }
+
+    @Override
+    public void sync(MountSyncRequest request, StreamObserver<MountSyncReply> observer) {
+        CallFailures.MOUNT_PINS.answer(observer, () -> {
+            Pins.Pin pin = store.pins()
+                    .find(PinOwner.Kind.MOUNT, request.getMountPoint())
+                    .orElseThrow(() -> new IOException(request.getMountPoint() + " has no pin"));
+            MountSyncReply.Builder reply = MountSyncReply.newBuilder();
+            store.pins().syncedBlobs(pin).forEach(digest -> reply.addFiles(digest.fileName()));
+            return reply.build();
+        });
+    }
+
+    @Override
+    public void readAhead(MountReadAheadRequest request, StreamObserver<MountReadAheadReply> observer) {
+        CallFailures.MOUNT_PINS.answer(observer, () -> {
+            store.pins().find(PinOwner.Kind.MOUNT, request.getMountPoint()).ifPresent(readAhead);
+            return MountReadAheadReply.getDefaultInstance();
+        });
     }
 
     @Override

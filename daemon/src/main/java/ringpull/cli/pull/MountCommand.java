@@ -1,16 +1,17 @@
 package ringpull.cli.pull;
 
 import java.io.IOException;
-import java.nio.ByteBuffer;
-import java.nio.channels.FileChannel;
 import java.nio.file.FileSystems;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.nio.file.attribute.UserPrincipal;
 import java.nio.file.attribute.UserPrincipalNotFoundException;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Future;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -26,6 +27,9 @@ import ringpull.cli.common.Json;
 import ringpull.cli.common.NameArgument;
 import ringpull.cli.common.Text;
 import ringpull.core.blob.Reference;
+import ringpull.core.limits.Pools;
+import ringpull.core.limits.Tasks;
+import ringpull.host.os.ReadAhead;
 import ringpull.v1.ImagePullEvent;
 import ringpull.volume.mount.MountLayout;
 import ringpull.volume.mount.MountSource;
@@ -61,8 +65,6 @@ import ringpull.volume.pull.PullRequests;
                     + " with hub-cache)"
         })
 public final class MountCommand extends ControlCommand {
-    private static final int WARM_STEP_BYTES = 1 << 20;
-
     private final boolean terminal;
     private final Map<String, String> environment;
 
@@ -103,8 +105,14 @@ public final class MountCommand extends ControlCommand {
     @Option(names = "--user", paramLabel = "NAME|UID", description = "Let only this user and root read the files.")
     private Optional<String> user = Optional.empty();
 
-    @Option(names = "--warm", description = "Read the files into the page cache after mounting them.")
+    @Option(
+            names = "--warm",
+            description = "Read all files into the page cache before returning. By default, the daemon caches them in"
+                    + " the background, and only if the node has memory to spare.")
     private boolean warm;
+
+    @Option(names = "--no-warm", description = "Do not cache the files, for a loader that reads with direct I/O.")
+    private boolean noWarm;
 
     @Mixin
     private SourceOptions sources = new SourceOptions();
@@ -129,6 +137,9 @@ public final class MountCommand extends ControlCommand {
         if (NameArgument.hasScheme(directory)) {
             throw new CommandFailed(
                     ExitCode.WRONG_USAGE, "the second argument must be a folder: write ringpull mount SOURCE DIR");
+        }
+        if (warm && noWarm) {
+            throw new CommandFailed(ExitCode.WRONG_USAGE, "give either --warm or --no-warm");
         }
         var _ = layout();
     }
@@ -251,17 +262,17 @@ public final class MountCommand extends ControlCommand {
         }
     }
 
-    private static void warm(Path point) throws IOException {
-        ByteBuffer step = ByteBuffer.allocateDirect(WARM_STEP_BYTES);
-        try (Stream<Path> all = Files.walk(point)) {
-            for (Path file : all.filter(path -> Files.isRegularFile(path, LinkOption.NOFOLLOW_LINKS))
-                    .toList()) {
-                try (FileChannel channel = FileChannel.open(file, LinkOption.NOFOLLOW_LINKS)) {
-                    while (channel.read(step.clear()) >= 0) {
-                        // Reading fills the cache.
-                    }
-                }
-            }
+    private static void warm(Path point) throws IOException, InterruptedException {
+        try (Stream<Path> all = Files.walk(point);
+                ExecutorService readers = Pools.platform("warm", ReadAhead.FILES_AT_ONCE)) {
+            List<Future<Path>> reads = all.filter(path -> Files.isRegularFile(path, LinkOption.NOFOLLOW_LINKS))
+                    .sorted()
+                    .map(file -> readers.submit(() -> {
+                        ReadAhead.read(file, () -> true);
+                        return file;
+                    }))
+                    .toList();
+            var _ = Tasks.results(reads, Tasks::asIOException);
         }
     }
 
@@ -297,6 +308,6 @@ public final class MountCommand extends ControlCommand {
     }
 
     private PullRequests requests() throws CommandFailed {
-        return sources.requests(this, environment);
+        return sources.requests(this, environment).withWillRead(!noWarm);
     }
 }

@@ -374,6 +374,7 @@ public final class PullCommand extends ControlCommand {
                 .of(target)
                 .setDigest(sha256.digest(target))
                 .setCopy(to.isWanted())
+                .setWillRead(to.isWanted())
                 .build();
     }
 

@@ -58,7 +58,12 @@ final class PullLoop {
         many = targets.size() > PullView.LINES_MAX
                 ? Optional.of(new FileCount(targets.size(), "files", System::nanoTime))
                 : Optional.empty();
-        try (FilesAhead ahead = FilesAhead.of(daemon, targets, mayExceedSpace, ResolveRequest.getDefaultInstance())) {
+        Optional<PullTarget> listed =
+                targets.stream().filter(target -> target.listed().isPresent()).findFirst();
+        ResolveRequest early = ResolveRequest.newBuilder()
+                .setWillRead(listed.isPresent() && options.of(listed.get()).getWillRead())
+                .build();
+        try (FilesAhead ahead = FilesAhead.of(daemon, targets, mayExceedSpace, early)) {
             for (PullTarget target : targets) {
                 ahead.advance();
                 try (TargetPull pull = new TargetPull(this, daemon, target, ahead)) {

@@ -36,7 +36,7 @@ public final class ServedPages implements ChunkSource {
     /** How often to {@link #sweep}. A blob that other members have read is dropped after this time. */
     public static final Duration PERIOD = Duration.ofSeconds(10);
 
-    /** Any other blob stays this long after its last use, because more clients on this host may follow. */
+    /** Unless memory is short, any other blob stays this long after its last use, because more clients on this host may follow. */
     static final Duration KEPT = Duration.ofMinutes(10);
 
     /** Above this number, blobs are dropped after one {@link #PERIOD}, so that a data set of small files does not fill the heap. */
@@ -94,7 +94,8 @@ public final class ServedPages implements ChunkSource {
     public void sweep() {
         long now = nanoTime.getAsLong();
         Map<Digest, Use> idle = new HashMap<>();
-        boolean isCrowded = cached.size() > KEPT_BLOBS_MAX;
+        boolean isCrowded = cached.size() > KEPT_BLOBS_MAX
+                || (!cached.isEmpty() && store.pages().isMemoryShort());
         cached.forEach((digest, use) -> {
             if (now - use.lastNanos >= (use.wasServed || isCrowded ? PERIOD : KEPT).toNanos() && !isWanted(digest)) {
                 idle.put(digest, use);

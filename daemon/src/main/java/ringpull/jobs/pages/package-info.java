@@ -1,4 +1,4 @@
-/** Gives back the page cache that serving other members has filled. */
+/** Reads mounted files ahead, and gives back the page cache that the daemon has filled. */
 @NullMarked
 package ringpull.jobs.pages;
 

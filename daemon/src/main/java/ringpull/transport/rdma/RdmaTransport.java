@@ -29,7 +29,8 @@ import ringpull.transport.session.HolderSessions;
 /**
  * Reads ranges with RDMA READs into this node's receive memory. As in other transports, a holder is identified by the
  * address of its data port; its session lists its RDMA addresses. A rail is a local address on an RDMA device. There is
- * one connection to each holder, and the holders are spread over the rails.
+ * one connection to each holder, and the holders are spread over the rails. One adapter is faster than a node can store a
+ * blob, and each connection pins 8 MiB of the holder's memory.
  */
 public final class RdmaTransport implements Transport {
     /** The value of {@link #name}. */

@@ -208,7 +208,11 @@ public final class CsiVolumes {
             throws IOException, InterruptedException {
         try (ControlClient daemon = ControlClient.open(socket);
                 Mounter mounter = new Mounter(daemon, socket, state, SCOPE)) {
-            return mounter.mountAgain(volume.point(), readers, steps::beforeMount);
+            boolean isMounted = mounter.mountAgain(volume.point(), readers, steps::beforeMount);
+            if (isMounted && volume.warm()) {
+                mounter.readAhead(volume.point());
+            }
+            return isMounted;
         }
     }
 
@@ -273,6 +277,7 @@ public final class CsiVolumes {
         String allowed = allowedName(volume);
         ResolveRequest options = ResolveRequest.newBuilder()
                 .setTenantDockerConfig(volume.secret(".dockerconfigjson").orElse(""))
+                .setWillRead(volume.warm())
                 .setTenantNamespace(volume.namespace())
                 .setTenantNameAllowed(allowList.allowsAsPublished(volume.namespace(), allowed))
                 .setTenantServerAllowed(volume.endpoint().stream()

@@ -33,6 +33,7 @@ import ringpull.volume.mount.Mounter;
  * @param sha256 may be empty
  * @param version that a bucket's folder must have, or its first digits
  * @param path a folder of an image; may be empty
+ * @param warm whether the node may bring the files into the page cache
  */
 public record Volume(
         String id,
@@ -51,6 +52,7 @@ public record Volume(
         Optional<URI> endpoint,
         Optional<String> region,
         Optional<String> version,
+        boolean warm,
         PodCredentials credentials) {
     private static final List<String> ATTRIBUTES = List.of(
             "source",
@@ -60,6 +62,7 @@ public record Volume(
             "path",
             "layout",
             "early",
+            "warm",
             "endpoint",
             "region",
             "identity",
@@ -119,6 +122,9 @@ public record Volume(
                             "version",
                             "[0-9a-f]{" + Reference.Versioned.DIGITS_MIN + ",64}",
                             "that ringpull ls shows"),
+                    matching(attributes, "warm", "true|false", "\"true\" or \"false\"")
+                            .map(Boolean::parseBoolean)
+                            .orElse(true),
                     credentials(request));
         } catch (IllegalArgumentException e) {
             throw invalid(String.valueOf(e.getMessage()));

@@ -244,6 +244,9 @@ public final class EarlyMount implements AutoCloseable {
                     downloaded.note(),
                     Optional.empty());
         }
+        if (source.options().getWillRead()) {
+            mounter.readAhead(point);
+        }
         steps.downloaded(downloaded.version(), downloaded.contentVersion());
         if (!current.reporter.isMounted()) {
             throw new IOException("it is not mounted");

@@ -89,7 +89,7 @@ final class MountBlobs implements ArtifactSource, ArtifactLinks.Originals, AutoC
         this.reader = new StoreReader(daemon);
         this.folder = folder;
         this.events = events;
-        this.pin = MountPinRequest.newBuilder().setMountPoint(point.toString());
+        this.pin = MountPinRequest.newBuilder().setMountPoint(point.toString()).setSyncLater(true);
     }
 
     /** Checks the access, the signatures and the space, which stays reserved. {@link #download} continues from there. */
@@ -187,7 +187,7 @@ final class MountBlobs implements ArtifactSource, ArtifactLinks.Originals, AutoC
                                     : first.image())
                     .setVersion(root);
         }
-        // No timeout: the daemon syncs the blobs in this call.
+        // No timeout: the daemon writes the pin to the disk in this call.
         MountPinReply reply = daemon.mounts(stub -> stub.withDeadline(null).pin(pin.build()));
         fileNames = reply.getFilesMap();
         return new Downloaded(entries, pin.getVersion(), root.isEmpty() ? reply.getBlobsVersion() : root, first.note());
@@ -318,7 +318,16 @@ final class MountBlobs implements ArtifactSource, ArtifactLinks.Originals, AutoC
 
     @Override
     public Optional<Descriptor> stored(ContentPart blob) throws IOException {
-        return blob.sizeBytes() == 0 ? Optional.empty() : open(blob.digest());
+        Optional<Descriptor> file = blob.sizeBytes() == 0 ? Optional.empty() : open(blob.digest());
+        try {
+            if (file.isPresent()) {
+                folder.willLink(fileName(blob.digest()), file.get());
+            }
+            return file;
+        } catch (IOException e) {
+            file.get().close();
+            throw e;
+        }
     }
 
     @Override

@@ -73,6 +73,11 @@ public final class MountFolder implements AutoCloseable {
         return Folders.make(folder, FILES);
     }
 
+    /** See {@link LinkedFiles#add}. */
+    void willLink(String fileName, Descriptor file) throws IOException {
+        LinkedFiles.add(folder, fileName, file);
+    }
+
     /** See {@link ArtifactLinks.Originals#unpacked}. Waits while another mount unpacks the same layer. */
     public Descriptor unpacked(String key, ArtifactLinks.Filler filler) throws IOException, InterruptedException {
         Mounts.lock(root);

@@ -99,18 +99,20 @@ public final class MountFolders implements AutoCloseable {
 
     /**
      * Syncs the complete, mounted folders of this scope. From then on each is kept for as long as its mount point exists, also when a reboot has
-     * ended the mount. This can take long, and holds no lock meanwhile.
+     * ended the mount. This can take long, and holds no lock meanwhile. A folder that fails does not stop the others.
      */
-    public void preserve() throws IOException {
+    void preserve(StoreFiles store, LinkedFiles.Sync daemon) throws IOException {
         Set<String> mounted = MountTable.users().keySet();
+        IOException failure = null;
         for (String name : mountNames()) {
             try (Descriptor folder = Folders.open(root, name)) {
+                Optional<MountRecord> record =
+                        MountRecord.read(folder).filter(found -> found.scope().equals(scope));
                 if (mounted.contains(name)
                         && !isPreserved(folder)
                         && Files.notExists(folder.path().resolve(MountFolder.FILLING))
-                        && MountRecord.read(folder)
-                                .filter(record -> record.scope().equals(scope))
-                                .isPresent()) {
+                        && record.isPresent()) {
+                    LinkedFiles.awaitSynced(folder, record.get().point(), store, daemon);
                     for (String layer : MountFolder.layers(folder)) {
                         syncTree(root.path().resolve(UNPACKED).resolve(layer));
                     }
@@ -120,7 +122,12 @@ public final class MountFolders implements AutoCloseable {
                 }
             } catch (NoSuchFileException e) {
                 // Another sweep has removed it.
+            } catch (IOException e) {
+                failure = e;
             }
+        }
+        if (failure != null) {
+            throw failure;
         }
     }
 

@@ -21,7 +21,9 @@ import ringpull.host.os.Descriptor;
 import ringpull.host.os.Mounts;
 import ringpull.v1.ImagePullEvent;
 import ringpull.v1.MountListRequest;
+import ringpull.v1.MountReadAheadRequest;
 import ringpull.v1.MountReleaseRequest;
+import ringpull.v1.MountSyncRequest;
 import ringpull.volume.folder.ArtifactLinks;
 
 /** Mounts and unmounts sources, for the commands and for the CSI driver. Needs root. Used by one thread. */
@@ -30,6 +32,7 @@ public final class Mounter implements AutoCloseable {
     private static final long FULL_BYTES = 1 << 20;
 
     private static final Duration SWEEP_TIMEOUT = Duration.ofMinutes(2);
+    private static final Duration READ_AHEAD_TIMEOUT = Duration.ofSeconds(1);
 
     private final ControlClient daemon;
     private final StoreFiles store;
@@ -144,6 +147,9 @@ public final class Mounter implements AutoCloseable {
                     ArtifactLinks links = new ArtifactLinks(content, blobs, blobs)) {
                 links.add(downloaded.entries());
                 links.add(source.listing().others());
+                if (source.options().getWillRead()) {
+                    readAhead(point);
+                }
                 Optional<UserPrincipal> reader = readers.of(source, blobs.hasPrivate());
                 ready.complete(downloaded.version(), downloaded.contentVersion());
                 if (createsPoint) {
@@ -188,7 +194,26 @@ public final class Mounter implements AutoCloseable {
 
     /** See {@link MountFolders#preserve}. */
     public void preserve() throws IOException {
-        folders.preserve();
+        folders.preserve(store, point -> {
+            MountSyncRequest request =
+                    MountSyncRequest.newBuilder().setMountPoint(point).build();
+            return Set.copyOf(
+                    daemon.mounts(stub -> stub.withDeadlineAfter(SWEEP_TIMEOUT).sync(request))
+                            .getFilesList());
+        });
+    }
+
+    /** Asks the daemon to read the files of a mount into the page cache. The mount works without that, so a failure is ignored. */
+    public void readAhead(Path point) {
+        MountReadAheadRequest request = MountReadAheadRequest.newBuilder()
+                .setMountPoint(point.toString())
+                .build();
+        try {
+            var _ = daemon.mounts(
+                    stub -> stub.withDeadlineAfter(READ_AHEAD_TIMEOUT).readAhead(request));
+        } catch (CommandFailed e) {
+            // The daemon is stopped or slow.
+        }
     }
 
     /** The kernel's error for a full disk names no disk, and the paths of descriptors mean nothing to a user. */

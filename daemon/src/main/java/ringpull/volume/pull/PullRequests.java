@@ -21,6 +21,11 @@ public record PullRequests(ResolveRequest common, PathFilter filter, Supplier<St
         return Digest.tryParse("sha256:" + typed.toLowerCase(Locale.ROOT).replaceFirst("^sha256:", ""));
     }
 
+    /** @param willRead whether the downloads should stay in the page cache */
+    public PullRequests withWillRead(boolean willRead) {
+        return new PullRequests(common.toBuilder().setWillRead(willRead).build(), filter, hubToken);
+    }
+
     /** The options for {@link PullTarget#resolve}. */
     public ResolveRequest.Builder of(PullTarget target) {
         return target.isModel()
