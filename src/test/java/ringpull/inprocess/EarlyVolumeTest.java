@@ -15,6 +15,7 @@ import org.junit.jupiter.api.Test;
 import ringpull.BesideOthers;
 import ringpull.e2e.NeedsRoot;
 import ringpull.host.os.Mounts;
+import ringpull.origin.hub.ModelHub;
 import ringpull.transport.Await;
 import ringpull.v1.kubelet.NodePublishVolumeRequest;
 
@@ -70,6 +71,7 @@ class EarlyVolumeTest extends EarlyFixture {
         LocalNode node = grow(1).getFirst();
         drive(node);
         publish(Code.OK, early("pod", "hub-cache").putSecrets("HF_TOKEN", HUB_TOKEN));
+        awaitStatus(node, "1.0 MiB of 2.0 MiB");
         Path target = kubelet.target("pod");
         assertThat(canRead(
                         1000,
@@ -77,6 +79,10 @@ class EarlyVolumeTest extends EarlyFixture {
                 .isFalse();
 
         drivers.getLast().close();
+        node.kill();
+        node = ring.join(node.config());
+        assertThat(listing(node)).as("the pin, without a driver").contains(ModelHub.COMMIT, target.toString());
+        assertThat(node.run("status").out()).doesNotContain("is incomplete");
         node.kill();
         drive(node);
         node = ring.join(node.config());

@@ -4,10 +4,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.grpc.Status.Code;
 import java.io.IOException;
+import java.lang.foreign.Arena;
+import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -169,8 +172,26 @@ class MountPagesTest extends CsiFixture {
         assertThat(temp.resolve("m/shard")).hasBinaryContent(SHARD);
         spareBytes = -1;
         Await.until("the pages to be dropped", () -> cachedBytes() < UNCACHED_BYTES_MAX);
-        assertThat(node.store().pages().cached())
-                .as("what a job reads from now on is its own")
-                .doesNotContain(DIGEST);
+        // What a job reads from now on is its own.
+        Await.until("the end of the drops", () -> !node.store().pages().cached().contains(DIGEST));
+    }
+
+    @Test
+    void pagesThatALoaderHasMappedAreGivenBackAfterItsLoad() throws Exception {
+        mount(0);
+        node.store().sync(List.of(DIGEST));
+        try (Arena load = Arena.ofConfined();
+                FileChannel shard = FileChannel.open(temp.resolve("m/shard"))) {
+            shard.map(FileChannel.MapMode.READ_ONLY, 0, SHARD.length, load).load();
+            AtomicInteger checks = new AtomicInteger();
+            node.store().pages().limitBy(() -> {
+                checks.incrementAndGet();
+                return new MemoryUse.Left(-1, -1);
+            });
+            Await.until("a second attempt", () -> checks.get() > 1);
+            assertThat(cachedBytes()).isEqualTo(SHARD.length);
+        }
+
+        Await.until("the pages to be dropped", () -> cachedBytes() < UNCACHED_BYTES_MAX);
     }
 }

@@ -170,7 +170,8 @@ final class AdminSide {
                         config.peer().certified(),
                         context.timeouts()));
         members.serve(diagnose.forMembers(remote));
-        PinKeeper keeper = context.parts().add("pins", PinKeeper.start(store, fetching.pulls, jobs.throttle));
+        PinKeeper keeper =
+                context.parts().add("pins", PinKeeper.start(store, fetching.pulls, early::isFilling, jobs.throttle));
         meters.problems().watch(ProblemList.Kind.STORE, keeper::problems);
         meters.gauge("ringpull.store.limit.bytes", store, s -> s.usage().quotaBytes());
         meters.gauge("ringpull.store.pinned.bytes", store.pins(), Pins::pinnedBytes);

@@ -30,8 +30,8 @@ class PinKeeperTest {
     void aMissingBlobIsDownloadedAgainAndOneThatNobodyHasIsReported(@TempDir Path directory) throws Exception {
         byte[] layer = TestImages.bytes(3000, 1);
         try (TestDaemon daemon = new TestDaemon(directory);
-                PinKeeper keeper =
-                        PinKeeper.start(daemon.store, daemon.pulls, Background.ALWAYS, Duration.ofMillis(20))) {
+                PinKeeper keeper = PinKeeper.start(
+                        daemon.store, daemon.pulls, _ -> false, Background.ALWAYS, Duration.ofMillis(20))) {
             NamedContent.Part part = new NamedContent.Part(daemon.hold(layer), layer.length, "", TestDaemon.REPOSITORY);
             daemon.store
                     .pins()
@@ -59,8 +59,8 @@ class PinKeeperTest {
     @Test
     void aLostManifestIsRequestedAsOne(@TempDir Path directory) throws Exception {
         try (TestDaemon daemon = new TestDaemon(directory);
-                PinKeeper keeper =
-                        PinKeeper.start(daemon.store, daemon.pulls, Background.ALWAYS, Duration.ofMillis(20))) {
+                PinKeeper keeper = PinKeeper.start(
+                        daemon.store, daemon.pulls, _ -> false, Background.ALWAYS, Duration.ofMillis(20))) {
             Digest manifest = daemon.origin.put(
                     TestDaemon.REPOSITORY, ContentKind.MANIFEST, "application/json", new byte[] {'{', '}'});
 
@@ -76,7 +76,7 @@ class PinKeeperTest {
     }
 
     private static PinKeeper idleKeeper(TestDaemon daemon) {
-        return PinKeeper.start(daemon.store, daemon.pulls, Background.ALWAYS, Duration.ofDays(1));
+        return PinKeeper.start(daemon.store, daemon.pulls, _ -> false, Background.ALWAYS, Duration.ofDays(1));
     }
 
     @Test
@@ -109,7 +109,7 @@ class PinKeeperTest {
         }
         try (TestDaemon daemon = new TestDaemon(directory);
                 RocksBlobStore store = RocksBlobStore.open(state, TestConfig.quota(1 << 20), InstantSource.system());
-                PinKeeper keeper = PinKeeper.start(store, daemon.pulls, Background.ALWAYS)) {
+                PinKeeper keeper = PinKeeper.start(store, daemon.pulls, _ -> false, Background.ALWAYS)) {
             assertThat(keeper.problems())
                     .singleElement()
                     .asString()

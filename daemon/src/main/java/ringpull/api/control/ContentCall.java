@@ -131,6 +131,7 @@ final class ContentCall {
             }
             if (request.getReserves()) {
                 pin(resolved.blobs().keySet());
+                recordName(resolved);
                 contents.setIsPrivate(resolved.blobs().keySet().stream()
                         .anyMatch(part -> part.digest().isPrivate()));
             }

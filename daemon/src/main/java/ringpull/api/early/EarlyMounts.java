@@ -155,6 +155,10 @@ public final class EarlyMounts {
         return Optional.ofNullable(mounts.get(point)).map(known -> known.state);
     }
 
+    public boolean isFilling(String point) {
+        return find(point).filter(state -> state.getStage() != Stage.ALL_FILES).isPresent();
+    }
+
     public synchronized Set<String> points() {
         return Set.copyOf(mounts.keySet());
     }

@@ -34,7 +34,7 @@ final class EarlyCommand implements AutoCloseable {
         this.name = name;
         this.point = point;
         this.createsPoint = !Files.exists(point, LinkOption.NOFOLLOW_LINKS);
-        this.hasEndpoint = layout != MountLayout.AT_TOP;
+        this.hasEndpoint = !layout.equals(MountLayout.AT_TOP);
         this.mount = new EarlyMount(command.socket(), point, layout, readers, () -> progress);
         this.onSignal = Thread.ofPlatform().name("unmount").unstarted(this::abandon);
         Runtime.getRuntime().addShutdownHook(onSignal);

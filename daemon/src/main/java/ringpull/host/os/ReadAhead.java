@@ -38,6 +38,18 @@ public final class ReadAhead {
         }
     }
 
+    /** Whether a part of the file is cached, judged by one page of each step. Reads nothing. */
+    public static boolean seemsCached(Path path) throws IOException {
+        try (FileChannel file = FileChannel.open(path)) {
+            for (long offset = file.size() - 1; offset >= 0; offset -= STEP_BYTES) {
+                if (isCached(file, offset, 1)) {
+                    return true;
+                }
+            }
+            return false;
+        }
+    }
+
     private static boolean isCached(FileChannel file, long offset, long length) throws IOException {
         try (Arena arena = Arena.ofConfined()) {
             return file.map(FileChannel.MapMode.READ_ONLY, offset, length, arena)

@@ -26,6 +26,12 @@ public final class MountedPages implements AutoCloseable {
     /** How often to call {@link #dropIfShort}. kubelet checks the memory every ten seconds. */
     public static final Duration PERIOD = Duration.ofSeconds(1);
 
+    /** A loader unmaps the shards when it has read them, but some engines never do. */
+    private static final int DROPS_MAX = 600;
+
+    /** How often each blob has been dropped in vain. Used by the thread of {@link #dropIfShort}. */
+    private final Map<Digest, Integer> drops = new HashMap<>();
+
     private final FileBlobStore store;
     private final PageBudget budget;
     private final ExecutorService readers = Pools.platform("read-ahead", ReadAhead.FILES_AT_ONCE);
@@ -64,28 +70,32 @@ public final class MountedPages implements AutoCloseable {
     }
 
     /**
-     * Drops what the daemon has cached. Mapped pages stay. A blob on disk is dropped only once, because pages that a job reads afterwards are
-     * charged to that job.
+     * Drops what the daemon has cached. Dirty and mapped pages stay, and need another attempt. A blob that is gone is not dropped again,
+     * because pages that a job reads afterwards are charged to that job.
      */
     public void dropIfShort() {
+        drops.keySet().retainAll(budget.cached());
         if (budget.cached().isEmpty() || !budget.isMemoryShort()) {
             return;
         }
         for (Digest digest : budget.cached()) {
             budget.revoke(digest);
-            // Dirty pages are only written, and need another attempt.
-            if (store.partial(digest).isEmpty() && !store.awaitsSync(digest)) {
+            boolean isClean = store.partial(digest).isEmpty() && !store.awaitsSync(digest);
+            boolean isGone = drop(store.fileOf(digest));
+            if (isClean && (isGone || drops.merge(digest, 1, Integer::sum) >= DROPS_MAX)) {
                 budget.release(digest);
             }
-            drop(store.fileOf(digest));
         }
     }
 
-    private static void drop(Path file) {
+    /** Returns false if pages remain. */
+    private static boolean drop(Path file) {
         try (Descriptor descriptor = Descriptor.open(file)) {
             descriptor.dropCache();
+            return !ReadAhead.seemsCached(file);
         } catch (IOException e) {
             log.debug("cannot drop {} from the page cache: {}", file, e.toString());
+            return true;
         }
     }
 

@@ -10,6 +10,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -50,6 +51,7 @@ public final class PinKeeper implements AutoCloseable {
 
     private final FileBlobStore store;
     private final ContentPulls pulls;
+    private final Predicate<String> isFilling;
     private final Background background;
     private final Periodic timer = Periodic.virtual("pins");
 
@@ -62,18 +64,26 @@ public final class PinKeeper implements AutoCloseable {
     /** The pins that were found complete since the last loss, so that {@code status} does not look up all their blobs. */
     private volatile Set<Pins.Pin> complete = weakIdentitySet();
 
-    private PinKeeper(FileBlobStore store, ContentPulls pulls, Background background) {
+    private PinKeeper(FileBlobStore store, ContentPulls pulls, Predicate<String> isFilling, Background background) {
         this.store = store;
         this.pulls = pulls;
+        this.isFilling = isFilling;
         this.background = background;
     }
 
-    public static PinKeeper start(FileBlobStore store, ContentPulls pulls, Background background) {
-        return start(store, pulls, background, PERIOD);
+    /** @param isFilling whether the mount at a point is early, and still downloads its blobs itself */
+    public static PinKeeper start(
+            FileBlobStore store, ContentPulls pulls, Predicate<String> isFilling, Background background) {
+        return start(store, pulls, isFilling, background, PERIOD);
     }
 
-    static PinKeeper start(FileBlobStore store, ContentPulls pulls, Background background, Duration period) {
-        PinKeeper keeper = new PinKeeper(store, pulls, background);
+    static PinKeeper start(
+            FileBlobStore store,
+            ContentPulls pulls,
+            Predicate<String> isFilling,
+            Background background,
+            Duration period) {
+        PinKeeper keeper = new PinKeeper(store, pulls, isFilling, background);
         store.listen(keeper.new Losses());
         keeper.timer.start(period, keeper::restoreAll);
         return keeper;
@@ -169,6 +179,9 @@ public final class PinKeeper implements AutoCloseable {
     }
 
     private List<NamedContent.Part> missing(Pins.Pin pin) {
+        if (pin.owner() == PinOwner.Kind.MOUNT && isFilling.test(pin.key())) {
+            return List.of();
+        }
         Set<Pins.Pin> known = complete;
         List<NamedContent.Part> missing = known.contains(pin)
                 ? List.of()

@@ -310,7 +310,7 @@ final class NodeService extends NodeGrpc.NodeImplBase implements AutoCloseable {
     }
 
     private synchronized void watchEarly(Publication publication) {
-        if (publications.get(publication.volume().target()) != publication) {
+        if (!publication.equals(publications.get(publication.volume().target()))) {
             return;
         }
         NodePublishVolumeRequest request = publication.request();

@@ -163,6 +163,7 @@ public final class EarlyMount implements AutoCloseable {
                 throw new IOException("it has changed since it was mounted, from the version " + current.version
                         + " to " + announced.version() + ": mount it again");
             }
+            blobs.pinAnnounced();
             steps.beforeDownload();
             return complete(current, mounter, source, blobs, steps);
         } catch (IOException e) {

@@ -66,7 +66,7 @@ final class LateFiles {
     }
 
     private boolean isMarker(Path path) {
-        return layout == MountLayout.AT_TOP && path.startsWith(READY);
+        return layout.equals(MountLayout.AT_TOP) && path.startsWith(READY);
     }
 
     private static void checkName(Path path) throws IOException {
@@ -102,7 +102,7 @@ final class LateFiles {
      * configuration without its weights.
      */
     synchronized void showAll() throws IOException {
-        boolean isAtTop = layout == MountLayout.AT_TOP;
+        boolean isAtTop = layout.equals(MountLayout.AT_TOP);
         if (!isShown()) {
             if (isAtTop) {
                 completeLinks(folder.outside().path().resolve(ALL));

@@ -180,17 +180,33 @@ final class MountBlobs implements ArtifactSource, ArtifactLinks.Originals, AutoC
             pin.setName(recorded.getName()).setVersion(recorded.getVersion());
         } else {
             source.listing().check().run();
-            // The resolved name of NAME:TAG@DIGEST has no tag.
-            pin.setName(
-                            first.image().isEmpty() || Reference.parse(source.name()) instanceof Reference.Image
-                                    ? source.name()
-                                    : first.image())
-                    .setVersion(root);
+            pin.setName(pinnedName(first)).setVersion(root);
         }
-        // No timeout: the daemon writes the pin to the disk in this call.
-        MountPinReply reply = daemon.mounts(stub -> stub.withDeadline(null).pin(pin.build()));
+        MountPinReply reply = sendPin();
         fileNames = reply.getFilesMap();
         return new Downloaded(entries, pin.getVersion(), root.isEmpty() ? reply.getBlobsVersion() : root, first.note());
+    }
+
+    /** The resolved name of NAME:TAG@DIGEST has no tag. */
+    private String pinnedName(PullReport report) {
+        return report.image().isEmpty() || Reference.parse(source.name()) instanceof Reference.Image
+                ? source.name()
+                : report.image();
+    }
+
+    /** It has no timeout, because the daemon writes the pin to the disk. */
+    private MountPinReply sendPin() throws CommandFailed {
+        return daemon.mounts(stub -> stub.withDeadline(null).pin(pin.build()));
+    }
+
+    /** Makes the reservation of {@link #announce} outlast this connection, if the digests are known. */
+    void pinAnnounced() throws CommandFailed {
+        Optional<PullReport> known =
+                announced.map(Announced::report).filter(report -> !report.root().isEmpty());
+        if (known.isPresent()) {
+            pin.setName(pinnedName(known.get())).setVersion(known.get().root());
+            var _ = sendPin();
+        }
     }
 
     private void resolve(PullTarget target, PullReport report, ResolveRequest options) throws CommandFailed {
