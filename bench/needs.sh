@@ -23,6 +23,7 @@ declare -A needs_of=(
   [cold-start]='nginx curl tc openssl'
   [hf]='nginx curl tc hf'
   [volume]='nginx curl hf'
+  [ready]='nginx curl tc hf'
   [files]='nginx curl tc rsync'
   [many]='curl rsync'
   [delta]='nginx curl tc'

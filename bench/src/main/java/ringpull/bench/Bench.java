@@ -34,6 +34,7 @@ public final class Bench {
                 case "files" -> new SmallFiles(run).measure();
                 case "many" -> new ManyFiles(run).measure();
                 case "volume" -> new VolumeBench(run).measure();
+                case "ready" -> new ReadyBench(run).measure();
                 case "cold-start" -> new ColdStart(run).measure();
                 case "share" -> new ShareBench(run).measure();
                 case "stage" -> new StageBench(run).measure();

@@ -1,6 +1,8 @@
 package ringpull.bench;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
+import com.google.common.collect.ArrayListMultimap;
+import com.google.common.collect.ListMultimap;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -64,6 +66,7 @@ final class BenchHub implements AutoCloseable {
     private final Path www;
     private final Path log;
     private final String url;
+    private final ListMultimap<String, String> shards = ArrayListMultimap.create();
     private Process process;
 
     /** @param requests the requests to the hub itself, which the real hub rate-limits. Requests to its storage do not count */
@@ -104,6 +107,26 @@ final class BenchHub implements AutoCloseable {
         return url;
     }
 
+    /** Starts a member that has a certificate, as in a ring with a secret, and trusts this hub's CA. */
+    BenchNode startNode(Lab.Host nodeHost, BenchCertificates certificates, long quotaBytes, Optional<BenchNode> seed)
+            throws IOException, InterruptedException {
+        NodeConfig.Certificates own = certificates.of(nodeHost.name(), nodeHost.address());
+        NodeConfig config = NodeConfig.first(run.file(nodeHost.name()), nodeHost.name(), List.of())
+                .peer("address = \"" + nodeHost.address() + "\"")
+                .certificates(own.cert(), own.key(), own.ca())
+                .quota((quotaBytes >> 20) + " MiB")
+                .more("[hub]\nendpoints = [\"" + url + "\"]\n");
+        List<String> enter = new ArrayList<>(List.of("env", "SSL_CERT_FILE=" + own.ca()));
+        enter.addAll(nodeHost.enter());
+        return BenchNode.start(
+                run, seed.isEmpty() ? config : config.joining(seed.get().control()), enter);
+    }
+
+    /** Returns the hex digests of a model's shards, in the order of their names. */
+    List<String> shards(String model) {
+        return shards.get(model);
+    }
+
     /** Writes a new model of four shards and a configuration, restarts nginx, and returns the name. */
     String publish(int number, long bytes) throws IOException, InterruptedException {
         String name = "model-" + number;
@@ -120,6 +143,7 @@ final class BenchHub implements AutoCloseable {
         long shardBytes = bytes / SHARDS;
         for (int i = 0; i < SHARDS; i++) {
             String hex = RandomBlob.write(www, (long) number * SHARDS + i, shardBytes);
+            shards.put("bench/" + name, hex);
             String file = Bench.format("%d-model-%05d-of-%05d.safetensors", shardBytes, i + 1, SHARDS);
             Files.writeString(
                     www.resolve(hex + ".conf"),

@@ -6,6 +6,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import ringpull.demo.Programs;
 
 /**
@@ -42,7 +43,7 @@ record HubLoader(Lab.Host host, String endpoint, boolean xet) {
         List<Process> processes = new ArrayList<>();
         try {
             for (HubLoader loader : loaders) {
-                processes.add(loader.start(run, model, caFile));
+                processes.add(loader.start(run, caFile, Optional.empty(), PROGRAM, model));
             }
             String version = "";
             for (Process process : processes) {
@@ -68,28 +69,29 @@ record HubLoader(Lab.Host host, String endpoint, boolean xet) {
         }
     }
 
-    private Process start(Run run, String model, Path caFile) throws IOException {
+    /** Starts a Python program, given as its text and its arguments. Its cache is in its home, unless one is given. */
+    Process start(Run run, Path caFile, Optional<Path> cache, String... python) throws IOException {
         Path program = Programs.find("hf").orElseThrow();
         Path home = run.file("loader-" + host.name());
-        return new ProcessBuilder(host.command(
-                        "env",
-                        "-i",
-                        "HOME=" + home,
-                        "HF_HUB_CACHE=" + home + "/cache",
-                        "HF_ENDPOINT=" + endpoint,
-                        "HF_HUB_DISABLE_XET=" + (xet ? 0 : 1),
-                        "HF_HUB_DISABLE_PROGRESS_BARS=1",
-                        "HF_HUB_DISABLE_TELEMETRY=1",
-                        "SSL_CERT_FILE=" + caFile,
-                        Files.readAllLines(program).getFirst().substring("#!".length()),
-                        "-c",
-                        PROGRAM,
-                        model))
+        List<String> command = new ArrayList<>(List.of(host.command(
+                "env",
+                "-i",
+                "HOME=" + home,
+                "HF_HUB_CACHE=" + cache.orElse(home.resolve("cache")),
+                "HF_ENDPOINT=" + endpoint,
+                "HF_HUB_DISABLE_XET=" + (xet ? 0 : 1),
+                "HF_HUB_DISABLE_PROGRESS_BARS=1",
+                "HF_HUB_DISABLE_TELEMETRY=1",
+                "SSL_CERT_FILE=" + caFile,
+                Files.readAllLines(program).getFirst().substring("#!".length()),
+                "-c")));
+        command.addAll(List.of(python));
+        return new ProcessBuilder(command)
                 .redirectError(ProcessBuilder.Redirect.appendTo(run.log().toFile()))
                 .start();
     }
 
-    private static String line(Run run, Process process) throws IOException {
+    static String line(Run run, Process process) throws IOException {
         BufferedReader output = process.inputReader();
         String line = output.readLine();
         if (line == null) {

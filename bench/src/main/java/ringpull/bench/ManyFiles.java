@@ -166,7 +166,11 @@ final class ManyFiles {
             Process driver =
                     VolumeBench.startDriver(run, node, run.file(node.name()).resolve("state"));
             try {
-                time("volume", rsync, () -> VolumeBench.publish(kubelet, "pod", model, Duration.ofMinutes(5)));
+                time(
+                        "volume",
+                        rsync,
+                        () -> VolumeBench.publish(
+                                kubelet, kubelet.volume("pod", "hf://" + model), Duration.ofMinutes(5)));
                 run.seconds(
                         "diff",
                         "-rq",

@@ -12,7 +12,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.function.Function;
 import ringpull.core.pki.Authority;
-import ringpull.demo.NodeConfig;
 
 /**
  * Times huggingface_hub as it loads a new model on one host and on all hosts at once, directly and through daemons. Then it loads a
@@ -88,7 +87,8 @@ final class ModelLoads {
             for (int i = 0; i < nodes; i++) {
                 Lab.Host host = lab.host();
                 lab.shape(host, mbit);
-                BenchNode node = node(host, hub, Optional.ofNullable(ring.peekFirst()));
+                BenchNode node = hub.startNode(
+                        host, certificates, 4 * (bytes + storedBytes), Optional.ofNullable(ring.peekFirst()));
                 ring.addLast(node);
                 direct.add(new HubLoader(host, hub.url(), true));
                 through.add(new HubLoader(host, node.mirror().toString(), true));
@@ -125,21 +125,6 @@ final class ModelLoads {
         double busy = Measure.busyShare(busyBefore, Measure.cpuTicks());
         Bench.print("round: last %.2f s, egress %.3f", allThrough.last(), allThrough.egress);
         return new Round(oneDirect, oneCold, oneColdHttp, load(direct, hub, bytes), allThrough, busy);
-    }
-
-    /** Starts a member that has a certificate, as in a ring with a secret, and trusts the hub's CA. */
-    private BenchNode node(Lab.Host host, BenchHub hub, Optional<BenchNode> seed)
-            throws IOException, InterruptedException {
-        NodeConfig.Certificates own = certificates.of(host.name(), host.address());
-        NodeConfig config = NodeConfig.first(run.file(host.name()), host.name(), List.of())
-                .peer("address = \"" + host.address() + "\"")
-                .certificates(own.cert(), own.key(), own.ca())
-                .quota(4 * (bytes + storedBytes) / MIB + " MiB")
-                .more("[hub]\nendpoints = [\"" + hub.url() + "\"]\n");
-        List<String> enter = new ArrayList<>(List.of("env", "SSL_CERT_FILE=" + own.ca()));
-        enter.addAll(host.enter());
-        return BenchNode.start(
-                run, seed.isEmpty() ? config : config.joining(seed.get().control()), enter);
     }
 
     /** Publishes a new model and loads it. */

@@ -12,6 +12,7 @@ import java.util.stream.Stream;
 import ringpull.cli.TestKubelet;
 import ringpull.demo.NodeConfig;
 import ringpull.demo.NodeProcess;
+import ringpull.v1.kubelet.NodePublishVolumeRequest;
 
 /**
  * A second Pod on a node gets a model: as a volume from the CSI driver, and with huggingface_hub through the daemon.
@@ -81,6 +82,7 @@ final class VolumeBench {
                         "--node=node",
                         "--socket=" + node.socket(),
                         "--state=" + state,
+                        "--requests-dir=" + run.file("requests"),
                         "--kubelet-dir=" + run.file("k"))))
                 .redirectError(ProcessBuilder.Redirect.appendTo(run.log().toFile()))
                 .start();
@@ -94,7 +96,7 @@ final class VolumeBench {
     private Pod publish(TestKubelet kubelet, String pod, String model) throws IOException {
         long before = diskBytes();
         long start = System.nanoTime();
-        publish(kubelet, pod, model, TIME_MAX);
+        publish(kubelet, kubelet.volume(pod, "hf://" + model), TIME_MAX);
         double seconds = Measure.secondsSince(start);
         try (Stream<Path> files = Files.list(kubelet.target(pod))) {
             if (files.mapToLong(file -> file.toFile().length()).sum() < bytes) {
@@ -105,12 +107,13 @@ final class VolumeBench {
     }
 
     /** Repeats kubelet's call until it succeeds. */
-    static void publish(TestKubelet kubelet, String pod, String model, Duration timeout) throws IOException {
+    static void publish(TestKubelet kubelet, NodePublishVolumeRequest.Builder volume, Duration timeout)
+            throws IOException {
         long start = System.nanoTime();
-        Status status = kubelet.publish(kubelet.volume(pod, "hf://" + model));
+        Status status = kubelet.publish(volume);
         // The progress of a download has this code too.
         while (status.getCode() == Status.Code.FAILED_PRECONDITION && System.nanoTime() - start < timeout.toNanos()) {
-            status = kubelet.publish(kubelet.volume(pod, "hf://" + model));
+            status = kubelet.publish(volume);
         }
         if (!status.isOk()) {
             throw new IOException("the volume was not mounted: " + status);
