@@ -26,7 +26,7 @@ common_stages() {
   side_by_side cluster_and_packages static_checks
 }
 
-needs_package_files() { selected packages || selected cluster || selected cluster-containerd-1 || selected modern-node; }
+needs_package_files() { selected packages || selected cluster || selected cluster-containerd-1 || selected cluster-transformers || selected modern-node; }
 
 package_files() {
   if needs_package_files; then chosen+=(package-files); fi

@@ -6,6 +6,7 @@ import java.io.FilterOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Random;
@@ -37,6 +38,8 @@ final class ModelHubServer {
                             "e".repeat(40),
                             "added.safetensors",
                             exchange.getRequestBody().readAllBytes());
+                } else if (exchange.getRequestURI().getPath().equals("/test/replace")) {
+                    slow.replace(Path.of(exchange.getRequestURI().getQuery()));
                 } else if (exchange.getRequestURI().getPath().equals("/test/await")) {
                     slow.await(Integer.parseInt(exchange.getRequestURI().getQuery()));
                 } else if (exchange.getRequestURI().getPath().equals("/test/hurry")) {
@@ -55,11 +58,12 @@ final class ModelHubServer {
         private static final int STEP_BYTES = 32 << 10;
 
         final CountDownLatch hurry = new CountDownLatch(1);
+        private final ModelHub model;
         private final ReentrantLock link = new ReentrantLock(true);
         private final Semaphore sentBytes = new Semaphore(0);
 
         SlowModel(ModelHub hub) throws IOException {
-            ModelHub model = new ModelHub(hub, "team/Slow").with("config.json", "{}".getBytes(StandardCharsets.UTF_8));
+            model = new ModelHub(hub, "team/Slow").with("config.json", "{}".getBytes(StandardCharsets.UTF_8));
             for (int number = 1; number <= 2; number++) {
                 byte[] file = new byte[number == 1 ? 48 << 20 : 2 << 20];
                 new Random(number).nextBytes(file);
@@ -67,6 +71,16 @@ final class ModelHubServer {
             }
             model.filter(Filter.beforeHandler(
                     "slow", exchange -> exchange.setStreams(null, slow(exchange.getResponseBody()))));
+        }
+
+        /** Serves the files of this folder instead. */
+        void replace(Path folder) throws IOException {
+            model.files().clear();
+            try (DirectoryStream<Path> files = Files.newDirectoryStream(folder)) {
+                for (Path file : files) {
+                    model.with(folder.relativize(file).toString(), Files.readAllBytes(file));
+                }
+            }
         }
 
         /** Waits until so much more was sent. */
