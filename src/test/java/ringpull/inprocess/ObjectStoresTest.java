@@ -188,6 +188,16 @@ class ObjectStoresTest extends LocalRingFixture {
     }
 
     @Test
+    void keysInCapitalsAreRead() throws Exception {
+        Files.writeString(
+                temp.resolve("credentials"), "[default]\nAWS_ACCESS_KEY_ID = first\nAWS_SECRET_ACCESS_KEY = s\n");
+
+        pull(members(false, "").getFirst(), 0, FOLDER);
+
+        assertThat(store.requests).anyMatch(request -> request.text().contains("first"));
+    }
+
+    @Test
     void anAnonymousPullIsPublic() throws Exception {
         Files.delete(temp.resolve("credentials"));
         LocalNode node = members(true, "").getFirst();

@@ -8,6 +8,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
@@ -31,6 +32,21 @@ class RegistryLoginsTest {
 
     private RegistryLogins logins(String config, String script) throws Exception {
         return new RegistryLogins(TestLogin.environment(home, config, script), warnings::add);
+    }
+
+    @Test
+    void theVariableComesBeforeTheFilesForItsOwnRegistries() throws Exception {
+        Map<String, String> environment = new HashMap<>(
+                TestLogin.environment(home, "{'auths': {'r.test': {'auth': 'file'}, 's.test': {'auth': 'file'}}}", ""));
+        environment.put("DOCKER_AUTH_CONFIG", "{\"auths\": {\"r.test\": {\"auth\": \"variable\"}}}");
+        RegistryLogins logins = new RegistryLogins(environment, warnings::add);
+
+        assertThat(logins.of("r.test")).contains("variable").doesNotContain("file");
+        assertThat(logins.of("s.test")).contains("file");
+
+        environment.put("DOCKER_AUTH_CONFIG", "secret");
+        assertThat(new RegistryLogins(environment, warnings::add).of("r.test")).contains("file");
+        assertThat(warnings).containsExactly("DOCKER_AUTH_CONFIG is not JSON");
     }
 
     /** Returns the logins that a registry gets which refuses them all. */

@@ -10,6 +10,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -23,7 +24,6 @@ import ringpull.core.files.TextFile;
 import ringpull.core.limits.Timeouts;
 import ringpull.core.limits.Wait;
 import ringpull.core.text.Mapper;
-import ringpull.v1.Contents;
 
 /**
  * This user's logins from {@code docker login} or {@code podman login}. A credential helper runs only if the registry refuses or limits the
@@ -31,6 +31,9 @@ import ringpull.v1.Contents;
  */
 public final class RegistryLogins {
     private static final int FILE_BYTES_MAX = 1 << 20;
+
+    /** Has the content of a Docker configuration. CI systems set it. */
+    private static final String VARIABLE = "DOCKER_AUTH_CONFIG";
 
     /** Docker's key for Docker Hub. podman uses the registry's name. */
     private static final String DOCKER_HUB = "https://index.docker.io/v1/";
@@ -48,8 +51,8 @@ public final class RegistryLogins {
     }
 
     /** Resolves a name. See {@code ResolveRequest.has_credential_helper}. */
-    interface Lookup {
-        Contents with(String dockerConfig, boolean hasHelper) throws CommandFailed;
+    public interface Lookup<T> {
+        T with(String dockerConfig, boolean hasHelper) throws CommandFailed;
     }
 
     /** @param warning receives the reason why a file or a helper gives no login */
@@ -73,7 +76,7 @@ public final class RegistryLogins {
     }
 
     /** Like {@link #send}. The registry's last answer takes the place of a rate limit only after the helpers have been asked. */
-    Contents resolve(String name, Lookup lookup) throws CommandFailed {
+    public <T> T resolve(String name, Lookup<T> lookup) throws CommandFailed {
         Optional<String> registry = registryOf(name);
         String known = registry.map(this::of).orElse("");
         if (registry.filter(this::hasHelper).isEmpty()) {
@@ -91,7 +94,7 @@ public final class RegistryLogins {
     }
 
     /** Returns the login for a call that cannot be repeated. The trial runs only if there is a helper that a refusal would start. */
-    String after(String name, Lookup trial) {
+    String after(String name, Lookup<?> trial) {
         Optional<String> registry = registryOf(name);
         if (registry.filter(this::hasHelper).isPresent()) {
             try {
@@ -166,12 +169,15 @@ public final class RegistryLogins {
         return Optional.empty();
     }
 
-    /** Reads the files up to the first one that has entries for the registry. */
+    /** Reads the configurations up to the first one that has entries for the registry. As in Docker, the variable comes first. */
     private Login read(String registry) {
+        Map<String, Text> sources = new LinkedHashMap<>();
+        variable(VARIABLE).ifPresent(text -> sources.put(VARIABLE, () -> text));
+        files().forEach(file -> sources.put(file.toString(), () -> TextFile.read(file, FILE_BYTES_MAX)));
         List<CredentialHelper> helpers = new ArrayList<>();
-        for (Path file : files()) {
+        for (Map.Entry<String, Text> source : sources.entrySet()) {
             try {
-                JsonNode config = Mapper.JSON.readTree(TextFile.read(file, FILE_BYTES_MAX));
+                JsonNode config = Mapper.JSON.readTree(source.getValue().read());
                 helper(config, registry)
                         .filter(found -> !helpers.contains(found))
                         .ifPresent(helpers::add);
@@ -183,12 +189,16 @@ public final class RegistryLogins {
                     return new Login(dockerConfig(selected), helpers);
                 }
             } catch (JsonProcessingException e) { // its message may quote a password
-                warning.accept(file + " is not JSON");
+                warning.accept(source.getKey() + " is not JSON");
             } catch (IOException e) {
                 warning.accept(String.valueOf(e.getMessage()));
             }
         }
         return new Login("", helpers);
+    }
+
+    private interface Text {
+        String read() throws IOException;
     }
 
     /** As in Docker, an entry of {@code credHelpers} overrides {@code credsStore}, also if it is empty. */

@@ -3,6 +3,7 @@ package ringpull.origin.s3;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
@@ -19,6 +20,9 @@ import software.amazon.awssdk.profiles.ProfileFileSystemSetting;
 final class AwsProfiles {
     private static final int BYTES_MAX = 8 << 20;
     private static final Pattern STYLE = Pattern.compile("(?m)^\\s*addressing_style\\s*=\\s*(\\S+)");
+
+    /** AWS's own command ignores the case of keys, and the SDK does not. */
+    private static final Pattern KEY = Pattern.compile("(?m)^\\w+(?=[ \\t]*=)");
 
     private static final Path NOTHING = Path.of("/dev/null");
 
@@ -57,7 +61,8 @@ final class AwsProfiles {
             System.setProperty(location.property(), NOTHING.toString());
         }
         try {
-            return ProfileFile.builder().content(text).type(type).build();
+            String lowered = KEY.matcher(text).replaceAll(key -> key.group().toLowerCase(Locale.ROOT));
+            return ProfileFile.builder().content(lowered).type(type).build();
         } catch (IllegalArgumentException | IllegalStateException e) {
             throw new IOException(file + " is not a valid file of AWS profiles: " + e.getMessage(), e);
         }
