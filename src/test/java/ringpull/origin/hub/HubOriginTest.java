@@ -73,6 +73,9 @@ class HubOriginTest {
                 .containsEntry("etag", "\"" + Digest.of(WEIGHTS).hex() + "\"")
                 .doesNotContainKeys("link", "location", "x-xet-hash");
         assertThat(hub.storageBytes()).isZero();
+        HubAnswer received = HubAnswer.parse(answer.toBytes());
+        assertThat(received.hasXet()).isTrue();
+        assertThat(received.headers()).isEqualTo(answer.headers());
     }
 
     @Test

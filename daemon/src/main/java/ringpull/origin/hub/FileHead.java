@@ -88,7 +88,7 @@ record FileHead(HttpEndpoint endpoint, HubAnswer answer, Optional<HttpUrl> url, 
             file = digits(Optional.ofNullable(linked.get("etag")), SHA256)
                     .map(sha256 -> new HubFile(Digest.parse("sha256:" + sha256), sizeBytes));
         }
-        return new HubAnswer(last.status(), headers, file, new byte[0]);
+        return new HubAnswer(last.status(), headers, file, new byte[0], last.hasXet());
     }
 
     /** Adds the Content-Type of the download, unless the HEAD had one. */
@@ -163,7 +163,7 @@ record FileHead(HttpEndpoint endpoint, HubAnswer answer, Optional<HttpUrl> url, 
         if (etag.isPresent() || answer.header("etag").isEmpty()) {
             answer = answer.with("etag", '"' + sha256.get() + '"');
         }
-        return Optional.of(answer);
+        return Optional.of(answer.withXet(response.header(HubReply.XET_HASH).isPresent()));
     }
 
     private static Optional<String> digits(Optional<String> header, Pattern form) {

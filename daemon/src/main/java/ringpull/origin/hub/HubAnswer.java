@@ -22,9 +22,11 @@ import ringpull.core.blob.Source;
  * @param headers those of {@link #HEADERS} that the hub sent, with names in lower case
  * @param file the file that the answer describes; empty if the body is the answer
  * @param body for a file, its content if it is small, and otherwise its {@link #location} or nothing
+ * @param hasXet whether the hub has offered the file over Xet
  */
 @SuppressWarnings("ArrayRecordComponent") // handed over, never compared
-public record HubAnswer(int status, SortedMap<String, String> headers, Optional<HubFile> file, byte[] body) {
+public record HubAnswer(
+        int status, SortedMap<String, String> headers, Optional<HubFile> file, byte[] body, boolean hasXet) {
     /** The media type of the serialized form, which is never served to clients. */
     public static final String MEDIA_TYPE = "application/vnd.ringpull.hub.answer.v1";
 
@@ -44,6 +46,9 @@ public record HubAnswer(int status, SortedMap<String, String> headers, Optional<
     private static final String UNVERIFIED_CODE = "RingpullUnverified";
     private static final byte[] MASK = ('"' + "*".repeat(16)).getBytes(StandardCharsets.US_ASCII);
     private static final String LOCATION = "location: ";
+
+    /** The line for {@link #hasXet}. Release 0.9.0 rejects an unknown header, but lets the real ETag replace this earlier one. */
+    private static final String XET_LINE = "etag: ringpull-xet";
 
     /** Replaces an answer that is too large to share, or arrives too slowly. */
     static final HubAnswer TOO_LARGE = own(
@@ -83,6 +88,10 @@ public record HubAnswer(int status, SortedMap<String, String> headers, Optional<
         }
     }
 
+    public HubAnswer(int status, SortedMap<String, String> headers, Optional<HubFile> file, byte[] body) {
+        this(status, headers, file, body, false);
+    }
+
     public record HubFile(Digest digest, long sizeBytes) {
         public HubFile {
             if (!digest.canHave(sizeBytes)) {
@@ -98,7 +107,11 @@ public record HubAnswer(int status, SortedMap<String, String> headers, Optional<
     HubAnswer with(String name, String value) {
         SortedMap<String, String> changed = new TreeMap<>(headers);
         changed.put(name, value);
-        return new HubAnswer(status, changed, file, body);
+        return new HubAnswer(status, changed, file, body, hasXet);
+    }
+
+    HubAnswer withXet(boolean isOffered) {
+        return new HubAnswer(status, headers, file, body, isOffered);
     }
 
     private boolean hasCode(String code) {
@@ -139,7 +152,7 @@ public record HubAnswer(int status, SortedMap<String, String> headers, Optional<
 
     /** The URL goes into the body, because members reject an unknown header. */
     HubAnswer withLocation(String url) {
-        return new HubAnswer(status, headers, file, (LOCATION + url).getBytes(StandardCharsets.US_ASCII));
+        return new HubAnswer(status, headers, file, (LOCATION + url).getBytes(StandardCharsets.US_ASCII), hasXet);
     }
 
     /** Whether the hub denies access, or the repository is gone. */
@@ -168,7 +181,7 @@ public record HubAnswer(int status, SortedMap<String, String> headers, Optional<
 
     /** The same answer without the bytes of a small file, which clients receive as a blob. */
     public HubAnswer withoutContent() {
-        return file.isPresent() ? new HubAnswer(status, headers, file, new byte[0]) : this;
+        return file.isPresent() ? new HubAnswer(status, headers, file, new byte[0], hasXet) : this;
     }
 
     /** The path at this answer's commit. */
@@ -195,6 +208,9 @@ public record HubAnswer(int status, SortedMap<String, String> headers, Optional<
     /** Serializes the answer as HTTP-like header lines, followed by the body. */
     byte[] toBytes() {
         StringBuilder head = new StringBuilder().append(status).append('\n');
+        if (hasXet && headers.containsKey("etag")) {
+            head.append(XET_LINE).append('\n');
+        }
         headers.forEach((name, value) -> line(head, name, value));
         file.ifPresent(about -> line(head, FILE, about.sizeBytes + " " + about.digest));
         ByteArrayOutputStream bytes = new ByteArrayOutputStream();
@@ -210,6 +226,7 @@ public record HubAnswer(int status, SortedMap<String, String> headers, Optional<
     /** @throws IllegalArgumentException if these bytes are no such document */
     public static HubAnswer parse(byte[] bytes) {
         int start = 0;
+        boolean hasXet = false;
         Optional<Integer> status = Optional.empty();
         Optional<HubFile> file = Optional.empty();
         SortedMap<String, String> headers = new TreeMap<>();
@@ -229,7 +246,9 @@ public record HubAnswer(int status, SortedMap<String, String> headers, Optional<
             } else if (line.isEmpty()) {
                 byte[] body = new byte[bytes.length - start];
                 System.arraycopy(bytes, start, body, 0, body.length);
-                return new HubAnswer(status.get(), headers, file, body);
+                return new HubAnswer(status.get(), headers, file, body, hasXet);
+            } else if (line.equals(XET_LINE)) {
+                hasXet = true;
             } else if (line.startsWith(FILE + ": ")) {
                 int space = line.lastIndexOf(' ');
                 file = Optional.of(new HubFile(

@@ -50,7 +50,7 @@ abstract class XetFixture {
     static HubAnswer file(Digest digest, long sizeBytes) {
         Map<String, String> headers = Map.of("etag", '"' + digest.hex() + '"', "x-repo-commit", COMMIT);
         return new HubAnswer(
-                200, new TreeMap<>(headers), Optional.of(new HubAnswer.HubFile(digest, sizeBytes)), new byte[0]);
+                200, new TreeMap<>(headers), Optional.of(new HubAnswer.HubFile(digest, sizeBytes)), new byte[0], true);
     }
 
     void hubHas(Digest digest, long sizeBytes) {

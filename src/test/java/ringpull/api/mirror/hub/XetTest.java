@@ -80,6 +80,17 @@ class XetTest extends XetFixture {
     }
 
     @Test
+    void aBranchIsOfferedXetOnlyIfTheHubOffersItToo() throws Exception {
+        HubAnswer usual = file(WEIGHTS.digest(), WEIGHTS.bytes().length);
+        mirror.hub.answers(_ ->
+                new Hub.Response(new HubAnswer(200, usual.headers(), usual.file(), new byte[0]), Optional.empty()));
+
+        assertThat(route()).isEmpty();
+        assertThat(header(mirror.head(FILE.replace("main", COMMIT), "User-Agent", AGENT), "x-xet-hash"))
+                .isNotEmpty();
+    }
+
+    @Test
     void theRequestForATokenStartsTheDownloadUnlessTheFileIsAShard() throws Exception {
         hubHas(WEIGHTS.digest(), 8 << 20);
         String route = route();

@@ -103,8 +103,12 @@ final class XetExchange {
         // Larger files would evict each other between two xorbs. A response over plain HTTP keeps its file open.
         boolean fits = file.sizeBytes() <= hub.storeLimitBytes().getAsLong() / FILES_AT_ONCE
                 || exchange.context().blobs().isStored(file.digest());
+        // A client that is offered Xet, but lacks it, requests the branch again, and may get the next commit's file.
+        boolean isAsSafeAsHub =
+                answer.hasXet() || hubRequest.address().hubPath().isFixed();
         // A client ignores the Location beside an offer, so its download of a dataset could be taken for a stream.
-        boolean prefersXet = client.route() == HubClient.Route.DIRECT
+        boolean prefersXet = isAsSafeAsHub
+                && client.route() == HubClient.Route.DIRECT
                 && !client.declinesXet()
                 && !resumesFiles(client)
                 && !hubRequest.path().isDatasetFile();
