@@ -335,7 +335,7 @@ class CommandLineAppTest {
 
     private static String[] setup(Path hosts, Path config, String... more) {
         List<String> arguments = new ArrayList<>(List.of("setup", "containerd", "--hosts-dir", hosts.toString()));
-        arguments.addAll(List.of("--containerd-config", config.toString()));
+        arguments.addAll(List.of("--containerd-config", config.toString(), "--mirror=http://127.0.0.1:7745"));
         arguments.addAll(List.of(more));
         return arguments.toArray(String[]::new);
     }

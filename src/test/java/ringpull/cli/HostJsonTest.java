@@ -23,6 +23,8 @@ import ringpull.host.containerd.IngestRepair;
 
 /** All keys of {@code --json}, and the types behind them, of the commands that examine or change this host. */
 class HostJsonTest {
+    private static final String MIRROR = "--mirror=http://127.0.0.1:7745";
+
     @TempDir
     Path directory;
 
@@ -100,7 +102,13 @@ class HostJsonTest {
         Files.writeString(hosts.resolve("_default/hosts.toml"), "server = \"https://elsewhere.example\"\n");
 
         Ran ran = Ran.of(
-                "setup", "containerd", "--force", "--json", "--hosts-dir=" + hosts, "--containerd-config=" + config);
+                "setup",
+                "containerd",
+                "--force",
+                MIRROR,
+                "--json",
+                "--hosts-dir=" + hosts,
+                "--containerd-config=" + config);
 
         ObjectNode answer = (ObjectNode) ran.json();
         assertThat(List.of(answer.remove("removed"), answer.remove("advice"))).allMatch(JsonNode::isArray);
@@ -114,7 +122,7 @@ class HostJsonTest {
     void setupPodman() throws IOException {
         Path podman = directory.resolve("registries.conf.d");
         Files.writeString(directory.resolve("registries.conf"), "[[registry]]\nprefix = \"quay.io\"\n");
-        String[] setup = {"setup", "podman", "--json", "--registries-dir=" + podman, "docker.io", "quay.io"};
+        String[] setup = {"setup", "podman", MIRROR, "--json", "--registries-dir=" + podman, "docker.io", "quay.io"};
 
         ObjectNode answer = (ObjectNode) Ran.of(setup).json();
 
@@ -128,8 +136,9 @@ class HostJsonTest {
     void setupStargz() throws IOException {
         Path file = directory.resolve("config.toml");
 
-        ObjectNode answer = (ObjectNode) Ran.of("setup", "stargz", "--json", "--stargz-config=" + file, "docker.io")
-                .json();
+        ObjectNode answer =
+                (ObjectNode) Ran.of("setup", "stargz", MIRROR, "--json", "--stargz-config=" + file, "docker.io")
+                        .json();
 
         assertThat(answer.remove("removed")).isEmpty();
         assertThat(types(answer))

@@ -56,6 +56,8 @@ class DockerJoinTest extends ClusterFixture {
                         temp.resolve("ringpull.toml"), """
                             [node]
                             state = "%s"
+                            [mirror]
+                            port = 7745
                             [peer]
                             secret_file = "%s"
                             [ring]

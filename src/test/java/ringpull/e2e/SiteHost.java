@@ -25,6 +25,8 @@ import ringpull.demo.SampleImage.Layer;
  * of its own, so that one setup covers a whole table.
  */
 final class SiteHost {
+    private static final String MIRROR = "[mirror]\nport = 7745";
+
     static final String CACHE = "cache.test";
     static final String LOCKED_CACHE = "locked.test";
 
@@ -125,7 +127,9 @@ final class SiteHost {
             [containerd]
             share = "off"
             %s
-            """.formatted(directory.resolve("state"), more));
+            """.formatted(
+                        directory.resolve("state"),
+                        more.contains("[mirror]") ? more.replace("[mirror]", MIRROR) : more + "\n" + MIRROR));
         List<String> command = new ArrayList<>(NodeProcess.command(concat(List.of("daemon"), options)));
         command.addAll(1, Cluster.STRETCHED);
         Process daemon = host.spawn(name, concat(inside(), command));

@@ -60,6 +60,28 @@ class MirrorOptionTest {
         assertThat(hosts.resolve("_default/hosts.toml")).content().contains("[host.\"http://127.0.0.1:9\"]");
     }
 
+    @Test
+    void setupRefusesAHighPortUnlessItIsStated(@TempDir Path directory) throws IOException {
+        Path config = Files.writeString(directory.resolve("ringpull.toml"), "");
+        Path hosts = directory.resolve("certs.d");
+        String[] setup = {
+            "setup",
+            "containerd",
+            "--config=" + config,
+            "--hosts-dir=" + hosts,
+            "--containerd-config=" + directory.resolve("none")
+        };
+
+        Ran refused = Ran.of(setup);
+
+        assertThat(refused.exitCode()).isEqualTo(2);
+        assertThat(refused.err()).contains("port = 330");
+        assertThat(hosts).doesNotExist();
+        Files.writeString(config, "[mirror]\nport = 7745\n");
+        Ran.of(setup);
+        assertThat(hosts.resolve("_default/hosts.toml")).content().contains("127.0.0.1:7745");
+    }
+
     /** As when a package is removed. */
     @Test
     void undoReportsAFileThatStillNamesTheMirror(@TempDir Path directory) throws IOException {

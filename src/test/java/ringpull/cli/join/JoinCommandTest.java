@@ -65,7 +65,7 @@ class JoinCommandTest {
         Path secret = Files.writeString(
                 directory.resolve("ring.secret"), RingSecret.create().text());
 
-        Ran ran = join("127.0.0.1:" + port, "--secret-file", secret.toString());
+        Ran ran = join("127.0.0.1:" + port, "--secret-file", secret.toString(), "--no-containerd", "--no-docker");
 
         assertThat(ran.exitCode()).isEqualTo(1);
         assertThat(ran.out())
@@ -76,6 +76,18 @@ class JoinCommandTest {
         assertThat(ran.err()).contains("nothing was changed");
         assertThat(directory.resolve("ringpull.toml")).doesNotExist();
         assertThat(directory.resolve("secret")).doesNotExist();
+    }
+
+    @Test
+    void theDefaultPortIsRefusedBeforeAnythingChanges() throws IOException {
+        Path secret = Files.writeString(
+                directory.resolve("ring.secret"), RingSecret.create().text());
+
+        Ran ran = join("127.0.0.1", "--secret-file", secret.toString());
+
+        assertThat(ran.exitCode()).isEqualTo(2);
+        assertThat(ran.err()).contains("[mirror] port");
+        assertThat(directory.resolve("ringpull.toml")).doesNotExist();
     }
 
     @Test
@@ -204,6 +216,8 @@ class JoinCommandTest {
                 directory.resolve("ringpull.toml"), """
                     [node]
                     control_socket = "%s"
+                    [mirror]
+                    port = 7745
                     [peer]
                     secret_file = "%s"
                     [ring]

@@ -44,8 +44,8 @@ class ConfigFileTest {
                         + " isQuotaDefault=true]");
         assertThat(config.users()).hasToString("Users[groups=[], share=Share[share=0.25]]");
         assertThat(config.mirror())
-                .hasToString("Mirror[address=127.0.0.1, port=7745, tagStaleLimit=Optional.empty, checkRuntime=true,"
-                        + " privateAddresses=AUTO, certsDirectories=[], excluded=[]]");
+                .hasToString("Mirror[address=127.0.0.1, port=7745, isPortStated=false, tagStaleLimit=Optional.empty,"
+                        + " checkRuntime=true, privateAddresses=AUTO, certsDirectories=[], excluded=[]]");
         assertThat(config.gateway()).isEqualTo(new GatewayConfig(true, GatewayConfig.Serving.CONFIGURED, false));
         assertThat(config.handoff()).hasToString("Handoff[mode=AUTO, headerWait=PT10S, bodyWait=PT1M]");
         assertThat(config.prefetch())
@@ -201,8 +201,8 @@ class ConfigFileTest {
                 .hasToString("Store[quota=Bytes[bytes=1649267441664], minFree=Optional[Bytes[bytes=1000]], scrub=PT0S,"
                         + " maxBlobs=2000000, isQuotaDefault=false]");
         assertThat(config.mirror())
-                .hasToString("Mirror[address=::1, port=0, tagStaleLimit=Optional[PT168H], checkRuntime=false,"
-                        + " privateAddresses=AUTO, certsDirectories=[], excluded=[]]");
+                .hasToString("Mirror[address=::1, port=0, isPortStated=true, tagStaleLimit=Optional[PT168H],"
+                        + " checkRuntime=false, privateAddresses=AUTO, certsDirectories=[], excluded=[]]");
         assertThat(config.registries().getFirst())
                 .hasToString("Registry[name=registry.example:5000, endpoints=[http://cache.example:5000/v2,"
                         + " https://registry.example:5000], credential=Optional[Credential[u, …]],"

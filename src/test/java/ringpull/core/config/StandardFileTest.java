@@ -55,8 +55,13 @@ class StandardFileTest {
         assertThat(written)
                 .usingRecursiveComparison()
                 .usingOverriddenEquals()
-                .ignoringFields("registries", "libraries", "shares", "policies", "containerd", "limits", "prefetch")
+                .ignoringFields(
+                        "registries", "libraries", "shares", "policies", "containerd", "limits", "prefetch", "mirror")
                 .isEqualTo(defaults);
+        assertThat(written.mirror())
+                .usingRecursiveComparison()
+                .ignoringFields("isPortStated")
+                .isEqualTo(defaults.mirror());
         assertThat(written.containerd())
                 .isEqualTo(new Config.Containerd(
                         defaults.containerd().namespaces(),

@@ -43,7 +43,27 @@ public final class MirrorOption {
         if (mirror.isPresent()) {
             return mirror.get();
         }
-        return undo ? ANY : urlOf(configuration(config).mirror());
+        return undo ? ANY : urlForRuntimes(configuration(config).mirror());
+    }
+
+    /** Returns the URL for a command that changes no runtime's settings. */
+    public URI url() throws ConfigException, CommandFailed {
+        return mirror.isPresent() ? mirror.get() : urlOf(configuration(config).mirror());
+    }
+
+    /** Refuses the default port, because any user can listen on it while the daemon is stopped. */
+    public static URI urlForRuntimes(Config.Mirror mirror) throws CommandFailed {
+        if (!mirror.isPortStated()) {
+            throw new CommandFailed(
+                    ExitCode.WRONG_USAGE,
+                    "[mirror] port is not set. While the daemon is stopped, any user of this host could listen on the"
+                            + " default port "
+                            + mirror.port()
+                            + " and supply images. Set port = 330 and restart the daemon, or accept that risk with"
+                            + " port = "
+                            + mirror.port());
+        }
+        return urlOf(mirror);
     }
 
     public Config configuration() throws ConfigException {

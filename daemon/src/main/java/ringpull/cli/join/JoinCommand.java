@@ -18,12 +18,14 @@ import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 import ringpull.api.client.CommandFailed;
 import ringpull.api.client.ExitCode;
+import ringpull.cli.common.MirrorOption;
 import ringpull.cli.join.LocalContainerd.Installation;
 import ringpull.cli.join.SeedReport.Way;
 import ringpull.core.config.ConfigFile;
 import ringpull.core.files.TextFile;
 import ringpull.core.pki.RingSecret;
 import ringpull.core.text.HostList;
+import ringpull.host.setup.DockerSetup;
 import ringpull.host.setup.SetupFailed;
 
 /** {@code ringpull join}. */
@@ -158,6 +160,9 @@ public final class JoinCommand implements Callable<Integer> {
         } catch (ManualEditRequired e) {
             daemon.report(e);
             return ExitCode.ACTION_NEEDED;
+        }
+        if (!withoutContainerd || (!withoutDocker && DockerSetup.isWanted(containerd.docker()))) {
+            var _ = MirrorOption.urlForRuntimes(plan.config().mirror()); // fails before anything has changed
         }
         SeedReport report = SeedReport.ask(plan.config(), secrets);
         report.lines().forEach(out::println);

@@ -75,7 +75,7 @@ public final class RepairContainerdCommand implements Callable<Integer> {
     public Integer call() throws IOException, InterruptedException {
         List<IngestRepair.Result> results;
         try (ContentClient containerd = ContentClient.open(address)) {
-            results = new IngestRepair(containerd, root, mirror.url(false)).run(dryRun);
+            results = new IngestRepair(containerd, root, mirror.url()).run(dryRun);
         }
         PrintWriter out = spec.commandLine().getOut();
         if (json) {

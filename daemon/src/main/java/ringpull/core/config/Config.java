@@ -240,6 +240,7 @@ public record Config(
     }
 
     /**
+     * @param isPortStated whether the file has the port, and not only its default applies
      * @param tagStaleLimit maximum age of a tag record that is served while the origin is unreachable; empty if it is not configured
      * @param checkRuntime whether a container runtime that does not use the mirror is a problem
      * @param certsDirectories the container runtimes' {@code certs.d} directories; empty to detect them
@@ -248,6 +249,7 @@ public record Config(
     public record Mirror(
             String address,
             int port,
+            boolean isPortStated,
             Optional<Duration> tagStaleLimit,
             boolean checkRuntime,
             PrivateAddresses privateAddresses,

@@ -57,6 +57,10 @@ final class Keys {
                 key, Optional.empty(), value -> "".equals(value) ? Optional.empty() : Optional.of(parser.apply(value)));
     }
 
+    boolean has(String key) {
+        return value(key) != null;
+    }
+
     Keys table(String key) {
         known.add(key);
         Object value = value(key);

@@ -31,6 +31,7 @@ final class RegistryReader {
         Config.Mirror mirror = new Config.Mirror(
                 address,
                 port,
+                keys.has("port"),
                 keys.find("tag_stale_max", Values.duration(ZERO, ofDays(30))),
                 keys.get("check_runtime", true, Values::flag),
                 keys.get("private_addresses", PrivateAddresses.AUTO, Values.oneOf(PrivateAddresses.class)),
