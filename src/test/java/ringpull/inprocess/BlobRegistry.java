@@ -60,6 +60,8 @@ public class BlobRegistry implements AutoCloseable {
         return LocalServer.start(port.address(), tls, "/", exchange -> {
             requests.add(new Request(
                     exchange.getRequestMethod(), exchange.getRequestURI().getPath(), LocalServer.range(exchange)));
+            // As at Docker Hub, a check is then a HEAD, so that each GET is a download.
+            exchange.getResponseHeaders().set("RateLimit-Limit", "100;w=21600");
             valve.awaitAnswering();
             answer(exchange);
         });

@@ -102,9 +102,9 @@ public final class ChangingRegistry implements AutoCloseable {
             Token token,
             int status,
             String digest) {
-        /** Whether the request was about a name, and no download. */
+        /** A check may be a GET, so it looks like the download of a manifest. */
         boolean isCheck() {
-            return isManifest && (method.equals("HEAD") || !reference.contains(":"));
+            return isManifest;
         }
     }
 

@@ -10,6 +10,7 @@ import java.util.Map;
 import java.util.Optional;
 import org.junit.jupiter.api.AfterEach;
 import ringpull.cli.Ran;
+import ringpull.core.config.Config;
 import ringpull.core.limits.Timeouts;
 import ringpull.core.limits.Wait;
 
@@ -57,18 +58,29 @@ abstract class ChangingRegistryFixture extends LocalRingFixture {
 
     /** Runs {@code ringpull pull --json} for a name without the registry, whatever its exit code. */
     Ran command(LocalNode node, boolean hasLogin, String name) throws IOException {
+        return command(node.socket(), node, hasLogin, name);
+    }
+
+    /** The same as an ordinary user. The node needs {@link SquashfsFixture#USERS}. */
+    Ran userCommand(LocalNode node, boolean hasLogin, String name) throws IOException {
+        return command(Config.Users.socket(node.socket()), node, hasLogin, name);
+    }
+
+    private Ran command(Path socket, LocalNode node, boolean hasLogin, String name) throws IOException {
         Path home = Files.createDirectories(temp.resolve(node + "-" + hasLogin));
         if (hasLogin) {
-            Files.writeString(
-                    home.resolve("config.json"),
-                    "{\"auths\":{\"%s\":{\"auth\":\"%s\"}}}"
-                            .formatted(ChangingRegistry.NAME, ModelledClient.login(node.name())));
+            Files.writeString(home.resolve("config.json"), dockerConfig(node));
         }
         return Ran.pull(
-                node.socket(),
+                socket,
                 Map.of("HOME", home.toString(), "DOCKER_CONFIG", home.toString()),
                 "--json",
                 ChangingRegistry.NAME + "/" + name);
+    }
+
+    static String dockerConfig(LocalNode node) {
+        return "{\"auths\":{\"%s\":{\"auth\":\"%s\"}}}"
+                .formatted(ChangingRegistry.NAME, ModelledClient.login(node.name()));
     }
 
     /** A pull of containerd, without a login. */

@@ -24,8 +24,7 @@ final class LastAnswers {
 
     /** The only digest that a node with this login may deliver; empty if it must fail. */
     Optional<String> allowed(String login, String repository, String reference) {
-        Predicate<Answer> applies = answer -> Set.of(200, 404).contains(answer.status())
-                || (answer.status() == 412 && answer.token().login().equals(login));
+        Predicate<Answer> applies = appliesTo(login);
         int last = last(applies.and(about(repository, reference)));
         if (last < 0 || answers.get(last).status() != 200 || isDenied(all, login, repository)) {
             return Optional.empty();
@@ -35,6 +34,17 @@ final class LastAnswers {
                 .filter(_ -> answers.get(last(applies.and(about(repository, digest))))
                                 .status()
                         == 200);
+    }
+
+    /** Whether the last answer for a manifest, if there is one, was a refusal. */
+    boolean isRefused(String login, String repository, String digest) {
+        int last = last(appliesTo(login).and(about(repository, digest)));
+        return last >= 0 && answers.get(last).status() != 200;
+    }
+
+    private static Predicate<Answer> appliesTo(String login) {
+        return answer -> Set.of(200, 404).contains(answer.status())
+                || (answer.status() == 412 && answer.token().login().equals(login));
     }
 
     /** Whether nothing casts doubt on the last answer: no login is denied a repository, or has been refused anything since. */

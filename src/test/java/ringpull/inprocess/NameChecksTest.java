@@ -10,7 +10,6 @@ import java.net.Socket;
 import java.net.http.HttpResponse;
 import java.time.Duration;
 import java.util.List;
-import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Future;
 import org.junit.jupiter.api.Test;
@@ -165,16 +164,20 @@ class NameChecksTest extends ChangingRegistryFixture {
     }
 
     @Test
-    void silenceIsAnOutageUntilTheRegistryAnswersAgain() throws Exception {
+    void afterSilenceADigestGetsItsRecordAtOnceAndATagWaitsForASlowAnswer() throws Exception {
         Future<HttpResponse<byte[]>> waiting = waitingRequest();
         LocalNode node = ring.node("n1");
 
         ring.clock().advance(Wait.REGISTRY_SILENCE);
 
         assertThat(digest(LocalRing.outcomeOf(waiting))).isEqualTo(OLD.root());
-        assertThat(digest(get(node, "v1"))).as("a later pull").isEqualTo(OLD.root());
+        Future<HttpResponse<byte[]>> later = ring.inBackground(() -> get(node, "v1"));
+        assertThat(digest(get(node, OLD.root()))).isEqualTo(OLD.root());
+        assertThat(get(node, "without-record").statusCode())
+                .as("after a second")
+                .isEqualTo(424);
         mayAnswer.countDown();
-        Await.until("the new image", () -> digest(get(node, "v1")).equals(NEW.root()));
+        assertThat(digest(LocalRing.outcomeOf(later))).isEqualTo(NEW.root());
     }
 
     @ParameterizedTest
@@ -249,24 +252,6 @@ class NameChecksTest extends ChangingRegistryFixture {
                 .toList();
     }
 
-    @ParameterizedTest
-    @EnumSource
-    void aPullOfAKnownIndexSendsOneHead(ModelledClient.Kind kind) throws Exception {
-        registry.push(APP, "v1", OLD);
-        LocalNode node = grow(1).getFirst();
-        assertThat(command(node, false, APP + ":v1").exitCode()).isZero();
-
-        for (String reference : List.of("v1", OLD.root(), OLD.root())) {
-            int before = registry.answers().size();
-            ModelledClient client = through(node, kind, false);
-
-            assertThat(client.pull(APP, reference)).isEqualTo(Optional.of(OLD.root()));
-
-            assertThat(client.refusals).isEmpty();
-            assertThat(requestsAfter(before)).containsExactly("HEAD " + reference);
-        }
-    }
-
     @Test
     void aRolloutSendsOneCheck() throws Exception {
         registry.push(APP, "v1", OLD);
@@ -279,6 +264,6 @@ class NameChecksTest extends ChangingRegistryFixture {
         }
         assertThat(requestsAfter(0))
                 .filteredOn(request -> !request.startsWith("GET sha256:"))
-                .hasSize(1);
+                .containsExactly("HEAD v1", "GET v1"); // the HEAD shows that this registry does not count downloads
     }
 }

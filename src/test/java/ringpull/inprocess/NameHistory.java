@@ -12,6 +12,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Random;
 import java.util.Set;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.IntStream;
 import ringpull.cli.Ran;
 import ringpull.inprocess.ChangingRegistry.Answer;
@@ -98,6 +99,8 @@ final class NameHistory {
                 fail(Fault.NONE);
             } else if (choice < 8) {
                 fail(any(List.copyOf(EnumSet.complementOf(EnumSet.of(Fault.NONE)))));
+            } else if (choice >= 96 && registry.fault() == Fault.NONE) {
+                moveTagAndFailOnce();
             } else if (choice >= 92) {
                 push();
             } else if (choice >= 82) {
@@ -135,10 +138,45 @@ final class NameHistory {
             images.add(Image.of(images.size(), random.nextBoolean()));
         }
         Image image = random.nextInt(4) == 0 ? recent(images) : images.getLast();
-        Name tag = new Name(any(REPOSITORIES), any(TAGS));
+        push(new Name(any(REPOSITORIES), any(TAGS)), image);
+    }
+
+    private void push(Name tag, Image image) {
         log.add("push " + tag + " = " + image.root());
         registry.push(tag.repository(), tag.reference(), image);
         pushed.addAll(List.of(tag, new Name(tag.repository(), image.root())));
+    }
+
+    /** A single server error is no outage, whatever its Retry-After says. The first pull ends any earlier pause. */
+    private void moveTagAndFailOnce() throws IOException, InterruptedException {
+        Name tag = new Name(any(REPOSITORIES), any(TAGS));
+        Pull pull = new Pull(any(nodes), any(List.of(Client.values())), false, tag);
+        compare(pull);
+        images.add(Image.of(images.size(), random.nextBoolean()));
+        push(tag, images.getLast());
+        log.add("one 503");
+        AtomicBoolean mayFail = new AtomicBoolean(true);
+        registry.rule((exchange, token) -> {
+            boolean fails = token.isOfNode()
+                    && exchange.getRequestURI().getPath().endsWith("/manifests/" + tag.reference())
+                    && mayFail.getAndSet(false);
+            if (fails) {
+                exchange.getResponseHeaders().set("Retry-After", "3600");
+                registry.refuse(exchange, 503, "UNAVAILABLE", "busy");
+            }
+            return fails;
+        });
+        compare(pull);
+        registry.rule((_, _) -> false);
+    }
+
+    /** The manifest for this platform, which is the root itself unless that is an index. */
+    private String platform(String root) {
+        return images.stream()
+                .filter(image -> image.root().equals(root))
+                .map(image -> image.manifests().getLast().digest().toString())
+                .findFirst()
+                .orElse(root);
     }
 
     private void withdrawOrRestore() {
@@ -155,7 +193,8 @@ final class NameHistory {
                 registry.privateRepositories.add(name.repository());
             }
             case 2 -> {
-                String manifest = name.repository() + "@" + registry.digestOf(name.repository(), name.reference());
+                String root = registry.digestOf(name.repository(), name.reference());
+                String manifest = name.repository() + "@" + (random.nextBoolean() ? root : platform(root));
                 log.add("block " + manifest);
                 registry.blocked.add(manifest);
             }
@@ -175,12 +214,13 @@ final class NameHistory {
     private int status(Pull pull, String login) {
         return switch (registry.fault()) {
             case ERROR_500, ERROR_503, NO_CONNECTION -> 503;
-            default ->
-                registry.status(
-                        new Token(login, pull.node().name(), false),
-                        pull.name().repository(),
-                        true,
-                        pull.name().reference());
+            default -> {
+                Token token = new Token(login, pull.node().name(), false);
+                String repository = pull.name().repository();
+                String root = registry.digestOf(repository, pull.name().reference());
+                int ofRoot = registry.status(token, repository, true, root);
+                yield ofRoot == 200 ? registry.status(token, repository, true, platform(root)) : ofRoot;
+            }
         };
     }
 
@@ -216,10 +256,12 @@ final class NameHistory {
         Name name = pull.name();
         Await.until("a pull that follows the registry's last answer", NOTICES, () -> {
             LastAnswers last = new LastAnswers(answersToNodes());
-            Optional<String> allowed = last.allowed(pull.nodeLogin(), name.repository(), name.reference());
+            Optional<String> allowed = last.allowed(pull.nodeLogin(), name.repository(), name.reference())
+                    .filter(root -> !last.isRefused(pull.nodeLogin(), name.repository(), platform(root)));
             boolean isRequired = allowed.filter(root -> cached.contains(name.repository() + "@" + root))
                             .isPresent()
-                    && last.isUndisputed(name.repository(), name.reference());
+                    && last.isUndisputed(name.repository(), name.reference())
+                    && last.isUndisputed(name.repository(), platform(allowed.get()));
             Optional<String> root = through(pull).root();
             if (root.equals(allowed) || (root.isEmpty() && !isRequired)) {
                 survived += root.isPresent() ? 1 : 0;

@@ -383,6 +383,7 @@ final class Daemon implements AutoCloseable {
                         fetching.names,
                         fetching.signatures.map(Signatures::images),
                         fetching::requestExcludes,
+                        fetching.closed::declinesDocker,
                         unpack.pulls,
                         new EarlyLayers(
                                 fetching.fetcher::smallLayers,

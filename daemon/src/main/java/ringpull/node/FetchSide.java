@@ -22,6 +22,7 @@ import ringpull.catalog.resolve.Abbreviations;
 import ringpull.catalog.resolve.Catalog;
 import ringpull.catalog.signature.SignatureSources;
 import ringpull.catalog.signature.Signatures;
+import ringpull.catalog.tag.HeldTags;
 import ringpull.catalog.tag.PinRecords;
 import ringpull.catalog.tag.PinnedNames;
 import ringpull.catalog.tag.PinnedTags;
@@ -107,6 +108,8 @@ final class FetchSide {
     final SharedHub hub;
     final UrlFiles urls;
     final Shares shares;
+    final ClosedDirectories closed;
+    final HeldTags heldTags;
     final NameRecorder names;
     final PrivateImages privateImages;
     final PublishSide published;
@@ -132,8 +135,7 @@ final class FetchSide {
         HttpEnvironment http = HttpEnvironment.real().with(node.timeouts()).with(pauses);
         authorities = http.authorities();
         CertsDirectories certs = new CertsDirectories(config.mirror(), clock);
-        ClosedDirectories closed =
-                new ClosedDirectories(certs, () -> Precedence.of(live.of(LiveConfig.Part.REGISTRIES)), clock);
+        closed = new ClosedDirectories(certs, () -> Precedence.of(live.of(LiveConfig.Part.REGISTRIES)), clock);
         meters.problems().watch(ProblemList.Kind.CLIENT, closed::problems);
         registries = new OciOrigin(tables, site(config.mirror(), certs, closed, store.tags(), clock), http);
         pauses.identifyRoutesWith(registries::route);
@@ -194,6 +196,8 @@ final class FetchSide {
         PinnedTags pinnedTags =
                 new PinnedTags(tags.records(), pins, (name, root) -> isInRing(name, root, pins), store::hasLastingPin);
         images = new RegistryTags(tags, pinnedTags, node.timeouts());
+        heldTags = new HeldTags(
+                origin, tags.records(), root -> members.ring.holders(root).size() + 1);
         hub = hub(models, hubAccess, pins);
         published = parts.add("published names", new PublishSide(node, members, this));
         pulls = new ContentPulls(published.and(images), blobs, journal, privateImages::name, node.timeouts());

@@ -73,6 +73,7 @@ final class JobSide implements AutoCloseable {
                                 .toList(),
                         new CertsDirectories(config.mirror(), clock)::registries,
                         fetching.names,
+                        fetching.heldTags,
                         node.journal(),
                         throttle));
         Library library = parts.add("library", Library.start(config, store, node.journal(), throttle));

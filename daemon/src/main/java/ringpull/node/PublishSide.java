@@ -4,6 +4,7 @@ import io.grpc.BindableService;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -79,6 +80,12 @@ final class PublishSide implements AutoCloseable {
             @Override
             public TagOutcome resolve(ImageName name, Asker asker) throws InterruptedException {
                 return name.isPublished() ? names().resolve(name) : tags.resolve(name, asker);
+            }
+
+            @Override
+            public Optional<TagOutcome.Unresolved> refusal(ImageName manifest, TagOutcome.Resolved root)
+                    throws InterruptedException {
+                return tags.refusal(manifest, root);
             }
         };
     }

@@ -72,10 +72,20 @@ public abstract sealed class OriginException extends Exception {
         };
     }
 
-    /**
-     * Whether a client on this node would meet the fault too: no connection, a timeout, a 5xx or an expired certificate. Only then may a
-     * recorded answer be used. A 429 is an outage only for the credentials that have met it, so callers decide that.
-     */
+    public final OriginReply reply() {
+        if (extent != Extent.NONE) {
+            return OriginReply.REFUSED;
+        }
+        if (status == 429) {
+            return OriginReply.LIMITED;
+        }
+        if (isOutage) {
+            return this instanceof Unreachable ? OriginReply.DOWN : OriginReply.PARTLY_DOWN;
+        }
+        return OriginReply.of(reason());
+    }
+
+    /** Whether a client on this node would meet the fault too: no connection, a timeout, a 5xx or an expired certificate. */
     public final boolean isOutage() {
         return isOutage;
     }
@@ -208,12 +218,25 @@ public abstract sealed class OriginException extends Exception {
 
     /** 401 or 403, a registry's 412 or 451, or this node's credentials cannot be used. */
     public static final class Denied extends OriginException {
+        private boolean isOfLogin;
+
         public Denied(String message) {
             this(message, Extent.REPOSITORY);
         }
 
         public Denied(String message, Extent extent) {
             super(message, extent);
+        }
+
+        /** Marks this as {@link #isOfLogin}. */
+        public Denied ofLogin() {
+            isOfLogin = true;
+            return this;
+        }
+
+        /** Whether the login after a challenge has failed, so that another request for the same content would fail too. */
+        public boolean isOfLogin() {
+            return isOfLogin;
         }
     }
 

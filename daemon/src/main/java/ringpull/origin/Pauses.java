@@ -300,6 +300,11 @@ public final class Pauses {
                 .map(Pauses::failure);
     }
 
+    /** Whether such requests have recently met a server error, and none has succeeded since. */
+    public boolean followsServerError(RequestKind kind) {
+        return known(kind).anyMatch(pause -> !pause.pause.isRateLimit());
+    }
+
     /** Returns the pause for a member whose request to this node has failed, also if a probe is due. */
     public Optional<OriginPause> forMember(RequestKind kind) {
         return widest(kind, _ -> true)

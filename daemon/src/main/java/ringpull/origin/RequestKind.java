@@ -80,6 +80,10 @@ public record RequestKind(Source source, OriginPause.Key key, Optional<String> a
         return new RequestKind(source, key, header);
     }
 
+    public boolean isLookup() {
+        return key.requests() == Requests.LOOKUPS || key.requests().countAtHub();
+    }
+
     /** Whether other members may learn of this request's pause. A client's credentials stay on its node. */
     boolean isShared() {
         return authorization.orElse("").isEmpty();

@@ -176,6 +176,7 @@ class MirrorFetchTest {
                         new NoArrivals(),
                         Optional.empty(),
                         _ -> false,
+                        _ -> false,
                         Optional.empty(),
                         EarlyLayers.NONE),
                 new HubContext(

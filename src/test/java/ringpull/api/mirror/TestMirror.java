@@ -102,6 +102,7 @@ public final class TestMirror implements AutoCloseable {
                         new NoArrivals(),
                         Optional.empty(),
                         settings::excludes,
+                        "closed.test"::equals,
                         Optional.empty(),
                         EarlyLayers.NONE),
                 new HubContext(

@@ -1,12 +1,15 @@
 package ringpull.catalog.tag;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -17,8 +20,10 @@ import ringpull.core.blob.ImageName;
 import ringpull.core.blob.OriginVerdict;
 import ringpull.core.blob.Reason;
 import ringpull.core.blob.Repository;
+import ringpull.core.limits.NameRequest;
 import ringpull.core.limits.ResponseWatch;
 import ringpull.core.limits.Wait;
+import ringpull.origin.NextStep.Login;
 import ringpull.origin.OriginException;
 import ringpull.origin.SignatureTags;
 import ringpull.transport.Await;
@@ -107,7 +112,7 @@ class RegistryTagsTest extends LookupFixture {
         failWith(OriginException.ofStatus(429, "429", Duration.ZERO));
 
         assertThat(digest(tags.resolve(TAG))).contains(OLD);
-        assertThat(digest(tags.resolve(TAG, new Tags.Asker(Wait.ORIGIN_FAULT, true))))
+        assertThat(digest(tags.resolve(TAG, new Tags.Asker(Wait.ORIGIN_FAULT, NameRequest.HEAD, Login.AT_CLIENT))))
                 .isEmpty();
     }
 
@@ -166,7 +171,7 @@ class RegistryTagsTest extends LookupFixture {
     }
 
     @Test
-    void afterSilenceRecordsAreUsedAtOnceUntilTheRegistryAnswers() throws Exception {
+    void afterSilenceOnlyADigestGetsItsRecordAtOnce() throws Exception {
         var _ = tags.resolve(TAG);
         CountDownLatch gate = hold(NEW);
         Future<TagOutcome> first = threads.submit(() -> tags.resolve(TAG));
@@ -174,13 +179,15 @@ class RegistryTagsTest extends LookupFixture {
         clock.advance(Wait.REGISTRY_SILENCE);
         assertThat(digest(first.get())).contains(OLD);
 
-        Future<TagOutcome> second = threads.submit(() -> tags.resolve(TAG));
-        Await.until("its own request", () -> requests.get() == 3);
+        Future<TagOutcome> byTag = threads.submit(() -> tags.resolve(TAG));
+        Future<TagOutcome> byDigest = threads.submit(() -> tags.resolve(BY_DIGEST));
+        Await.until("their own requests", () -> requests.get() == 4);
         clock.advance(Wait.KNOWN_SILENCE);
-        assertThat(second.get()).asString().contains("still silent");
+        assertThat(byDigest.get()).asString().contains("still silent");
+        assertThatThrownBy(() -> byTag.get(300, TimeUnit.MILLISECONDS)).isInstanceOf(TimeoutException.class);
 
         gate.countDown();
-        assertThat(digest(tags.resolve(TAG))).contains(NEW);
+        assertThat(digest(byTag.get())).contains(NEW);
     }
 
     @Test
@@ -211,7 +218,8 @@ class RegistryTagsTest extends LookupFixture {
         var _ = tags.resolve(TAG);
         origin = () -> OLD;
         AtomicInteger expected = new AtomicInteger();
-        Tags.Asker asker = new Tags.Asker(Wait.ORIGIN_FAULT, true, expected::incrementAndGet);
+        Tags.Asker asker =
+                new Tags.Asker(Wait.ORIGIN_FAULT, NameRequest.HEAD, Login.AT_CLIENT, expected::incrementAndGet);
 
         assertThat(digest(tags.resolve(TAG, asker))).contains(OLD);
         int before = expected.get();

@@ -15,6 +15,7 @@ import ringpull.cluster.home.HomeAnswers.NoDigest;
 import ringpull.cluster.home.HomeAnswers.Reader;
 import ringpull.core.blob.ImageName;
 import ringpull.core.blob.Source;
+import ringpull.core.limits.NameRequest;
 import ringpull.core.limits.Wait;
 import ringpull.origin.OriginException;
 import ringpull.transport.Await;
@@ -55,13 +56,15 @@ class SharedTagsTest extends LookupFixture {
         var _ = hold(OLD);
         AtomicLong nanos = new AtomicLong();
         try (Lookups lookups = new Lookups(scripted, tags.records(), nanos::incrementAndGet, clock.timeouts())) {
-            Lookups.Lookup running = lookups.next(PATH);
+            Lookups.Lookup running = lookups.next(PATH, NameRequest.HEAD);
             nanos.addAndGet(1_000);
-            Lookups.Lookup next = lookups.next(PATH);
+            Lookups.Lookup next = lookups.next(PATH, NameRequest.HEAD);
 
-            assertThat(next).isNotSameAs(running).isSameAs(lookups.next(PATH));
+            assertThat(next).isNotSameAs(running).isSameAs(lookups.next(PATH, NameRequest.HEAD));
             nanos.addAndGet(TimeUnit.MILLISECONDS.toNanos(100));
-            assertThat(lookups.next(PATH)).as("the next one has begun").isNotSameAs(next);
+            assertThat(lookups.next(PATH, NameRequest.HEAD))
+                    .as("the next one has begun")
+                    .isNotSameAs(next);
         }
     }
 

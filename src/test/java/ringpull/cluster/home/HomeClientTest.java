@@ -11,12 +11,13 @@ import org.junit.jupiter.api.Test;
 import ringpull.cluster.home.HomeAnswers.Asking;
 import ringpull.cluster.home.HomeAnswers.NoDigest;
 import ringpull.cluster.home.HomeAnswers.TagResolution;
+import ringpull.core.limits.NameRequest;
 import ringpull.core.limits.ResponseWatch;
 import ringpull.core.limits.RunningTime;
 
 /** A caller polls a home that waits for the origin. */
 class HomeClientTest {
-    private final ResponseWatch watch = new ResponseWatch(RunningTime.PROCESS, false);
+    private final ResponseWatch watch = new ResponseWatch(RunningTime.PROCESS, NameRequest.HEAD, false, false);
 
     @Test
     void eachPollJoinsTheSameLookupAndReportsTheOriginsResponses() throws InterruptedException {

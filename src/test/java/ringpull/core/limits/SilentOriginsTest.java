@@ -22,6 +22,8 @@ class SilentOriginsTest {
         return silent.unlessSilent(
                 PLACE,
                 Wait.REGISTRY_SILENCE,
+                NameRequest.HEAD,
+                false,
                 () -> {
                     clock.advance(time);
                     back.await();

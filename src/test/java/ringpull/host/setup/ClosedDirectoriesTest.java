@@ -17,6 +17,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 import ringpull.core.config.Config;
 import ringpull.core.config.TestConfig;
 import ringpull.core.text.Problem;
@@ -87,6 +88,19 @@ class ClosedDirectoriesTest {
         assertThat(asDaemon("", ClosedDirectories::problems))
                 .map(Problem::subject)
                 .isEqualTo(reported.isEmpty() ? List.of() : List.of(temp + "/" + reported));
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"docker", "docker/certs.d"})
+    void aClosedFolderOfDockerDeclinesOnlyDockerAndIsReportedThen(String path) throws Throwable {
+        assertThat(this.<Boolean>asDaemon("", closed -> closed.declinesDocker("other.test")))
+                .isFalse();
+        Files.setAttribute(temp.resolve(path), "unix:mode", 0700);
+
+        List<Problem> problems =
+                asDaemon("", closed -> closed.declinesDocker("other.test") ? closed.problems() : List.of());
+
+        assertThat(problems).map(Problem::subject).containsExactly(temp + "/" + path);
     }
 
     @Test

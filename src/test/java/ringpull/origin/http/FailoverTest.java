@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
+import com.google.common.base.Splitter;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
@@ -14,6 +15,8 @@ import java.net.Socket;
 import java.net.URI;
 import java.time.Duration;
 import java.util.Collections;
+import java.util.Iterator;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CountDownLatch;
@@ -27,9 +30,11 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import ringpull.core.blob.ByteRange;
+import ringpull.core.limits.NameRequest;
 import ringpull.core.limits.ResponseWatch;
 import ringpull.origin.OriginContract;
 import ringpull.origin.OriginException;
+import ringpull.origin.OriginReply;
 import ringpull.origin.OriginStream;
 import ringpull.transport.Await;
 import ringpull.transport.ReservedPort;
@@ -76,7 +81,8 @@ class FailoverTest extends HttpFixture {
         };
         assertThatThrownBy(() -> origin.ask(KIND, limited)).isInstanceOf(OriginException.Busy.class);
         AtomicInteger sent = new AtomicInteger();
-        ResponseWatch watch = new ResponseWatch(timeouts.clock(), true);
+        ResponseWatch watch = new ResponseWatch(timeouts.clock(), NameRequest.HEAD, true, true);
+        watch.tokenReceived();
 
         watch.run(() -> assertThatThrownBy(() -> origin.ask(KIND, endpoint -> {
                     if (sent.incrementAndGet() <= losses) {
@@ -88,7 +94,49 @@ class FailoverTest extends HttpFixture {
                         OriginException.class, e -> assertThat(e.status()).isEqualTo(lastStatus)));
 
         assertThat(sent.get()).isBetween(2, 3);
-        assertThat(watch.outage().isPresent()).isEqualTo(lastStatus == 0);
+    }
+
+    /** Each error has a long Retry-After, so only the rule for lookups can repeat it. */
+    @ParameterizedTest
+    @CsvSource({
+        "503 200, true, FOUND",
+        "503 503, true, DOWN",
+        "503 404, true, REFUSED",
+        "503 429, true, LIMITED",
+        "503 429, false, DOWN",
+        "429, false, LIMITED"
+    })
+    void aLookupRepeatsAFirstServerErrorOnce(String replies, boolean hasToken, OriginReply expected) throws Exception {
+        Iterator<String> statuses = Splitter.on(' ').split(replies).iterator();
+
+        assertThat(lookUp(endpoints(nobody()).all(), statuses, hasToken)).isEqualTo(expected);
+        assertThat(statuses).isExhausted();
+    }
+
+    @Test
+    void aLookupInAConfirmedPauseIsSentOnce() throws Exception {
+        Failover<HttpEndpoint> origin = endpoints(nobody()).all();
+        var _ = lookUp(origin, List.of("503", "503").iterator(), true);
+
+        assertThat(lookUp(origin, List.of("503").iterator(), true)).isEqualTo(OriginReply.DOWN);
+    }
+
+    private OriginReply lookUp(Failover<HttpEndpoint> origin, Iterator<String> statuses, boolean hasToken)
+            throws InterruptedException {
+        ResponseWatch watch = new ResponseWatch(timeouts.clock(), NameRequest.HEAD, true, true);
+        if (hasToken) {
+            watch.tokenReceived();
+        }
+        try {
+            return watch.call(() -> origin.ask(KIND, _ -> switch (statuses.next()) {
+                case "200" -> OriginReply.FOUND;
+                case "404" -> throw new OriginException.NotFound("404");
+                case String status ->
+                    throw OriginException.ofStatus(Integer.parseInt(status), status, Duration.ofHours(1));
+            }));
+        } catch (OriginException e) {
+            return e.reply();
+        }
     }
 
     @ParameterizedTest

@@ -3,6 +3,7 @@ package ringpull.origin.http;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.google.common.util.concurrent.Uninterruptibles;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
@@ -10,9 +11,12 @@ import java.time.Duration;
 import java.time.InstantSource;
 import java.util.Arrays;
 import java.util.Map;
+import java.util.concurrent.CountDownLatch;
 import org.junit.jupiter.api.Test;
 import ringpull.cluster.swarm.SwarmLimits;
 import ringpull.core.blob.ByteRange;
+import ringpull.core.limits.NameRequest;
+import ringpull.core.limits.ResponseWatch;
 import ringpull.core.limits.Wait;
 import ringpull.origin.OriginContract;
 import ringpull.origin.OriginException;
@@ -93,5 +97,31 @@ class HttpEndpointTest extends HttpFixture {
         assertThatThrownBy(origin::ask)
                 .isInstanceOf(OriginException.Unreachable.class)
                 .hasMessageContaining("a moment ago");
+        assertThatThrownBy(() -> lookUpTag(origin)).hasMessageContaining("a moment ago");
+    }
+
+    @Test
+    void aTagIsLookedUpAtAHostThatWasSilentButAcceptsConnections() throws Exception {
+        CountDownLatch ended = new CountDownLatch(1);
+        CountDownLatch isBack = new CountDownLatch(1);
+        HostileServer server = plain((request, out) -> {
+            now = now.plusSeconds(3);
+            if (request.method().equals("HEAD") || isBack.getCount() > 0) { // no probe ends the silence
+                Uninterruptibles.awaitUninterruptibly(ended);
+            }
+            HostileServer.send(out, 200, BYTES);
+        });
+        var _ = closing(ended::countDown);
+        timeouts = timeouts.with(Wait.ORIGIN_ANSWER, Duration.ofSeconds(2));
+        Endpoints origin = endpoints(server.url());
+        assertThatThrownBy(origin::ask).hasMessageContaining("a moment ago");
+
+        isBack.countDown();
+
+        assertThat(lookUpTag(origin)).isEqualTo(200);
+    }
+
+    private int lookUpTag(Endpoints origin) throws OriginException, InterruptedException {
+        return new ResponseWatch(timeouts.clock(), NameRequest.HEAD, true, false).call(origin::ask);
     }
 }

@@ -9,6 +9,7 @@ import ringpull.catalog.hub.HubToken;
 import ringpull.catalog.hub.ModelName;
 import ringpull.catalog.image.PullFailed;
 import ringpull.catalog.resolve.Caller;
+import ringpull.catalog.resolve.CallerIdentity;
 import ringpull.catalog.resolve.Catalog;
 import ringpull.catalog.resolve.PublishedModels;
 import ringpull.catalog.signature.SignatureVerdict;
@@ -58,14 +59,23 @@ final class SignatureService extends SignatureCheckGrpc.SignatureCheckImplBase {
             throw uncovered(name);
         }
         Optional<Platform> platform = Caller.platform(request.getPlatform());
-        Catalog.Root root = sources.catalog().root(name, platform, request.getDockerConfig());
-        return reply(
+        Catalog.Root root = sources.catalog()
+                .root(
+                        name,
+                        platform,
+                        new CallerIdentity.Node(request.getDockerConfig(), false, request.getHasCredentialHelper()));
+        SignatureReply reply = reply(
                 name,
                 root.digest(),
                 signatures
                         .images()
                         .verify(repository, root.digest(), platform, root.authorization())
                         .orElseThrow(() -> uncovered(name)));
+        return root.warning()
+                .map(text -> reply.toBuilder()
+                        .setDetail(reply.getDetail() + "; " + text)
+                        .build())
+                .orElse(reply);
     }
 
     private SignatureReply model(ModelName name, SignatureRequest request, Signatures signatures)

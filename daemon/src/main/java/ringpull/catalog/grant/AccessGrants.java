@@ -18,13 +18,20 @@ import ringpull.core.blob.Reason;
 import ringpull.core.blob.Repository;
 import ringpull.core.limits.Caches;
 import ringpull.core.limits.FoldedLog;
+import ringpull.core.limits.NameRequest;
+import ringpull.core.limits.ResponseWatch;
+import ringpull.core.limits.RunningTime;
 import ringpull.core.limits.SilentOrigins;
 import ringpull.core.limits.Timeouts;
 import ringpull.core.limits.Wait;
 import ringpull.origin.ClientAccess;
 import ringpull.origin.ClientLogins;
+import ringpull.origin.NextStep;
+import ringpull.origin.NextStep.Login;
+import ringpull.origin.NextStep.Recorded;
 import ringpull.origin.Origin;
 import ringpull.origin.OriginException;
+import ringpull.origin.OriginReply;
 
 /**
  * Decides who may read content that a registry denies to this node. The registry is asked with the client's credentials, and
@@ -48,6 +55,7 @@ public final class AccessGrants {
     private final ClientLogins logins;
     private final RepositoryAccess access;
     private final SilentOrigins silent;
+    private final RunningTime running;
     private final Map<Repository, Answer> challenges;
 
     /** Why clients cannot log in. These expire sooner, because a reload may correct the configuration. */
@@ -73,7 +81,11 @@ public final class AccessGrants {
         /** @param header the registry's WWW-Authenticate header, which is forwarded to the client */
         record Challenge(String header) implements Answer {}
 
-        record Refused(Reason reason, String detail) implements Answer {}
+        record Refused(Reason reason, String detail, OriginReply reply) implements Answer {
+            public Refused(Reason reason, String detail) {
+                this(reason, detail, OriginReply.of(reason));
+            }
+        }
     }
 
     /**
@@ -86,6 +98,7 @@ public final class AccessGrants {
             InstantSource clock,
             Timeouts timeouts) {
         this.silent = new SilentOrigins(timeouts);
+        this.running = timeouts.clock();
         this.registries = registries;
         this.access = access;
         this.logins = logins;
@@ -124,19 +137,27 @@ public final class AccessGrants {
     }
 
     /** The same for the name that a client pulls. An earlier answer counts only in an outage. */
-    public Answer check(ImageName name, Optional<String> authorization) throws InterruptedException {
+    public Answer check(ImageName name, NameRequest request, Optional<String> authorization)
+            throws InterruptedException {
         Repository repository = name.repository();
         if (!isGranted(name, authorization)) {
-            return ask(repository, ContentKind.MANIFEST, name.reference(), authorization, false);
+            return watch(name, request)
+                    .call(() -> ask(repository, ContentKind.MANIFEST, name.reference(), authorization, false));
         }
         Optional<Answer> answer = silent.unlessSilent(
                 new SilentOrigins.Place(repository.wireHost(), repository.wireName()),
                 Wait.REGISTRY_SILENCE,
+                request,
+                false,
                 () -> ask(repository, ContentKind.MANIFEST, name.reference(), authorization, false),
                 _ -> {});
         return answer.isPresent()
                 ? answer.get()
                 : ask(repository, ContentKind.MANIFEST, name.reference(), authorization);
+    }
+
+    private ResponseWatch watch(ImageName name, NameRequest request) {
+        return new ResponseWatch(running, request, ImageName.isTag(name.reference()), false);
     }
 
     /** Whether the registry has recently granted this digest, and accepted these credentials. */
@@ -150,41 +171,45 @@ public final class AccessGrants {
     }
 
     /**
-     * Finds out whether a rate limit that this node has met applies to a client too. If so, the result is a refusal with {@link Reason#BUSY}.
+     * Finds out whether a rate limit that this node has met applies to a client too. A refusal has the reply that the client would get.
      * Blocks.
      *
      * @param logsInHere whether the client answers a challenge of a mirror
      */
-    public Answer checkLimit(ImageName name, Optional<String> authorization, boolean logsInHere)
+    public Answer checkLimit(ImageName name, NameRequest request, Optional<String> authorization, boolean logsInHere)
             throws InterruptedException {
         if (authorization.isPresent()) {
-            return check(name, authorization);
+            return check(name, request, authorization);
         }
         Repository repository = name.repository();
         Answer unknown = new Answer.Refused(Reason.UNREACHABLE, "the client may have a login with a higher limit");
         try {
-            try {
-                if (logsInHere) {
-                    Optional<Answer> known = Optional.ofNullable(challenges.get(repository));
-                    return known.isPresent()
-                            ? known.get()
-                            : registries
-                                    .challenge(repository, name.reference())
-                                    .<Answer>map(Answer.Challenge::new)
-                                    .orElse(unknown);
-                }
-            } catch (OriginException.Forbidden e) {
-                // The client cannot log in here, like any other client.
+            if (logsInHere) {
+                Answer known = challenges.get(repository);
+                return known != null
+                        ? known
+                        : watch(name, NameRequest.HEAD)
+                                .call(() -> registries.challenge(repository, name.reference()))
+                                .<Answer>map(Answer.Challenge::new)
+                                .orElse(unknown);
             }
-            return registries.hasLogins(repository) ? unknown : new Answer.Refused(Reason.BUSY, "there are no logins");
+        } catch (OriginException.Forbidden e) {
+            // The client cannot log in here, like any other client.
         } catch (OriginException e) {
-            return e.status() == 429 ? refusal(e) : unknown;
+            return refusal(e);
+        }
+        try {
+            return registries.hasLogins(repository)
+                    ? unknown
+                    : new Answer.Refused(Reason.BUSY, "there are no logins", OriginReply.LIMITED);
+        } catch (OriginException e) {
+            return e.reply() == OriginReply.LIMITED ? refusal(e) : unknown; // one failure is no outage
         }
     }
 
     /** The registry has said this to the client's own credentials, so the client may read it. */
     private static Answer refusal(OriginException e) {
-        return new Answer.Refused(e.reason(), e.getMessage() + e.explanation().inParentheses());
+        return new Answer.Refused(e.reason(), e.getMessage() + e.explanation().inParentheses(), e.reply());
     }
 
     private Answer ask(
@@ -257,7 +282,7 @@ public final class AccessGrants {
             answer = askForChallenge(repository, reference);
             (answer instanceof Answer.Refused ? obstacles : challenges).put(repository, answer);
         }
-        if (answer instanceof Answer.Refused(Reason _, String why)) {
+        if (answer instanceof Answer.Refused(Reason _, String why, var _)) {
             if (access.status(repository) != RepositoryAccess.Status.ALLOWED) { // otherwise one image is blocked
                 logins.turnedAway(repository, why);
             }
@@ -317,7 +342,7 @@ public final class AccessGrants {
                 if (e.extent() != OriginException.Extent.NONE) {
                     digest.ifPresent(refused -> contents.remove(new Place(repository, refused)));
                 }
-                if (known == null || !(e.isOutage() || e.status() == 429)) {
+                if (known == null || NextStep.after(e.reply(), Login.NONE, Recorded.NAME) != NextStep.USE_RECORD) {
                     throw e;
                 }
                 content = known;

@@ -1,5 +1,6 @@
 package ringpull.catalog.grant;
 
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Future;
@@ -8,8 +9,10 @@ import ringpull.catalog.tag.Tags;
 import ringpull.core.blob.ImageName;
 import ringpull.core.blob.Reason;
 import ringpull.core.blob.Repository;
+import ringpull.core.limits.NameRequest;
 import ringpull.core.limits.Tasks;
 import ringpull.core.limits.Wait;
+import ringpull.origin.NextStep.Login;
 
 /**
  * Resolves names for clients of the mirror, which can log in. If the registry will probably deny this node's own lookup, the client does
@@ -39,7 +42,18 @@ public final class ClientTags implements Tags {
     }
 
     @Override
+    public Optional<TagOutcome.Unresolved> refusal(ImageName manifest, TagOutcome.Resolved root)
+            throws InterruptedException {
+        return tags.refusal(manifest, root);
+    }
+
+    @Override
     public TagOutcome resolve(ImageName tag) throws InterruptedException {
+        return resolve(tag, new Asker(Wait.ORIGIN_FAULT_RUNTIME, NameRequest.HEAD, Login.AT_CLIENT));
+    }
+
+    @Override
+    public TagOutcome resolve(ImageName tag, Asker asker) throws InterruptedException {
         // Completed with the first of these: the end of the lookup, or the challenge.
         CompletableFuture<TagOutcome> outcome = new CompletableFuture<>();
         CountDownLatch denialExpected = new CountDownLatch(1);
@@ -52,8 +66,8 @@ public final class ClientTags implements Tags {
         });
         Future<Boolean> lookup = Tasks.start("client-tag", () -> {
             try {
-                return outcome.complete(
-                        tags.resolve(tag, new Asker(Wait.ORIGIN_FAULT_RUNTIME, true, denialExpected::countDown)));
+                return outcome.complete(tags.resolve(
+                        tag, new Asker(asker.patience(), asker.request(), asker.login(), denialExpected::countDown)));
             } catch (InterruptedException | RuntimeException | Error e) {
                 return outcome.completeExceptionally(e);
             }

@@ -18,9 +18,12 @@ import ringpull.core.blob.Digest;
 import ringpull.core.blob.Grant;
 import ringpull.core.blob.Source;
 import ringpull.core.limits.Caches;
+import ringpull.core.limits.NameRequest;
 import ringpull.core.limits.SilentOrigins;
 import ringpull.core.limits.Timeouts;
 import ringpull.core.limits.Wait;
+import ringpull.origin.NextStep;
+import ringpull.origin.NextStep.Login;
 import ringpull.origin.hub.CommitAnswers;
 import ringpull.origin.hub.CommitFiles;
 import ringpull.origin.hub.HubAnswer;
@@ -103,6 +106,8 @@ public final class HubGrants {
         return silent.unlessSilent(
                         new SilentOrigins.Place(Source.Hub.HOST, path.folder()),
                         Wait.HUB_SILENCE,
+                        NameRequest.HEAD,
+                        !path.isFixed(),
                         () -> askNow(read),
                         HubGrants::discard)
                 .orElse(earlier.get());
@@ -181,7 +186,7 @@ public final class HubGrants {
         try {
             return ModelListing.all(hub, repository, revision, Optional.empty());
         } catch (HubFailed e) {
-            if (authorization.isEmpty() || !(e.isBusy() || e.isNotFound())) {
+            if (e.next(authorization.isEmpty() ? Login.NONE : Login.HERE) != NextStep.TRY_LOGIN) {
                 throw e;
             }
             return ModelListing.all(hub, repository, revision, authorization);
@@ -217,9 +222,10 @@ public final class HubGrants {
                     preferToken(path);
                 }
             } catch (HubFailed e) {
-                if (!e.isBusy()) {
+                NextStep step = e.next(path, Login.HERE);
+                if (step != NextStep.TRY_LOGIN) {
                     return earlier(path, authorization)
-                            .filter(_ -> mayUseRecord(path, e))
+                            .filter(_ -> step == NextStep.USE_RECORD)
                             .orElseThrow(() -> e);
                 }
                 preferToken(path);
@@ -267,7 +273,7 @@ public final class HubGrants {
 
     /** Replaces a failed request with this client's earlier grant, or with the last public answer. */
     private Answer recall(HubRead read, HubFailed failure) throws HubFailed, InterruptedException {
-        if (!mayUseRecord(read.path(), failure)
+        if (failure.next(read.path(), Login.NONE) != NextStep.USE_RECORD
                 || hub.wasJustWritten(read.path())
                 || !read.path().isSharable()) {
             throw failure;
@@ -282,10 +288,6 @@ public final class HubGrants {
                         || response.answer().source(read.path()).isPresent())
                 .map(Answer.Open::new)
                 .orElseThrow(() -> failure);
-    }
-
-    private static boolean mayUseRecord(HubPath path, HubFailed failure) {
-        return failure.isOutage() || (path.isFixed() && !failure.isPermanent());
     }
 
     private HubReply relay(HubRead read) throws HubFailed, InterruptedException {

@@ -24,6 +24,8 @@ import ringpull.core.blob.ImageName;
 import ringpull.core.blob.Reason;
 import ringpull.core.blob.Repository;
 import ringpull.core.blob.Source;
+import ringpull.core.limits.NameRequest;
+import ringpull.core.limits.ResponseWatch;
 import ringpull.core.limits.Retry;
 import ringpull.core.limits.Tasks;
 import ringpull.core.limits.Wait;
@@ -33,8 +35,12 @@ import ringpull.core.text.Remedy;
 import ringpull.fetch.BlobRequest;
 import ringpull.fetch.Blobs;
 import ringpull.fetch.Delivery;
+import ringpull.origin.NextStep;
+import ringpull.origin.NextStep.Login;
+import ringpull.origin.NextStep.Recorded;
 import ringpull.origin.Origin;
 import ringpull.origin.OriginException;
+import ringpull.origin.OriginReply;
 import ringpull.origin.PublicContent;
 import ringpull.origin.TenantAccess;
 
@@ -66,7 +72,7 @@ public final class TenantPull implements AutoCloseable {
     private Optional<OriginException> refusedLogin = Optional.empty();
 
     /** Whether the registry has failed to answer, so that its last answers count. */
-    private volatile boolean isOutage;
+    private volatile boolean usesLastAnswers;
 
     /** The layers of a public image whose download needs the login, and so a private name. */
     private final Set<Digest> privateLayers = ConcurrentHashMap.newKeySet();
@@ -136,7 +142,12 @@ public final class TenantPull implements AutoCloseable {
         // A gateway attests only for a registry that it trusts.
         isPrivate = !services.blobs.isTrusted(repository.registry()) && !services.routes.usesGateway(repository);
         Walk walk = (root, earlier) -> services.pulls.pullManifestsFrom(
-                request -> deliver(request, opened), name, root, earlier, platform, progress);
+                request -> deliver(request, !isQuestion && !request.digest().equals(root), opened),
+                name,
+                root,
+                earlier,
+                platform,
+                progress);
         boolean mayAskDirectly = !isPrivate && !services.blobs.isTrusted(repository.registry());
         try {
             return manifests(walk);
@@ -156,8 +167,10 @@ public final class TenantPull implements AutoCloseable {
     private ContentPulls.Pulled manifests(Walk walk) throws OriginException, PullFailed, InterruptedException {
         try {
             Digest root = isPrivate
-                    ? logIn()
-                    : services.attestations.current(subject(ContentKind.MANIFEST, name.reference()));
+                    ? logIn(firstRequest())
+                    : services.pulls
+                            .watch(name, firstRequest())
+                            .call(() -> services.attestations.current(subject(ContentKind.MANIFEST, name.reference())));
             ContentPulls.Pulled manifests = walk.from(root, Optional.empty());
             if (!isPrivate && !dockerConfig.isEmpty()) {
                 var _ = granted(layers(manifests)); // one refused layer makes the whole image private
@@ -166,11 +179,15 @@ public final class TenantPull implements AutoCloseable {
         } catch (OriginException e) {
             return recover(e, walk);
         } catch (PullFailed e) {
-            if (!loginMayHelp(e.reason())) {
+            if (NextStep.after(e.reply(), login(e.reason()), Recorded.NONE) != NextStep.TRY_LOGIN) {
                 throw e;
             }
             return withLogin(walk);
         }
+    }
+
+    private NameRequest firstRequest() {
+        return isQuestion ? NameRequest.HEAD : NameRequest.GET;
     }
 
     private interface Walk {
@@ -178,23 +195,31 @@ public final class TenantPull implements AutoCloseable {
     }
 
     /** A secret without a login for this repository explains a refusal, but must not hide a rate limit. */
-    private boolean loginMayHelp(Reason reason) {
+    private Login login(Reason failure) {
         return !dockerConfig.isEmpty()
-                && reason.loginMayHelp()
-                && (reason != Reason.BUSY || services.registries.hasLogin(name.repository(), dockerConfig));
+                        && (failure != Reason.BUSY || services.registries.hasLogin(name.repository(), dockerConfig))
+                ? Login.HERE
+                : Login.NONE;
+    }
+
+    /** The same decision after a failed download. */
+    private boolean loginMayHelp(Reason failure) {
+        return NextStep.after(OriginReply.of(failure), login(failure), Recorded.NONE) == NextStep.TRY_LOGIN;
     }
 
     private ContentPulls.Pulled withLogin(Walk walk) throws OriginException, PullFailed, InterruptedException {
         usesSecret = true;
         isPrivate = true;
-        return walk.from(logIn(), Optional.empty());
+        return walk.from(logIn(firstRequest()), Optional.empty());
     }
 
     /** Tries the login, and then, in an outage, the registry's last anonymous answer. */
     private ContentPulls.Pulled recover(OriginException anonymous, Walk walk)
             throws OriginException, PullFailed, InterruptedException {
         OriginException failure = anonymous;
-        if (loginMayHelp(anonymous.reason())) {
+        Recorded recorded = Recorded.FIXED; // whatever has failed here, the node's own lookup decides about the name
+        if (NextStep.after(anonymous.reply(), login(anonymous.reason()), Recorded.NONE) == NextStep.TRY_LOGIN) {
+            recorded = Recorded.NAME;
             try {
                 return withLogin(walk);
             } catch (OriginException.Unreachable e) {
@@ -202,15 +227,14 @@ public final class TenantPull implements AutoCloseable {
                         + "; a login never passes through another node, so this one must reach the registry: "
                         + e.getMessage());
             } catch (OriginException e) {
-                if (anonymous.reason() == Reason.BUSY && isRefusal(e)) {
-                    throw e; // a rate limit is an outage only if the login meets it too
-                }
                 failure = e;
             }
         }
-        Optional<Attestations.Served> last = failure.extent() == OriginException.Extent.NONE && !isFinal(failure)
-                ? lastVersion(anonymous)
-                : Optional.empty();
+        Optional<Attestations.Served> last =
+                NextStep.after(failure.reply(), endsAtLimit ? Login.AT_CLIENT : Login.NONE, recorded)
+                                == NextStep.USE_RECORD
+                        ? lastVersion(anonymous)
+                        : Optional.empty();
         if (last.isEmpty()) {
             throw failure;
         }
@@ -225,12 +249,14 @@ public final class TenantPull implements AutoCloseable {
     private Optional<Attestations.Served> lastVersion(OriginException anonymous) throws InterruptedException {
         PublicContent.Subject subject = subject(ContentKind.MANIFEST, name.reference());
         Optional<Attestations.Served> last = lastAnswer(subject, anonymous);
-        if (!isOutage || services.attestations.lastOfAnyAge(subject).isEmpty()) {
+        if (!usesLastAnswers || services.attestations.lastOfAnyAge(subject).isEmpty()) {
             return Optional.empty();
         }
-        Tags.TagOutcome now = services.tags.resolve(name, new Tags.Asker(Wait.ORIGIN_FAULT_BRIEF, false));
-        if (now.isOutage()
-                || (now instanceof Tags.TagOutcome.Unresolved failed && failed.cause() == Tags.Cause.LIMIT)) {
+        Tags.TagOutcome now = services.tags.resolve(
+                name, new Tags.Asker(Wait.ORIGIN_FAULT_BRIEF, NameRequest.QUICK_HEAD, Login.NONE));
+        if (now instanceof Tags.TagOutcome.Unresolved failed
+                ? NextStep.after(failed.reply(), Login.NONE, Recorded.NAME) == NextStep.USE_RECORD
+                : !now.isAnswer()) {
             return (ImageName.isTag(name.reference()) ? orPinned(last) : last)
                     .filter(served -> !hasMovedSince(served, now));
         }
@@ -267,10 +293,10 @@ public final class TenantPull implements AutoCloseable {
 
     private Optional<Attestations.Served> lastAnswer(PublicContent.Subject subject, OriginException failure)
             throws InterruptedException {
-        if (failure.extent() != OriginException.Extent.NONE || failure instanceof OriginException.Forbidden) {
+        if (NextStep.after(failure.reply(), Login.NONE, Recorded.FIXED) != NextStep.USE_RECORD) {
             return Optional.empty();
         }
-        isOutage = true;
+        usesLastAnswers = true;
         return services.attestations.last(subject);
     }
 
@@ -278,13 +304,22 @@ public final class TenantPull implements AutoCloseable {
         return new PublicContent.Subject(name.repository(), kind, reference);
     }
 
-    private void checkPublic(ContentKind kind, Digest digest) throws OriginException, InterruptedException {
+    private interface Confirmation {
+        Digest of(PublicContent.Subject subject) throws OriginException, InterruptedException;
+    }
+
+    private Digest confirm(PublicContent.Subject subject) throws OriginException, InterruptedException {
+        return services.attestations.confirm(subject, AccessGrants.LASTS);
+    }
+
+    private void checkPublic(ContentKind kind, Digest digest, Confirmation confirmation)
+            throws OriginException, InterruptedException {
         PublicContent.Subject subject = subject(kind, digest.toString());
-        if (isOutage && services.attestations.last(subject).isPresent()) {
+        if (usesLastAnswers && services.attestations.last(subject).isPresent()) {
             return;
         }
         try {
-            var _ = services.attestations.confirm(subject, AccessGrants.LASTS);
+            var _ = confirmation.of(subject);
         } catch (OriginException e) {
             var _ = lastAnswer(subject, e).orElseThrow(() -> e);
         }
@@ -300,7 +335,8 @@ public final class TenantPull implements AutoCloseable {
                 ? ". If the artifact is private, " + remedy
                 : ". Check the name, and " + credential;
         return new PullFailed(failure.reason(), String.valueOf(failure.getMessage()))
-                .withAdvice(isRefusal(failure) ? advice : "");
+                .withAdvice(isRefusal(failure) ? advice : "")
+                .after(failure.reply());
     }
 
     private static boolean isRefusal(OriginException failure) {
@@ -313,6 +349,10 @@ public final class TenantPull implements AutoCloseable {
     }
 
     /** Returns the digest that the name resolves to. */
+    private Digest logIn(NameRequest request) throws OriginException, InterruptedException {
+        return services.pulls.watch(name, request).call(this::logIn);
+    }
+
     private Digest logIn() throws OriginException, InterruptedException {
         long startNanos = System.nanoTime();
         boolean withSecret = usesSecret;
@@ -331,22 +371,30 @@ public final class TenantPull implements AutoCloseable {
     public byte[] manifest(Digest digest) throws PullFailed, InterruptedException {
         List<GrantedBlob> own = new ArrayList<>();
         try {
-            return services.pulls.manifestFrom(request -> deliver(request, own), digest, name.source());
+            return services.pulls.manifestFrom(request -> deliver(request, false, own), digest, name.source());
         } finally {
             own.forEach(GrantedBlob::close);
         }
     }
 
-    private Delivery deliver(BlobRequest request, List<GrantedBlob> toClose) throws InterruptedException {
+    /** @param isListed whether this pull downloads it as one of the manifests of its index, which a registry may block separately */
+    private Delivery deliver(BlobRequest request, boolean isListed, List<GrantedBlob> toClose)
+            throws InterruptedException {
+        ImageName manifest = new ImageName(name.source(), request.digest().toString());
+        ResponseWatch lookup =
+                services.pulls.watch(manifest, isListed ? NameRequest.GET_OF_PART : NameRequest.QUICK_HEAD);
         try {
             if (isPrivate) {
-                Grant grant = grant(request.kind(), request.digest().toString());
+                Grant grant = lookup.call(() -> grant(request.kind(), manifest.reference()));
                 toClose.add(services.privateImages.open(grant));
                 grantedNames.add(
                         withPrivateName(ContentPart.file(request.digest(), 0)).digest());
                 return read(toClose.getLast(), request);
             }
-            checkPublic(request.kind(), request.digest());
+            checkPublic(
+                    request.kind(),
+                    request.digest(),
+                    subject -> isListed ? lookup.call(() -> services.attestations.current(subject)) : confirm(subject));
             grantedNames.add(request.digest());
             return read(services.blobs, request);
         } catch (OriginException e) {
@@ -487,7 +535,7 @@ public final class TenantPull implements AutoCloseable {
 
     private Source source(ContentPart layer) throws OriginException, InterruptedException {
         if (!isPrivate(layer)) {
-            checkPublic(ContentKind.BLOB, layer.digest());
+            checkPublic(ContentKind.BLOB, layer.digest(), this::confirm);
             return name.source();
         }
         boolean hadSecret = usesSecret;
@@ -511,7 +559,7 @@ public final class TenantPull implements AutoCloseable {
         boolean withSecret = usesSecret;
         try {
             if (isTokenOld() || tokenHasSecret != withSecret) {
-                var _ = logIn();
+                var _ = logIn(NameRequest.QUICK_HEAD);
             }
         } catch (OriginException e) {
             refusedLogin = withSecret && isRefusal(e) ? Optional.of(e) : Optional.empty();

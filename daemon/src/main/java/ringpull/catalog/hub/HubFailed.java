@@ -2,14 +2,19 @@ package ringpull.catalog.hub;
 
 import java.time.Duration;
 import ringpull.core.blob.Reason;
+import ringpull.origin.NextStep;
+import ringpull.origin.NextStep.Login;
+import ringpull.origin.NextStep.Recorded;
 import ringpull.origin.OriginException;
+import ringpull.origin.OriginReply;
+import ringpull.origin.hub.HubPath;
 
 /** Neither the hub nor a member provided an answer. */
 public sealed class HubFailed extends Exception {
 
     private final Reason reason;
     private final Duration retryAfter;
-    private final boolean isOutage;
+    private final OriginReply reply;
 
     /** The revision exists, but has no file that the name selects. */
     public static final class NoFile extends HubFailed {
@@ -37,23 +42,28 @@ public sealed class HubFailed extends Exception {
     }
 
     public HubFailed(Reason reason, String detail, Duration retryAfter) {
-        this(reason, detail, retryAfter, false);
+        this(reason, detail, retryAfter, OriginReply.of(reason));
     }
 
-    HubFailed(Reason reason, String detail, Duration retryAfter, boolean isOutage) {
+    HubFailed(Reason reason, String detail, Duration retryAfter, OriginReply reply) {
         super(detail);
         this.reason = reason;
         this.retryAfter = retryAfter;
-        this.isOutage = isOutage;
+        this.reply = reply;
     }
 
     public HubFailed(OriginException why) {
-        this(why.reason(), String.valueOf(why.getMessage()), why.retryAfter(), why.isOutage() || why.status() == 429);
+        this(why.reason(), String.valueOf(why.getMessage()), why.retryAfter(), why.reply());
     }
 
-    /** Whether a client with the same token, or lack of one, would meet this fault too. Only then may a record take the answer's place. */
-    public boolean isOutage() {
-        return isOutage;
+    /** What follows this failure of a request for a path. */
+    public NextStep next(HubPath path, Login login) {
+        return NextStep.after(reply, login, path.isFixed() ? Recorded.FIXED : Recorded.NAME);
+    }
+
+    /** The same for a whole model, whose revision may be a branch. */
+    public NextStep next(Login login) {
+        return NextStep.after(reply, login, Recorded.NAME);
     }
 
     /** The delay that the hub requested before a retry; zero if it stated none. */
@@ -82,10 +92,7 @@ public sealed class HubFailed extends Exception {
 
     /** Whether a retry cannot help: a limit was exceeded, or the hub's response is invalid. */
     public boolean isPermanent() {
-        return reason == Reason.TOO_LARGE
-                || reason == Reason.MALFORMED
-                || reason == Reason.FORBIDDEN
-                || reason == Reason.UNSIGNED;
+        return reply == OriginReply.INVALID;
     }
 
     /** The advice to print with this failure. */

@@ -14,6 +14,8 @@ import ringpull.core.blob.Grant;
 import ringpull.core.blob.Reason;
 import ringpull.core.blob.Source;
 import ringpull.core.manifest.ContentPart;
+import ringpull.origin.NextStep;
+import ringpull.origin.NextStep.Login;
 import ringpull.origin.hub.HubPath;
 
 /**
@@ -112,18 +114,19 @@ public record ModelFiles(
                 return open.get();
             }
         } catch (HubFailed e) {
-            if (e.isPermanent()) {
-                throw e;
-            }
-            if (e.isOutage() && !e.isBusy()) {
-                return withToken.recalled().orElseThrow(() -> e);
+            switch (e.next(Login.HERE)) {
+                case TRY_LOGIN -> {}
+                case USE_RECORD -> {
+                    return withToken.recalled().orElseThrow(() -> e);
+                }
+                default -> throw e;
             }
         }
         try {
             return withToken.run();
         } catch (HubFailed e) {
             return Stream.concat(open.stream(), withToken.recalled().stream())
-                    .filter(_ -> e.isOutage())
+                    .filter(_ -> e.next(Login.NONE) == NextStep.USE_RECORD)
                     .min(Comparator.comparing(last -> last.age().orElseThrow()))
                     .orElseThrow(() -> e);
         }

@@ -7,7 +7,6 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 import ringpull.catalog.image.ManifestReader;
 import ringpull.catalog.tag.SharedTags;
-import ringpull.catalog.tag.Tags;
 import ringpull.catalog.tag.Tags.TagOutcome;
 import ringpull.cluster.home.HomeAnswers;
 import ringpull.cluster.records.SharedRecords;
@@ -19,7 +18,10 @@ import ringpull.core.limits.ResponseWatch;
 import ringpull.core.limits.Retry;
 import ringpull.core.limits.Timeouts;
 import ringpull.core.limits.Wait;
+import ringpull.origin.NextStep;
+import ringpull.origin.NextStep.Login;
 import ringpull.origin.OriginException;
+import ringpull.origin.OriginReply;
 import ringpull.origin.hub.CommitAnswers;
 import ringpull.origin.hub.CommitFiles;
 import ringpull.origin.hub.HubAnswer;
@@ -191,16 +193,14 @@ public final class SharedHub implements Hub {
 
     private Response answer(HubPath path, TagOutcome outcome) throws HubFailed, InterruptedException {
         return switch (outcome) {
-            case TagOutcome.Unresolved(Reason reason, String why, Duration retryAfter, Tags.Cause cause) -> {
-                boolean isOutage = cause == Tags.Cause.OUTAGE || cause == Tags.Cause.LIMIT;
-                HubFailed failure = new HubFailed(reason, why, retryAfter, isOutage);
-                // The answer for a commit cannot change, so any fault may use its record.
-                if (!isOutage && (!path.isFixed() || failure.isPermanent())) {
+            case TagOutcome.Unresolved(Reason reason, String why, Duration retryAfter, OriginReply reply) -> {
+                HubFailed failure = new HubFailed(reason, why, retryAfter, reply);
+                if (failure.next(path, Login.NONE) != NextStep.USE_RECORD) {
                     throw failure;
                 }
                 Response response = outage.recall(path).orElseThrow(() -> failure);
                 log.debug("answering from the ring's records of the hub: {}", why);
-                yield new Response(response.answer(), response.age(), cause == Tags.Cause.LIMIT && !path.isFixed());
+                yield new Response(response.answer(), response.age(), reply == OriginReply.LIMITED && !path.isFixed());
             }
             case TagOutcome.Resolved resolved -> {
                 Optional<HubAnswer> answer = reader.read(tag(path), resolved.digest(), resolved.sizeBytes(), Wait.HUB);

@@ -24,7 +24,10 @@ import ringpull.core.blob.ImageName;
 import ringpull.core.blob.Reason;
 import ringpull.core.blob.Repository;
 import ringpull.core.blob.Source;
+import ringpull.core.limits.NameRequest;
+import ringpull.core.limits.ResponseWatch;
 import ringpull.core.limits.Retry;
+import ringpull.core.limits.Tasks;
 import ringpull.core.limits.Timeouts;
 import ringpull.core.limits.Wait;
 import ringpull.core.manifest.ContentPart;
@@ -37,9 +40,11 @@ import ringpull.fetch.BlobSupplier;
 import ringpull.fetch.Blobs;
 import ringpull.fetch.Delivery;
 import ringpull.fetch.FetchFailed;
+import ringpull.origin.NextStep.Login;
 
 /** Reads manifests, and downloads the blobs of images, models and files. Thread-safe. Calls block, so use virtual threads. */
 public final class ContentPulls {
+    private static final int CHECKS_AT_ONCE = 8;
 
     private final PullWindow window = new PullWindow();
     private final Tags tags;
@@ -83,6 +88,11 @@ public final class ContentPulls {
         return new Retry(timeouts);
     }
 
+    /** Starts a lookup for such a caller. */
+    public ResponseWatch watch(ImageName name, NameRequest request) {
+        return new ResponseWatch(timeouts.clock(), request, ImageName.isTag(name.reference()), false);
+    }
+
     public boolean isStored(Digest digest) {
         return blobs.isStored(digest);
     }
@@ -98,19 +108,25 @@ public final class ContentPulls {
      * @param platform selects one image of an index; empty selects all
      */
     public Image describe(ImageName name, Optional<Platform> platform) throws PullFailed, InterruptedException {
-        return walk(name, platform, blobs, part -> {}).image();
+        return describe(name, platform, Login.NONE);
+    }
+
+    /** @param login as in {@link Tags.Asker} */
+    public Image describe(ImageName name, Optional<Platform> platform, Login login)
+            throws PullFailed, InterruptedException {
+        return walk(name, platform, blobs, login);
     }
 
     /** The same, with manifests from elsewhere. */
     public Image describe(ImageName name, Optional<Platform> platform, BlobSupplier manifests)
             throws PullFailed, InterruptedException {
-        return walk(name, platform, manifests, _ -> {}).image();
+        return walk(name, platform, manifests, Login.NONE);
     }
 
     /** Like {@link #describe}, for an administrator's question: it stores nothing, and also reads the ring's private copies. */
-    public Image inspect(ImageName name, Optional<Platform> platform) throws PullFailed, InterruptedException {
-        return walk(name, platform, request -> peek(name.source(), request), _ -> {})
-                .image();
+    public Image inspect(ImageName name, Optional<Platform> platform, Login login)
+            throws PullFailed, InterruptedException {
+        return walk(name, platform, request -> peek(name.source(), request), login);
     }
 
     /** Whether this node can get all blobs of an image for its platform from the ring. The origin is not asked. */
@@ -192,26 +208,45 @@ public final class ContentPulls {
      */
     public Pulled pullManifests(ImageName name, Optional<Platform> platform, Consumer<PartProgress> progress)
             throws PullFailed, InterruptedException {
-        return pullManifests(name, platform, Check.WITHOUT_LOGIN, progress);
+        return pullManifests(name, platform, Login.NONE, false, progress);
     }
 
-    /** The same with a choice of the check. */
+    /**
+     * @param login as in {@link Tags.Asker}
+     * @param isChecked whether another member has just checked this digest
+     */
     public Pulled pullManifests(
-            ImageName name, Optional<Platform> platform, Check check, Consumer<PartProgress> progress)
+            ImageName name,
+            Optional<Platform> platform,
+            Login login,
+            boolean isChecked,
+            Consumer<PartProgress> progress)
             throws PullFailed, InterruptedException {
-        Tags.Asker asker = new Tags.Asker(Wait.ORIGIN_FAULT, check == Check.BEFORE_LOGIN);
-        boolean checksDigest = check != Check.DONE && name.source() instanceof Repository;
-        ImageWalk walk = walk(name, platform, blobs, progress, asked -> tags.resolve(asked, asker), checksDigest);
-        return new Pulled(walk.image(), walk.manifests());
+        boolean checks = !isChecked && name.source() instanceof Repository;
+        Tags.TagOutcome.Resolved root =
+                resolve(name, new Tags.Asker(Wait.ORIGIN_FAULT, NameRequest.GET, login), checks);
+        Pulled pulled = pullManifestsFrom(blobs, name, root.digest(), root.earlier(), platform, progress);
+        if (checks) {
+            checkListed(pulled, root);
+        }
+        return pulled;
     }
 
-    /** How a pull asks the registry about its name. */
-    public enum Check {
-        /** The caller has a login, which it tries if this node meets a rate limit. */
-        BEFORE_LOGIN,
-        WITHOUT_LOGIN,
-        /** Another member has just checked this digest. */
-        DONE
+    /** A registry may serve an index and block its manifests. One that it has just sent to this node needs no check. */
+    private void checkListed(Pulled manifests, Tags.TagOutcome.Resolved root) throws PullFailed, InterruptedException {
+        ImageName name = manifests.image().name();
+        List<ImageName> listed = manifests.parts().stream()
+                .filter(end -> end.originBytes() == 0 && !end.part().digest().equals(root.digest()))
+                .map(end -> new ImageName(name.source(), end.part().digest().toString()))
+                .toList();
+        for (Optional<Tags.TagOutcome.Unresolved> refusal : Tasks.results(
+                Tasks.inParallel(
+                        "manifest-check", CHECKS_AT_ONCE, listed, manifest -> () -> tags.refusal(manifest, root)),
+                e -> new IllegalStateException("checking " + name, e))) {
+            if (refusal.isPresent()) {
+                throw failure(name, refusal.get());
+            }
+        }
     }
 
     /**
@@ -365,33 +400,29 @@ public final class ContentPulls {
         return () -> progress.accept(PartProgress.done(part, before, journal.of(part.digest()), ""));
     }
 
-    private ImageWalk walk(
-            ImageName name, Optional<Platform> platform, BlobSupplier from, Consumer<PartProgress> progress)
+    private Image walk(ImageName name, Optional<Platform> platform, BlobSupplier from, Login login)
             throws PullFailed, InterruptedException {
-        return walk(name, platform, from, progress, tags, false);
+        Tags.TagOutcome.Resolved root =
+                resolve(name, new Tags.Asker(Wait.ORIGIN_FAULT_RUNTIME, NameRequest.HEAD, login), false);
+        return pullManifestsFrom(from, name, root.digest(), root.earlier(), platform, _ -> {})
+                .image();
     }
 
-    private ImageWalk walk(
-            ImageName name,
-            Optional<Platform> platform,
-            BlobSupplier from,
-            Consumer<PartProgress> progress,
-            Tags resolver,
-            boolean checksDigest)
+    private Tags.TagOutcome.Resolved resolve(ImageName name, Tags.Asker asker, boolean checksDigest)
             throws PullFailed, InterruptedException {
         Optional<Digest> digest = Digest.tryParse(name.reference());
-        ImageWalk walk = new ImageWalk(name, platform, new ManifestReader(from, wait), journal, progress);
         if (digest.isPresent() && !checksDigest) {
-            walk.begin(digest.get(), Optional.empty());
-        } else {
-            switch (resolver.resolve(name)) {
-                case Tags.TagOutcome.Resolved tag -> walk.begin(tag.digest(), tag.earlier());
-                case Tags.TagOutcome.Unresolved(Reason reason, String detail, var _, var _) ->
-                    throw name.isPublished()
-                            ? PullFailed.withoutAdvice(name.toString(), reason, detail)
-                            : PullFailed.of(name.toString(), reason, detail);
-            }
+            return new Tags.TagOutcome.Resolved(digest.get(), "", -1, Optional.empty());
         }
-        return walk;
+        return switch (tags.resolve(name, asker)) {
+            case Tags.TagOutcome.Resolved root -> root;
+            case Tags.TagOutcome.Unresolved failure -> throw failure(name, failure);
+        };
+    }
+
+    private static PullFailed failure(ImageName name, Tags.TagOutcome.Unresolved why) {
+        return name.isPublished()
+                ? PullFailed.withoutAdvice(name.toString(), why.reason(), why.detail())
+                : PullFailed.of(name.toString(), why.reason(), why.detail()).after(why.reply());
     }
 }

@@ -7,6 +7,7 @@ import ringpull.core.blob.Reason;
 import ringpull.core.blob.Repository;
 import ringpull.core.blob.Source;
 import ringpull.core.text.Remedy;
+import ringpull.origin.OriginReply;
 
 /** A name or one of its blobs cannot be resolved or pulled. The message includes advice. */
 public final class PullFailed extends Exception implements ContentFailure {
@@ -15,18 +16,25 @@ public final class PullFailed extends Exception implements ContentFailure {
     private final String detail;
     private final String advice;
     private final boolean isHidden;
+    private final OriginReply reply;
 
     public PullFailed(Reason reason, String message) {
         this(reason, "", message, "", false);
     }
 
     private PullFailed(Reason reason, String subject, String detail, String advice, boolean isHidden) {
+        this(reason, subject, detail, advice, isHidden, OriginReply.of(reason));
+    }
+
+    private PullFailed(
+            Reason reason, String subject, String detail, String advice, boolean isHidden, OriginReply reply) {
         super(prefix(subject) + detail + advice);
         this.reason = reason;
         this.subject = subject;
         this.detail = detail;
         this.advice = advice;
         this.isHidden = isHidden;
+        this.reply = reply;
     }
 
     /** Builds the message from the subject, the cause, and the advice for this reason, if any. */
@@ -48,7 +56,16 @@ public final class PullFailed extends Exception implements ContentFailure {
 
     /** The same failure with other advice, which begins with its punctuation. */
     public PullFailed withAdvice(String other) {
-        return new PullFailed(reason, subject, detail, other, isHidden);
+        return new PullFailed(reason, subject, detail, other, isHidden, reply);
+    }
+
+    /** The same failure, caused by this reply to the lookup of a name. */
+    public PullFailed after(OriginReply lookup) {
+        return new PullFailed(reason, subject, detail, advice, isHidden, lookup);
+    }
+
+    public OriginReply reply() {
+        return reply;
     }
 
     private static String prefix(String subject) {

@@ -195,18 +195,23 @@ public final class Catalog {
         }
     }
 
-    /** What an image's name resolves to, and the header that the registry has accepted if the image is private. */
-    public record Root(Digest digest, Optional<String> authorization) {
+    /**
+     * What an image's name resolves to.
+     *
+     * @param authorization the header that the registry has accepted, if the image is private
+     * @param warning present if the registry's last answer is used
+     */
+    public record Root(Digest digest, Optional<String> authorization, Optional<String> warning) {
         @Override
         public String toString() {
             return digest.toString(); // without the credentials
         }
     }
 
-    /** Resolves a name for an administrator's check of its signature, so no policy applies. The login may be empty. */
-    public Root root(ImageName name, Optional<Platform> platform, String dockerConfig)
+    /** Resolves a name for an administrator's check of its signature, so no policy applies. */
+    public Root root(ImageName name, Optional<Platform> platform, CallerIdentity.Node identity)
             throws PullFailed, InterruptedException {
-        return images.root(name, platform, dockerConfig);
+        return images.root(name, platform, identity);
     }
 
     /** Lists an image as its registry shows it to anonymous clients. No policy applies, as for a model. */

@@ -5,7 +5,6 @@ import java.util.Optional;
 import java.util.stream.Stream;
 import ringpull.catalog.grant.TenantPull;
 import ringpull.catalog.image.ContentPulls;
-import ringpull.catalog.image.ContentPulls.Check;
 import ringpull.catalog.image.Image;
 import ringpull.catalog.image.PullFailed;
 import ringpull.core.blob.ImageName;
@@ -13,6 +12,9 @@ import ringpull.core.blob.Reason;
 import ringpull.core.blob.Reference;
 import ringpull.core.blob.Repository;
 import ringpull.core.manifest.Platform;
+import ringpull.origin.NextStep;
+import ringpull.origin.NextStep.Login;
+import ringpull.origin.NextStep.Recorded;
 import ringpull.origin.OriginException;
 
 /** Resolves whatever has a manifest: images, artifacts, and published or added files. */
@@ -39,34 +41,19 @@ final class ImageResolver {
             }
             return resolve(pull, caller);
         }
-        String login = identity.dockerConfig();
-        Check check = login.isEmpty() && !identity.hasHelper() ? Check.WITHOUT_LOGIN : Check.BEFORE_LOGIN;
         boolean isChecked = identity instanceof CallerIdentity.Node node && node.isChecked();
-        try {
-            return withFallback(name, login, () -> asNode(name, isChecked ? Check.DONE : check, caller), pull -> {
-                if (services.tenants().get().tags().hasRecord(name)) {
-                    pull.endAtLimit();
-                }
-                return resolve(pull, caller);
-            });
-        } catch (PullFailed e) {
-            // The login has met the rate limit too, so the registry's last answer counts.
-            if (e.reason() == Reason.BUSY
-                    && check == Check.BEFORE_LOGIN
-                    && !identity.hasHelper()
-                    && services.tenants().get().tags().hasRecord(name)) {
-                return asNode(name, Check.WITHOUT_LOGIN, caller);
-            }
-            throw e;
-        }
+        return withLogins(
+                name,
+                identity,
+                login -> admit(
+                        services.pulls().pullManifests(name, caller.platform(), login, isChecked, caller.progress()),
+                        Optional.empty(),
+                        caller),
+                pull -> resolve(pull, caller));
     }
 
-    private Resolved.Artifact asNode(ImageName name, Check check, Caller caller)
-            throws PullFailed, InterruptedException {
-        return admit(
-                services.pulls().pullManifests(name, caller.platform(), check, caller.progress()),
-                Optional.empty(),
-                caller);
+    private interface AsNode<T> {
+        T run(Login remaining) throws PullFailed, InterruptedException;
     }
 
     /** Closes the pull, or passes it on in its result. */
@@ -74,34 +61,47 @@ final class ImageResolver {
         T run(TenantPull pull) throws PullFailed, InterruptedException;
     }
 
-    /** Tries with this node's rights, and after a refusal with the login, which may be empty. */
-    private <T> T withFallback(
-            ImageName name, String login, Catalog.Step<T, InterruptedException> asNode, WithLogin<T> withLogin)
+    /** Tries this node's rights, then the administrator's login, and then the record that a rate limit has held back. */
+    private <T> T withLogins(ImageName name, CallerIdentity identity, AsNode<T> asNode, WithLogin<T> withLogin)
             throws PullFailed, InterruptedException {
+        Login helper = identity.hasHelper() ? Login.AT_CLIENT : Login.NONE;
+        Login login = identity.dockerConfig().isEmpty() || !(name.source() instanceof Repository) ? helper : Login.HERE;
+        PullFailed ofNode;
         try {
-            return asNode.run();
-        } catch (PullFailed refusal) {
-            if (login.isEmpty()
-                    || !(name.source() instanceof Repository)
-                    || !refusal.reason().loginMayHelp()) {
-                throw refusal;
+            return asNode.run(login == Login.HERE ? Login.AT_CLIENT : login);
+        } catch (PullFailed e) {
+            if (NextStep.after(e.reply(), login, Recorded.NONE) != NextStep.TRY_LOGIN) {
+                throw e;
             }
-            try {
-                return withLogin.run(new TenantPull(services.tenants().get(), name, login, true));
-            } catch (PullFailed e) {
-                // An unusable login must not hide that a public image is missing. But a refusal ends a pull that has
-                // only met a rate limit so far, or the registry's last answer would count.
-                boolean hides = switch (e.reason()) {
-                    case DENIED -> refusal.reason() == Reason.NOT_FOUND;
-                    case UNREACHABLE -> refusal.reason() != Reason.DENIED;
-                    default -> false;
-                };
-                throw hides
-                        ? refusal.withAdvice(
-                                "; with the login: " + e.withAdvice("").getMessage())
-                        : e;
-            }
+            ofNode = e;
         }
+        TenantPull.Services tenants = services.tenants().get();
+        TenantPull pull = new TenantPull(tenants, name, identity.dockerConfig(), true);
+        boolean hasRecord = ofNode.reason() == Reason.BUSY && tenants.tags().hasRecord(name);
+        if (hasRecord) {
+            pull.endAtLimit();
+        }
+        try {
+            return withLogin.run(pull);
+        } catch (PullFailed e) {
+            if (NextStep.after(e.reply(), helper, hasRecord ? Recorded.NAME : Recorded.NONE) == NextStep.USE_RECORD) {
+                return asNode.run(Login.NONE);
+            }
+            throw moreTelling(ofNode, e);
+        }
+    }
+
+    /** An unusable login must not hide that a public image is missing. */
+    private static PullFailed moreTelling(PullFailed ofNode, PullFailed ofLogin) {
+        boolean hides = switch (ofLogin.reason()) {
+            case DENIED -> ofNode.reason() == Reason.NOT_FOUND;
+            case UNREACHABLE -> ofNode.reason() != Reason.DENIED;
+            default -> false;
+        };
+        return hides
+                ? ofNode.withAdvice(
+                        "; with the login: " + ofLogin.withAdvice("").getMessage())
+                : ofLogin;
     }
 
     private Resolved.Artifact resolve(TenantPull pull, Caller caller) throws PullFailed, InterruptedException {
@@ -129,17 +129,24 @@ final class ImageResolver {
     /** @param dockerConfig the administrator's login; may be empty */
     Image describe(ImageName name, Optional<Platform> platform, String dockerConfig)
             throws PullFailed, InterruptedException {
-        return withFallback(
-                name, dockerConfig, () -> services.pulls().inspect(name, platform), pull -> inspect(pull, platform));
+        return withLogins(
+                name,
+                new CallerIdentity.Node(dockerConfig),
+                login -> services.pulls().inspect(name, platform, login),
+                pull -> inspect(pull, platform));
     }
 
-    Catalog.Root root(ImageName name, Optional<Platform> platform, String dockerConfig)
+    Catalog.Root root(ImageName name, Optional<Platform> platform, CallerIdentity.Node identity)
             throws PullFailed, InterruptedException {
-        return withFallback(
+        return withLogins(
                 name,
-                dockerConfig,
-                () -> new Catalog.Root(services.pulls().describe(name, platform).root(), Optional.empty()),
-                pull -> new Catalog.Root(inspect(pull, platform).root(), pull.authorization()));
+                identity,
+                login -> root(services.pulls().describe(name, platform, login), Optional.empty()),
+                pull -> root(inspect(pull, platform), pull.authorization()));
+    }
+
+    private static Catalog.Root root(Image image, Optional<String> authorization) {
+        return new Catalog.Root(image.root(), authorization, staleness(image));
     }
 
     private static Image inspect(TenantPull pull, Optional<Platform> platform) throws PullFailed, InterruptedException {
@@ -168,16 +175,19 @@ final class ImageResolver {
         return new Resolved.Artifact(manifests, tenant, () -> notes(image), image.name());
     }
 
-    private List<String> notes(Image image) {
-        Optional<String> stale = image.earlier()
+    private static Optional<String> staleness(Image image) {
+        return image.earlier()
                 .map(earlier -> image.name().isPublished()
                         ? "there may be a newer version: " + earlier.why()
                         : (ImageName.isTag(image.name().reference())
                                         ? "the tag may have moved since it was last resolved: "
                                         : "the image may have been withdrawn since it was last checked: ")
                                 + earlier);
+    }
+
+    private List<String> notes(Image image) {
         Optional<String> signature =
                 services.signatures().flatMap(policies -> policies.note(image.name(), image.root()));
-        return Stream.concat(stale.stream(), signature.stream()).toList();
+        return Stream.concat(staleness(image).stream(), signature.stream()).toList();
     }
 }

@@ -115,7 +115,7 @@ public final class SignatureSources {
                     case AccessGrants.Answer.Granted(Grant grant) -> Optional.of(grant);
                     case AccessGrants.Answer.Refused refused
                     when refused.reason() == Reason.NOT_FOUND -> Optional.empty();
-                    case AccessGrants.Answer.Refused(Reason reason, String detail) ->
+                    case AccessGrants.Answer.Refused(Reason reason, String detail, var _) ->
                         throw new PullFailed(reason, detail);
                     case AccessGrants.Answer.Challenge _ ->
                         throw new PullFailed(Reason.DENIED, "the client's token has expired");

@@ -21,12 +21,14 @@ import ringpull.core.blob.Digest;
 import ringpull.core.blob.ImageName;
 import ringpull.core.blob.Reason;
 import ringpull.core.limits.Caches;
+import ringpull.core.limits.NameRequest;
 import ringpull.core.limits.ResponseWatch;
 import ringpull.core.limits.SilentOrigins;
 import ringpull.core.limits.Tasks;
 import ringpull.core.limits.Timeouts;
 import ringpull.origin.Origin;
 import ringpull.origin.OriginException;
+import ringpull.origin.SignatureTags;
 import ringpull.store.TagRecords;
 
 /**
@@ -73,11 +75,18 @@ final class Lookups implements AutoCloseable {
         private final boolean ignoresPause;
         private volatile long endNanos;
 
-        private Lookup(ImageName name, long startNanos, boolean ignoresPause) {
+        private Lookup(ImageName name, NameRequest request, long startNanos, boolean ignoresPause) {
             this.name = name;
             this.startNanos = startNanos;
             this.ignoresPause = ignoresPause;
-            this.watch = new ResponseWatch(timeouts.clock(), ignoresPause);
+            boolean mayChange = request != NameRequest.QUICK_HEAD
+                    && Verdicts.isTag(name)
+                    && !SignatureTags.isAttachment(name.reference());
+            this.watch = new ResponseWatch(timeouts.clock(), request, mayChange, ignoresPause);
+        }
+
+        private boolean serves(NameRequest request, long sinceNanos) {
+            return watch.request() == request && startNanos - sinceNanos >= 0;
         }
 
         /** Returns empty on timeout. */
@@ -117,10 +126,7 @@ final class Lookups implements AutoCloseable {
                     return records.found(name, origin.resolve(name.source(), name.reference()), asked);
                 } catch (OriginException e) {
                     records.failed(name, e, asked);
-                    // The pause of an earlier rate limit may have ended the repetitions.
-                    Optional<String> outage = watch.outage().filter(_ -> e.status() == 429);
-                    return TagOutcome.Unresolved.of(
-                            outage.isPresent() ? new OriginException.Unreachable(outage.get()) : e);
+                    return TagOutcome.Unresolved.of(e);
                 }
             } catch (InterruptedException e) {
                 return TagOutcome.Unresolved.of(OriginException.stopping(e));
@@ -133,30 +139,31 @@ final class Lookups implements AutoCloseable {
     }
 
     /** Returns a lookup that begins after this call. */
-    Lookup next(ImageName name) {
-        return since(name, now());
+    Lookup next(ImageName name, NameRequest request) {
+        return since(name, request, now());
     }
 
     /** Returns a lookup that has begun, or will begin, at this time of {@link #now} or later. */
-    Lookup since(ImageName name, long sinceNanos) {
-        return joinOrStart(name, lookup -> lookup.startNanos - sinceNanos >= 0, false);
+    Lookup since(ImageName name, NameRequest request, long sinceNanos) {
+        return joinOrStart(name, request, lookup -> lookup.serves(request, sinceNanos), false);
     }
 
     /** As {@link #next}, but its first request is sent even if the origin is paused. A pause alone must not make a record stand in. */
-    Lookup despitePause(ImageName name) {
+    Lookup despitePause(ImageName name, NameRequest request) {
         long nowNanos = now();
-        return joinOrStart(name, lookup -> lookup.ignoresPause && lookup.startNanos - nowNanos >= 0, true);
+        return joinOrStart(name, request, lookup -> lookup.ignoresPause && lookup.serves(request, nowNanos), true);
     }
 
     /** Returns any running lookup, or a new one. */
     Lookup running(ImageName name) {
-        return joinOrStart(name, lookup -> !lookup.outcome.isDone(), false);
+        return joinOrStart(name, NameRequest.QUICK_HEAD, lookup -> !lookup.outcome.isDone(), false);
     }
 
     /** As {@link #running}, but an answer of the last second will do too. */
     Lookup recent(ImageName name) {
         return joinOrStart(
                 name,
+                NameRequest.QUICK_HEAD,
                 lookup -> !lookup.outcome.isDone()
                         || (lookup.outcome.state() == Future.State.SUCCESS
                                 && lookup.outcome.resultNow().isAnswer()
@@ -164,7 +171,8 @@ final class Lookups implements AutoCloseable {
                 false);
     }
 
-    private synchronized Lookup joinOrStart(ImageName name, Predicate<Lookup> serves, boolean ignoresPause) {
+    private synchronized Lookup joinOrStart(
+            ImageName name, NameRequest request, Predicate<Lookup> serves, boolean ignoresPause) {
         List<Lookup> known = byName.getOrDefault(name, List.of());
         Optional<Lookup> finished = known.reversed().stream()
                 .filter(lookup -> lookup.outcome.isDone())
@@ -180,7 +188,7 @@ final class Lookups implements AutoCloseable {
         long delayNanos = kept.isEmpty() || kept.getLast().outcome.isDone()
                 ? 0
                 : Math.clamp(kept.getLast().startNanos + SPACING.toNanos() - nowNanos, 0, SPACING.toNanos());
-        Lookup lookup = new Lookup(name, nowNanos + delayNanos, ignoresPause);
+        Lookup lookup = new Lookup(name, request, nowNanos + delayNanos, ignoresPause);
         kept.add(lookup);
         byName.put(name, kept);
         try {

@@ -11,6 +11,7 @@ import ringpull.core.blob.Grant;
 import ringpull.core.blob.ImageName;
 import ringpull.core.blob.Repository;
 import ringpull.core.blob.Source;
+import ringpull.core.limits.ResponseWatch;
 import ringpull.origin.Origin;
 import ringpull.origin.OriginException;
 import ringpull.origin.OriginException.Extent;
@@ -38,7 +39,12 @@ public final class RecordedOrigin implements Origin {
         try {
             return origin.resolve(source, tag);
         } catch (OriginException.Denied e) {
-            throw narrowed(e, source, tag);
+            // The repository has just answered the same pull, so a later refusal covers only its manifest.
+            throw e.extent() == Extent.REPOSITORY
+                            && ResponseWatch.currentRequest().continuesPull()
+                    ? new OriginException.Denied(String.valueOf(e.getMessage()), Extent.REFERENCE)
+                            .explained(e.explanation())
+                    : narrowed(e, source, tag);
         }
     }
 

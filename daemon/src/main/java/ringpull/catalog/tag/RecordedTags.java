@@ -23,6 +23,7 @@ import ringpull.core.blob.Source;
 import ringpull.core.limits.FoldedLog;
 import ringpull.origin.Origin;
 import ringpull.origin.OriginException;
+import ringpull.origin.OriginReply;
 import ringpull.origin.SignatureTags;
 import ringpull.store.TagRecords.TagRecord;
 
@@ -65,6 +66,11 @@ public final class RecordedTags {
 
     Instant now() {
         return verdicts.now();
+    }
+
+    /** Whether a tag's record is ever used. */
+    boolean keepsTags() {
+        return staleMax.isPositive();
     }
 
     boolean isImported(ImageName name) {
@@ -188,6 +194,15 @@ public final class RecordedTags {
                 .isPresent();
     }
 
+    /** The failure for a name whose latest answer in the ring is a refusal. */
+    Optional<TagOutcome.Unresolved> lastRefusal(ImageName name) throws InterruptedException {
+        return last(name)
+                .filter(known -> known.verdict().isRefusal())
+                .map(known -> new TagOutcome.Unresolved(
+                        Reason.UNREACHABLE,
+                        name.source().noun() + " does not answer now; it " + refusalText(name, known)));
+    }
+
     private static String refusalText(ImageName name, Recalled refusal) {
         String what = refusal.verdict().isDenial() ? "denied access to " : "did not have ";
         return what + name + " " + Earlier.text(refusal.age()) + " ago";
@@ -203,7 +218,7 @@ public final class RecordedTags {
                     && known.verdict().isRefusal()
                     && !known.verdict().isDenial();
             return isUnsigned
-                    ? new TagOutcome.Unresolved(Reason.NOT_FOUND, refused.detail(), Duration.ZERO, Tags.Cause.OUTAGE)
+                    ? new TagOutcome.Unresolved(Reason.NOT_FOUND, refused.detail(), Duration.ZERO, OriginReply.DOWN)
                     : refused;
         }
         if (Verdicts.isTag(name) && known.age().compareTo(staleMax) > 0) {

@@ -9,10 +9,16 @@ import ringpull.core.blob.Digest;
 import ringpull.core.blob.ImageName;
 import ringpull.core.blob.Reason;
 import ringpull.core.limits.FoldedLog;
+import ringpull.core.limits.NameRequest;
 import ringpull.core.limits.Retry;
 import ringpull.core.limits.Tasks;
 import ringpull.core.limits.Timeouts;
 import ringpull.core.limits.Wait;
+import ringpull.origin.NextStep;
+import ringpull.origin.NextStep.Login;
+import ringpull.origin.NextStep.Members;
+import ringpull.origin.NextStep.Recorded;
+import ringpull.origin.OriginReply;
 import ringpull.origin.SignatureTags;
 
 /**
@@ -39,7 +45,7 @@ public final class RegistryTags implements Tags {
 
     @Override
     public TagOutcome resolve(ImageName name) throws InterruptedException {
-        return resolve(name, new Asker(Wait.ORIGIN_FAULT_RUNTIME, false));
+        return resolve(name, new Asker(Wait.ORIGIN_FAULT_RUNTIME, NameRequest.HEAD, Login.NONE));
     }
 
     @Override
@@ -57,6 +63,32 @@ public final class RegistryTags implements Tags {
             lookups.waiting.decrementAndGet();
         }
         return noted(name, outcome);
+    }
+
+    /** If the name came from a record, the manifest's record decides too, so that the pull does not wait for the registry again. */
+    @Override
+    public Optional<TagOutcome.Unresolved> refusal(ImageName manifest, TagOutcome.Resolved root)
+            throws InterruptedException {
+        ImageName rootName = new ImageName(manifest.source(), root.digest().toString());
+        boolean isRoot = manifest.equals(rootName);
+        if (records.isImported(rootName) || (isRoot && !root.isAnswer())) {
+            return Optional.empty();
+        }
+        if (root.isAnswer()) {
+            Lookups.Lookup lookup =
+                    lookups.next(manifest, isRoot ? NameRequest.GET_AFTER_HEAD : NameRequest.GET_OF_PART);
+            Optional<TagOutcome> outcome =
+                    lookups.silent.await(Lookups.place(manifest), Wait.REGISTRY_SILENCE, lookup.watch, lookup.outcome);
+            if (outcome.orElse(null) instanceof TagOutcome.Resolved) {
+                return Optional.empty();
+            }
+            if (outcome.orElse(null) instanceof TagOutcome.Unresolved failure
+                    && (failure.reason() == Reason.DENIED || failure.reason() == Reason.NOT_FOUND)
+                    && !failure.isOutage()) {
+                return Optional.of(failure);
+            }
+        }
+        return records.lastRefusal(manifest);
     }
 
     @Override
@@ -127,10 +159,12 @@ public final class RegistryTags implements Tags {
                 if (outcome.isAnswer()) {
                     outages.answered(name, outcome);
                 } else if (outcome instanceof TagOutcome.Unresolved failure) {
-                    if (failure.cause() == Cause.LIMIT && asker.mayLogIn() && hasRecord()) {
+                    NextStep step = NextStep.after(failure.reply(), asker.login(), Members.NOT_ASKED, Recorded.NAME);
+                    // Without a record, the login gets its turn only after this node has waited for the end of a pause.
+                    if (step == NextStep.ASK_CLIENT && failure.reason() == Reason.BUSY && hasRecord()) {
                         return failure;
                     }
-                    outcome = recover(failure);
+                    outcome = recover(failure, step);
                 }
                 if (!(outcome instanceof TagOutcome.Unresolved failed)) {
                     return outcome;
@@ -147,11 +181,11 @@ public final class RegistryTags implements Tags {
         }
 
         private TagOutcome ask() throws InterruptedException {
-            Lookups.Lookup lookup = lookups.next(name);
+            Lookups.Lookup lookup = lookups.next(name, asker.request());
             TagOutcome outcome = await(lookup);
             if (lookup.wasHeldBack() && !hasIgnoredPause && hasRecord()) {
                 hasIgnoredPause = true;
-                return await(lookups.despitePause(name));
+                return await(lookups.despitePause(name, asker.request()));
             }
             return outcome;
         }
@@ -187,26 +221,30 @@ public final class RegistryTags implements Tags {
 
         private TagOutcome silent(String how) {
             return new TagOutcome.Unresolved(
-                    Reason.UNREACHABLE, name.source().noun() + " " + how, Duration.ZERO, Cause.OUTAGE);
+                    Reason.UNREACHABLE, name.source().noun() + " " + how, Duration.ZERO, OriginReply.DOWN);
         }
 
-        private TagOutcome recover(TagOutcome.Unresolved failure) throws InterruptedException {
-            if (failure.cause() == Cause.LIMIT && !asker.mayLogIn()) {
+        private TagOutcome recover(TagOutcome.Unresolved failure, NextStep first) throws InterruptedException {
+            NextStep step = first;
+            Optional<String> member = Optional.empty();
+            if (step == NextStep.ASK_MEMBERS) {
+                member = witness();
+                Members members = member.isPresent() ? Members.REACH : Members.FAIL;
+                step = NextStep.after(failure.reply(), asker.login(), members, Recorded.NAME);
+            }
+            if (step == NextStep.USE_RECORD) {
                 return outages.instead(failure, name);
             }
-            if (!failure.isOutage()) {
-                return failure;
-            }
-            Optional<String> member = witness();
             if (member.isEmpty()) {
-                return outages.instead(failure, name);
+                return failure;
             }
             String advice = failure.retryAfter().isPositive()
                     ? ""
                     : ". If this node has no route to it, it needs a gateway: a ring with a secret or certificates, and"
                             + " on a node with a route, a [[registry]] table for "
                             + name.source().wireHost();
-            return new TagOutcome.Unresolved(failure.reason(), failure.detail(), failure.retryAfter(), Cause.OTHER)
+            return new TagOutcome.Unresolved(
+                            failure.reason(), failure.detail(), failure.retryAfter(), OriginReply.of(failure.reason()))
                     .because("this is no outage, because the registry answers " + member.get() + advice);
         }
 

@@ -8,17 +8,18 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
-import ringpull.catalog.tag.Tags.Cause;
 import ringpull.catalog.tag.Tags.TagOutcome;
 import ringpull.cluster.home.HomeAnswers;
 import ringpull.core.blob.ImageName;
 import ringpull.core.blob.Reason;
 import ringpull.core.blob.Repository;
+import ringpull.core.limits.NameRequest;
 import ringpull.core.limits.ResponseWatch;
 import ringpull.core.limits.Tasks;
 import ringpull.core.limits.Timeouts;
 import ringpull.core.limits.Wait;
 import ringpull.origin.Origin;
+import ringpull.origin.OriginReply;
 
 /**
  * The lookups that members make for each other. The hub counts requests, so the home of a path asks it for all members, and is trusted like the
@@ -80,7 +81,7 @@ public final class SharedTags implements AutoCloseable {
         private final Instant asked = records.now();
 
         /** Has the hub's responses to the home and to this node. */
-        private final ResponseWatch watch = new ResponseWatch(timeouts.clock(), false);
+        private final ResponseWatch watch;
 
         private final Future<HomeAnswers.TagResolution> home;
         private Lookups.@Nullable Lookup own;
@@ -89,6 +90,7 @@ public final class SharedTags implements AutoCloseable {
         Question(ImageName path, Caller caller) {
             this.path = path;
             this.caller = caller;
+            this.watch = new ResponseWatch(timeouts.clock(), NameRequest.HEAD, caller.mayChange(), false);
             this.home = verdicts.hasPeers()
                     ? Tasks.start("home", () -> verdicts.peers().tag(path, caller.mayChange(), watch))
                     : CompletableFuture.completedFuture(HomeAnswers.NoDigest.UNKNOWN);
@@ -111,7 +113,7 @@ public final class SharedTags implements AutoCloseable {
                         lookups.silent.found(Lookups.place(path), watch);
                     }
                     return new TagOutcome.Unresolved(
-                            Reason.UNREACHABLE, path.source().noun() + " is silent", Duration.ZERO, Cause.OUTAGE);
+                            Reason.UNREACHABLE, path.source().noun() + " is silent", Duration.ZERO, OriginReply.DOWN);
                 }
             }
         }
@@ -135,7 +137,7 @@ public final class SharedTags implements AutoCloseable {
                     && outcome.filter(TagOutcome::isOutage).isPresent()
                     && caller.mayChange()
                     && hasRecord()) {
-                own = lookups.despitePause(path);
+                own = lookups.despitePause(path, NameRequest.HEAD);
                 return Optional.empty();
             }
             return outcome.filter(result -> result.isAnswer() || fromHome.isPresent());
@@ -143,7 +145,7 @@ public final class SharedTags implements AutoCloseable {
 
         private Lookups.Lookup own() {
             if (own == null) {
-                own = caller.mayChange() ? lookups.next(path) : lookups.running(path);
+                own = caller.mayChange() ? lookups.next(path, NameRequest.HEAD) : lookups.running(path);
             }
             return own;
         }
@@ -170,7 +172,8 @@ public final class SharedTags implements AutoCloseable {
     public HomeAnswers.TagResolution lookUp(ImageName tag, OptionalLong since) throws InterruptedException {
         long nowNanos = lookups.now();
         long sinceNanos = since.orElse(0) == 0 || since.getAsLong() - nowNanos > 0 ? nowNanos : since.getAsLong();
-        Lookups.Lookup lookup = since.isPresent() ? lookups.since(tag, sinceNanos) : lookups.recent(tag);
+        Lookups.Lookup lookup =
+                since.isPresent() ? lookups.since(tag, NameRequest.HEAD, sinceNanos) : lookups.recent(tag);
         lookups.waiting.incrementAndGet();
         try {
             return switch (lookup.await(timeouts.of(Wait.HOME_ANSWER)).orElse(null)) {

@@ -5,8 +5,11 @@ import java.util.Optional;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.ImageName;
 import ringpull.core.blob.Reason;
+import ringpull.core.limits.NameRequest;
 import ringpull.core.limits.Wait;
+import ringpull.origin.NextStep.Login;
 import ringpull.origin.OriginException;
+import ringpull.origin.OriginReply;
 
 /** Says what a tag or a manifest's digest means at its origin now. In an outage, the origin's last answer is used. Calls block. */
 public interface Tags {
@@ -15,6 +18,17 @@ public interface Tags {
 
     default TagOutcome resolve(ImageName name, Asker asker) throws InterruptedException {
         return resolve(name);
+    }
+
+    /**
+     * Checks the download of a manifest in a pull whose name has just been resolved. Only a refusal fails that, because some clients
+     * cannot fall back to the registry any more.
+     *
+     * @param root the manifest itself, or the index that lists it
+     */
+    default Optional<TagOutcome.Unresolved> refusal(ImageName manifest, TagOutcome.Resolved root)
+            throws InterruptedException {
+        return Optional.empty();
     }
 
     /** Whether an outage would not fail the name. The origin is not asked. */
@@ -31,12 +45,12 @@ public interface Tags {
      * What a caller can do if the lookup fails.
      *
      * @param patience how long it waits for the end of the origin's pause
-     * @param mayLogIn whether it may have a login with a higher rate limit. If so, this node's 429 is no outage
+     * @param login {@link Login#AT_CLIENT} if it may have a login, which it tries itself after a refusal or a rate limit
      * @param denialExpected runs before the lookup has ended, if the origin will probably deny it. Must not block
      */
-    record Asker(Wait patience, boolean mayLogIn, Runnable denialExpected) {
-        public Asker(Wait patience, boolean mayLogIn) {
-            this(patience, mayLogIn, () -> {});
+    record Asker(Wait patience, NameRequest request, Login login, Runnable denialExpected) {
+        public Asker(Wait patience, NameRequest request, Login login) {
+            this(patience, request, login, () -> {});
         }
     }
 
@@ -45,8 +59,10 @@ public interface Tags {
         /** Whether the origin has said this just now. */
         boolean isAnswer();
 
-        /** Whether the origin has failed in a way that a client would meet too. */
-        boolean isOutage();
+        /** Whether the name is unresolved because of a fault that a client would meet too. */
+        default boolean isOutage() {
+            return this instanceof Unresolved failure && failure.reply.isOutage();
+        }
 
         /** @param earlier present if the origin did not answer, and an earlier answer is used */
         record Resolved(Digest digest, String mediaType, long sizeBytes, Optional<Earlier> earlier)
@@ -55,59 +71,29 @@ public interface Tags {
             public boolean isAnswer() {
                 return earlier.isEmpty();
             }
-
-            @Override
-            public boolean isOutage() {
-                return earlier.isPresent();
-            }
         }
 
         /** @param retryAfter when another lookup may succeed; zero unless the origin is paused */
-        record Unresolved(Reason reason, String detail, Duration retryAfter, Cause cause) implements TagOutcome {
+        record Unresolved(Reason reason, String detail, Duration retryAfter, OriginReply reply) implements TagOutcome {
             public Unresolved(Reason reason, String detail) {
-                this(reason, detail, Duration.ZERO, Cause.OTHER);
+                this(reason, detail, Duration.ZERO, OriginReply.of(reason));
             }
 
             static Unresolved of(OriginException failure) {
-                Cause cause;
-                if (failure.extent() != OriginException.Extent.NONE) {
-                    cause = Cause.REFUSAL;
-                } else if (failure.status() == 429) {
-                    cause = Cause.LIMIT;
-                } else {
-                    cause = failure.isOutage() ? Cause.OUTAGE : Cause.OTHER;
-                }
                 return new Unresolved(
-                        failure.reason(), String.valueOf(failure.getMessage()), failure.retryAfter(), cause);
+                        failure.reason(), String.valueOf(failure.getMessage()), failure.retryAfter(), failure.reply());
             }
 
             /** Returns this failure with an addition to its text. */
             Unresolved because(String more) {
-                return new Unresolved(reason, detail + "; " + more, retryAfter, cause);
+                return new Unresolved(reason, detail + "; " + more, retryAfter, reply);
             }
 
             @Override
             public boolean isAnswer() {
-                return cause == Cause.REFUSAL;
-            }
-
-            @Override
-            public boolean isOutage() {
-                return cause == Cause.OUTAGE;
+                return reply == OriginReply.REFUSED;
             }
         }
-    }
-
-    /** Why a name does not resolve, which decides whether a record may take the place of the answer. */
-    enum Cause {
-        /** The origin's own answer. */
-        REFUSAL,
-        /** See {@link OriginException#isOutage}. */
-        OUTAGE,
-        /** A 429, which is an outage only for the credentials that have met it. */
-        LIMIT,
-        /** A fault that a client may not meet. */
-        OTHER
     }
 
     /**

@@ -132,9 +132,11 @@ public final class VerifyCommand extends ControlCommand {
             throw new CommandFailed(ExitCode.FAILED, String.valueOf(e.getMessage()));
         }
         SignatureReply reply = logins(System.getenv())
-                .send(
+                .resolve(
                         name,
-                        login -> daemon.signature(request.setDockerConfig(login).build()));
+                        (login, hasHelper) -> daemon.signature(request.setDockerConfig(login)
+                                .setHasCredentialHelper(hasHelper)
+                                .build()));
         if (json()) {
             Json.print(out(), Json.of(reply));
         } else {

@@ -6,6 +6,7 @@ import ringpull.core.blob.ContentKind;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.ImageName;
 import ringpull.core.blob.OriginVerdict;
+import ringpull.core.limits.ResponseWatch;
 import ringpull.core.limits.SingleFlight;
 import ringpull.origin.OriginException;
 import ringpull.origin.PublicContent;
@@ -109,12 +110,13 @@ public final class Attestations implements PublicContent.Observer {
         }
     }
 
-    /** The refusal of a blob may come from the registry's storage, so it covers only that blob. */
+    /** The refusal of a blob may come from the registry's storage, so it covers only that blob. So does that of a pull's later manifest. */
     @Override
     public void failed(Subject subject, OriginException failure) {
         if (failure.extent() != OriginException.Extent.NONE) {
-            boolean isOfRepository =
-                    failure.extent() == OriginException.Extent.REPOSITORY && subject.kind() == ContentKind.MANIFEST;
+            boolean isOfRepository = failure.extent() == OriginException.Extent.REPOSITORY
+                    && subject.kind() == ContentKind.MANIFEST
+                    && !ResponseWatch.currentRequest().continuesPull();
             record(subject, Answer.refusal(isOfRepository, Duration.ZERO));
         }
     }

@@ -15,6 +15,7 @@ import ringpull.core.blob.ImageName;
 import ringpull.core.blob.Repository;
 import ringpull.core.blob.Source;
 import ringpull.core.limits.RateLimiter;
+import ringpull.core.limits.Retry;
 import ringpull.core.limits.Timeouts;
 import ringpull.core.limits.Wait;
 import ringpull.origin.Origin;
@@ -48,18 +49,27 @@ final class GatewayCall {
         responses.setOnReadyHandler(ready::release);
     }
 
+    private <T> T lookUp(GatewayRequest request, Retry.Call<T, OriginException> call)
+            throws OriginException, InterruptedException {
+        return request.hasLookup()
+                ? GatewayCodec.decode(request.getLookup(), timeouts.clock()).call(call)
+                : call.run();
+    }
+
     /** @throws IllegalArgumentException if the request is invalid */
     void run(GatewayPolicy policy, ImageName name, GatewayRequest request)
             throws OriginException, IOException, InterruptedException {
         if (request.getOperation() == GatewayRequest.Operation.FIND_PUBLIC) {
-            Digest found = policy.publicContent().findPublic(PublicContent.Subject.of(name, request.getManifest()));
+            Digest found = lookUp(
+                    request,
+                    () -> policy.publicContent().findPublic(PublicContent.Subject.of(name, request.getManifest())));
             send(GatewayReply.Head.newBuilder().setDigest(ByteString.copyFrom(found.bytes())));
             return;
         }
         Source source = name.source();
         Origin origin = policy.origin(source);
         if (request.getOperation() == GatewayRequest.Operation.RESOLVE) {
-            Origin.TagAnswer tag = origin.resolve(source, name.reference());
+            Origin.TagAnswer tag = lookUp(request, () -> origin.resolve(source, name.reference()));
             send(GatewayReply.Head.newBuilder()
                     .setDigest(ByteString.copyFrom(tag.digest().bytes()))
                     .setMediaType(tag.mediaType())

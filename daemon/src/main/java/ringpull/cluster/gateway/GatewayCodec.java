@@ -2,11 +2,15 @@ package ringpull.cluster.gateway;
 
 import java.time.Duration;
 import ringpull.cluster.ring.Member;
+import ringpull.core.limits.NameRequest;
+import ringpull.core.limits.ResponseWatch;
+import ringpull.core.limits.RunningTime;
 import ringpull.core.text.SafeText;
 import ringpull.origin.OriginException;
 import ringpull.origin.OriginException.Extent;
 import ringpull.v1.GatewayReply;
 import ringpull.v1.GatewayReply.Failure;
+import ringpull.v1.GatewayRequest;
 
 /** Converts an origin's failures to messages and back. */
 final class GatewayCodec {
@@ -55,6 +59,29 @@ final class GatewayCodec {
             case MALFORMED -> new OriginException.Malformed(message);
         };
         return (failure.getConclusive() ? e : e.inconclusive()).asOutage(failure.getOutage());
+    }
+
+    static GatewayRequest.Lookup encode(ResponseWatch lookup) {
+        return GatewayRequest.Lookup.newBuilder()
+                .setRequest(
+                        switch (lookup.request()) {
+                            case HEAD, QUICK_HEAD -> GatewayRequest.Lookup.Request.HEAD;
+                            case GET -> GatewayRequest.Lookup.Request.GET;
+                            case GET_AFTER_HEAD -> GatewayRequest.Lookup.Request.GET_AFTER_HEAD;
+                            case GET_OF_PART -> GatewayRequest.Lookup.Request.GET_OF_PART;
+                        })
+                .setMayChange(lookup.mayChange())
+                .build();
+    }
+
+    static ResponseWatch decode(GatewayRequest.Lookup lookup, RunningTime clock) {
+        NameRequest request = switch (lookup.getRequest()) {
+            case HEAD, UNRECOGNIZED -> NameRequest.HEAD;
+            case GET -> NameRequest.GET;
+            case GET_AFTER_HEAD -> NameRequest.GET_AFTER_HEAD;
+            case GET_OF_PART -> NameRequest.GET_OF_PART;
+        };
+        return new ResponseWatch(clock, request, lookup.getMayChange(), false);
     }
 
     /** Limits the length of a text from another member. */

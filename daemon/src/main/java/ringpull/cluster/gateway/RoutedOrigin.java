@@ -22,6 +22,7 @@ import ringpull.core.blob.ImageName;
 import ringpull.core.blob.Source;
 import ringpull.core.limits.Caches;
 import ringpull.core.limits.Hedge;
+import ringpull.core.limits.ResponseWatch;
 import ringpull.core.limits.Tasks;
 import ringpull.core.limits.Wait;
 import ringpull.core.text.Remedy;
@@ -195,8 +196,9 @@ public final class RoutedOrigin implements Origin {
     }
 
     private GatewayRequest.Builder request(Operation operation, Source source, String reference) {
-        return GatewayRequest.newBuilder()
-                .setOperation(operation)
+        GatewayRequest.Builder request = GatewayRequest.newBuilder();
+        ResponseWatch.current().map(GatewayCodec::encode).ifPresent(request::setLookup);
+        return request.setOperation(operation)
                 .setName(new ImageName(source, reference).wireName())
                 .setCredentialId(settings.credentialId.apply(source));
     }

@@ -1,5 +1,6 @@
 package ringpull.core.limits;
 
+import com.google.common.base.Throwables;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -18,13 +19,25 @@ public final class ResponseWatch {
     private volatile boolean hasSent;
     private volatile boolean hasHeard;
     private volatile boolean hasFailed;
-    private volatile Optional<String> outage = Optional.empty();
+    private volatile boolean hasToken;
+    private final NameRequest request;
+    private final boolean mayChange;
 
-    /** @param ignoresPause whether the first attempt is sent even if such requests are paused */
-    public ResponseWatch(RunningTime clock, boolean ignoresPause) {
+    /**
+     * @param mayChange whether a pull begins with this name, and the name can move, as a tag or a branch does
+     * @param ignoresPause whether the first attempt is sent even if such requests are paused
+     */
+    public ResponseWatch(RunningTime clock, NameRequest request, boolean mayChange, boolean ignoresPause) {
         this.clock = clock;
+        this.request = request;
+        this.mayChange = mayChange;
         this.mayIgnorePause = new AtomicBoolean(ignoresPause);
         this.heardNanos = new AtomicLong(clock.getAsLong());
+    }
+
+    /** The request that this thread works for. */
+    public static NameRequest currentRequest() {
+        return current().map(watch -> watch.request).orElse(NameRequest.HEAD);
     }
 
     /** The watch of the lookup that this thread works for. */
@@ -42,6 +55,28 @@ public final class ResponseWatch {
         ScopedValue.where(CURRENT, this).run(task);
     }
 
+    /** Like {@link #run}, with a result. Both kinds of exception pass through. */
+    public <T, E extends Exception> T call(Retry.Call<T, E> call) throws E, InterruptedException {
+        try {
+            return ScopedValue.where(CURRENT, this).call(call::run);
+        } catch (Exception e) {
+            Throwables.throwIfUnchecked(e);
+            Throwables.throwIfInstanceOf(e, InterruptedException.class);
+            @SuppressWarnings("unchecked") // the call throws nothing else
+            E expected = (E) e;
+            throw expected;
+        }
+    }
+
+    public NameRequest request() {
+        return request;
+    }
+
+    /** If so, the lookup waits in full for an origin that has been silent before, because a record could be out of date. */
+    public boolean mayChange() {
+        return mayChange;
+    }
+
     /** Returns true for an attempt that a pause does not hold back. */
     public boolean claimUnpausedAttempt() {
         return mayIgnorePause.getAndSet(false);
@@ -49,7 +84,6 @@ public final class ResponseWatch {
 
     public void sent() {
         hasSent = true;
-        outage = Optional.empty();
     }
 
     /** Records a response of any status, which arrived this long ago. */
@@ -63,17 +97,20 @@ public final class ResponseWatch {
      *
      * @param hasResponse if false, no pause holds the repetition back, because one lost connection is not yet an outage
      */
-    public void failed(String why, boolean hasResponse) {
+    public void failed(boolean hasResponse) {
         hasFailed = true;
-        outage = Optional.of(why);
         if (!hasResponse) {
             mayIgnorePause.set(true);
         }
     }
 
-    /** Describes the outage that the last attempt has met. An attempt that a pause has held back does not count. */
-    public Optional<String> outage() {
-        return outage;
+    /** Records that a registry's token server has answered. */
+    public void tokenReceived() {
+        hasToken = true;
+    }
+
+    public boolean hasToken() {
+        return hasToken;
     }
 
     public boolean hasSent() {

@@ -5,11 +5,12 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Future;
 import java.util.function.Consumer;
 
 /**
- * Decides when an origin's silence is an outage: after nearly a client's own timeout, and from then on almost at once, until the origin
- * answers again. Thread-safe.
+ * Decides when an origin's silence is an outage: after nearly a client's own timeout. A name that cannot move is then given up almost at
+ * once, until the origin answers again, so that a pull waits in full only for its tag or branch. Thread-safe.
  */
 public final class SilentOrigins {
     private static final Duration REMEMBERED = Duration.ofMinutes(5);
@@ -42,7 +43,8 @@ public final class SilentOrigins {
 
     /** Whether an origin that has been silent before is silent again, so that the caller need not wait for it any longer. */
     public boolean isStillSilent(Place place, ResponseWatch lookup) {
-        return (silent.contains(place.server) || silent.contains(place.part))
+        return !lookup.mayChange()
+                && (silent.contains(place.server) || silent.contains(place.part))
                 && lookup.silence().compareTo(timeouts.of(Wait.KNOWN_SILENCE)) >= 0;
     }
 
@@ -52,9 +54,10 @@ public final class SilentOrigins {
      *
      * @param release receives a result that comes too late
      */
-    public <T> Optional<T> unlessSilent(Place place, Wait limit, Callable<T> call, Consumer<T> release)
+    public <T> Optional<T> unlessSilent(
+            Place place, Wait limit, NameRequest request, boolean mayChange, Callable<T> call, Consumer<T> release)
             throws InterruptedException {
-        ResponseWatch watch = new ResponseWatch(timeouts.clock(), true);
+        ResponseWatch watch = new ResponseWatch(timeouts.clock(), request, mayChange, true);
         CompletableFuture<T> result = new CompletableFuture<>();
         Thread.ofVirtual()
                 .name("lookup")
@@ -71,18 +74,26 @@ public final class SilentOrigins {
                 })));
         Optional<T> answer = Optional.empty();
         try {
-            while (answer.isEmpty() && !isStillSilent(place, watch)) {
-                if (watch.silence().compareTo(timeouts.of(limit)) >= 0) {
-                    found(place, watch);
-                    break;
-                }
-                answer = Tasks.within(POLL, result, e -> new IllegalStateException("asking " + place.server, e));
-            }
+            answer = await(place, limit, watch, result);
             return answer;
         } finally {
             if (answer.isEmpty()) {
                 var _ = result.thenAccept(release);
             }
         }
+    }
+
+    /** Waits for the result of a lookup that has this watch. Returns empty if the origin is silent. */
+    public <T> Optional<T> await(Place place, Wait limit, ResponseWatch watch, Future<T> result)
+            throws InterruptedException {
+        Optional<T> answer = Optional.empty();
+        while (answer.isEmpty() && !isStillSilent(place, watch)) {
+            if (watch.silence().compareTo(timeouts.of(limit)) >= 0) {
+                found(place, watch);
+                break;
+            }
+            answer = Tasks.within(POLL, result, e -> new IllegalStateException("asking " + place.server, e));
+        }
+        return answer;
     }
 }

@@ -258,8 +258,10 @@ public enum Wait {
     REGISTRY_SILENCE(ofSeconds(24)),
     /** The same for the hub. Loaders wait 10 s. */
     HUB_SILENCE(ofSeconds(9)),
-    /** Replaces both for an origin that has been silent, and has not answered since. */
+    /** Replaces both for a digest or a commit, if the origin has been silent and has not answered since. */
     KNOWN_SILENCE(ofSeconds(1)),
+    /** The response to a GET that only checks a manifest. A HEAD must still fit into {@link #REGISTRY_SILENCE} after it. */
+    MANIFEST_CHECK(ofSeconds(12)),
     /** Another member's own lookup of a name, which shows whether this node's failure is an outage. */
     WITNESS(ofSeconds(4)),
     /** The home's answer on whether content is public. */

@@ -25,21 +25,46 @@ import ringpull.core.text.ProblemType;
  */
 public final class ClosedDirectories {
     private static final int REGISTRIES_MAX = 512;
+    private static final String DOCKER_ROOT = "docker/certs.d";
     private static final Duration REREAD = Duration.ofSeconds(2);
 
     private final CertsDirectories certs;
     private final Supplier<Precedence> precedence;
     private final Map<String, Boolean> declined;
+    private final Map<Boolean, Optional<Path>> closedToDocker;
+
+    /** Docker's folder is often closed on hosts where only other runtimes use the mirror. That is no problem. */
+    private volatile boolean hasDeclinedDocker;
 
     public ClosedDirectories(CertsDirectories certs, Supplier<Precedence> precedence, InstantSource clock) {
         this.certs = certs;
         this.precedence = precedence;
         this.declined = Caches.map(REGISTRIES_MAX, REREAD, clock);
+        this.closedToDocker = Caches.map(1, REREAD, clock);
     }
 
     /** @param registry in canonical form */
     public boolean declines(String registry) {
         return declined.computeIfAbsent(registry, _ -> find(registry).isPresent());
+    }
+
+    /** The same for a request of Docker, whose own directory may be closed too. */
+    public boolean declinesDocker(String registry) {
+        boolean declines = closedDockerRoot().isPresent()
+                && !precedence.get().hasEndpoints().test(registry);
+        if (declines) {
+            hasDeclinedDocker = true;
+        }
+        return declines;
+    }
+
+    private Optional<Path> closedDockerRoot() {
+        return closedToDocker.computeIfAbsent(
+                true,
+                _ -> certs.roots().stream()
+                        .filter(root -> root.endsWith(DOCKER_ROOT))
+                        .flatMap(root -> hiding(root).stream())
+                        .findFirst());
     }
 
     private Optional<Path> find(String registry) {
@@ -48,17 +73,17 @@ public final class ClosedDirectories {
                 : closedRoot().or(() -> certs.directory(registry).filter(ClosedDirectories::isClosed));
     }
 
-    /**
-     * The folder that hides all subdirectories of containerd's directory, which is the first: that directory, or one above it. Docker's is
-     * often closed on hosts whose other runtimes use the mirror, so it does not count.
-     */
+    /** The folder that hides containerd's directory, which is the first. */
     private Optional<Path> closedRoot() {
         Path root = certs.roots().getFirst();
-        return root.equals(DockerPaths.STANDARD.certs())
-                ? Optional.empty()
-                : Stream.iterate(root, Objects::nonNull, Path::getParent)
-                        .takeWhile(folder -> isDenied(folder.resolve(".")))
-                        .reduce((_, parent) -> parent);
+        return root.endsWith(DOCKER_ROOT) ? Optional.empty() : hiding(root);
+    }
+
+    /** The folder that hides all subdirectories of a directory: that directory, or one above it. */
+    private static Optional<Path> hiding(Path root) {
+        return Stream.iterate(root, Objects::nonNull, Path::getParent)
+                .takeWhile(folder -> isDenied(folder.resolve(".")))
+                .reduce((_, parent) -> parent);
     }
 
     public List<Problem> problems() {
@@ -70,9 +95,11 @@ public final class ClosedDirectories {
                 // See closedRoot.
             }
         }
-        return names.stream()
-                .filter(precedence.get().excluded().negate())
-                .flatMap(name -> find(name).stream())
+        return Stream.concat(
+                        names.stream()
+                                .filter(precedence.get().excluded().negate())
+                                .flatMap(name -> find(name).stream()),
+                        closedDockerRoot().filter(_ -> hasDeclinedDocker).stream())
                 .distinct()
                 .map(directory -> new Problem(
                         ProblemType.SITE_RULE,

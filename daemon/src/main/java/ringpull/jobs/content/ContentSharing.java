@@ -7,6 +7,7 @@ import java.nio.file.Path;
 import java.nio.file.attribute.FileTime;
 import java.time.Duration;
 import java.time.InstantSource;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -20,6 +21,7 @@ import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import ringpull.catalog.name.Arrivals;
+import ringpull.catalog.tag.HeldTags;
 import ringpull.catalog.tag.ServedManifests;
 import ringpull.cluster.records.SharedRecords;
 import ringpull.core.blob.Digest;
@@ -71,6 +73,7 @@ public final class ContentSharing implements AutoCloseable {
     private final SourceCheck sources;
     private final ImportedNames names;
     private final Arrivals arrivals;
+    private final HeldTags tags;
     private final Journal journal;
     private final Background background;
     private final Periodic timer = Periodic.platform("containerd-content");
@@ -97,9 +100,11 @@ public final class ContentSharing implements AutoCloseable {
             Supplier<List<String>> named,
             Supplier<List<String>> ofSite,
             Arrivals arrivals,
+            HeldTags tags,
             Journal journal,
             Background background) {
         this.arrivals = arrivals;
+        this.tags = tags;
         this.helper = config.helper().socket();
         this.settings = config.containerd();
         this.sharesAll = config.node().state().resolve("containerd-shares-all");
@@ -124,10 +129,11 @@ public final class ContentSharing implements AutoCloseable {
             Supplier<List<String>> named,
             Supplier<List<String>> ofSite,
             Arrivals arrivals,
+            HeldTags tags,
             Journal journal,
             Background background) {
-        ContentSharing sharing =
-                new ContentSharing(config, store, records, registries, named, ofSite, arrivals, journal, background);
+        ContentSharing sharing = new ContentSharing(
+                config, store, records, registries, named, ofSite, arrivals, tags, journal, background);
         sharing.timer.startNow(PAUSE, sharing::poll);
         return sharing;
     }
@@ -244,14 +250,36 @@ public final class ContentSharing implements AutoCloseable {
                 take(blob);
             }
         }
-        report(held.values().stream().filter(this::isHere).collect(Collectors.toSet()));
+        Set<ContainerdBlob> here = held.values().stream().filter(this::isHere).collect(Collectors.toSet());
+        report(here);
         if (settings.share() == Config.Sharing.ALL) {
-            for (ContainerdBlob blob : held.values()) {
-                if (isHere(blob)) {
-                    names.note(blob);
-                }
+            here.forEach(names::note);
+        }
+        if (!isPaused) {
+            tags.renew(pulledTags(here));
+        }
+    }
+
+    private static Map<ImageName, Digest> pulledTags(Set<ContainerdBlob> blobs) {
+        Map<ImageName, Digest> tags = new HashMap<>();
+        for (ContainerdBlob blob : blobs) {
+            names(blob).stream()
+                    .filter(name -> !blob.sources().isEmpty() && ImageName.isTag(name.reference()))
+                    .forEach(tag -> tags.put(tag, blob.digest()));
+        }
+        return tags;
+    }
+
+    private static List<ImageName> names(ContainerdBlob blob) {
+        List<ImageName> names = new ArrayList<>();
+        for (String name : blob.names()) {
+            try {
+                names.add(ImageName.parse(name));
+            } catch (IllegalArgumentException e) {
+                // containerd also names an image by its ID.
             }
         }
+        return names;
     }
 
     /** Reports the names of containerd's images, if anything has changed. */
@@ -261,13 +289,7 @@ public final class ContentSharing implements AutoCloseable {
         }
         reported = shared.hashCode();
         for (ContainerdBlob blob : shared) {
-            for (String name : blob.names()) {
-                try {
-                    arrivals.image(ImageName.parse(name), blob.digest());
-                } catch (IllegalArgumentException e) {
-                    // containerd also names an image by its ID.
-                }
-            }
+            names(blob).forEach(name -> arrivals.image(name, blob.digest()));
         }
     }
 

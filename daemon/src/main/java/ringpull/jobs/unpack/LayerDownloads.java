@@ -175,7 +175,7 @@ final class LayerDownloads implements AutoCloseable {
         return switch (grants.ask(repository, ContentKind.BLOB, part.digest().toString(), authorization)) {
             case AccessGrants.Answer.Granted(Grant grant) ->
                 downloadFrom(layer, ContentPart.file(services.privateImages().name(grant), part.sizeBytes()), grant);
-            case AccessGrants.Answer.Refused(var _, String why) -> failed(layer, why);
+            case AccessGrants.Answer.Refused refused -> failed(layer, refused.detail());
             case AccessGrants.Answer.Challenge _ -> failed(layer, "the client's token has expired");
         };
     }

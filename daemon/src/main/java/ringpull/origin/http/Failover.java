@@ -41,7 +41,22 @@ public final class Failover<E extends HttpEndpoint> {
      */
     public <T> T ask(RequestKind kind, Wait limit, Predicate<E> isSuspect, EndpointCall<E, T> attempt)
             throws OriginException, InterruptedException {
-        return httpEnvironment.retry(() -> once(kind, isSuspect, attempt), failure -> switch (failure) {
+        Optional<ResponseWatch> lookup = ResponseWatch.current().filter(_ -> kind.isLookup());
+        if (lookup.isEmpty()) {
+            return withRetries(kind, limit, () -> tryEach(isSuspect, attempt));
+        }
+        LookupAttempts<T> attempts =
+                new LookupAttempts<>(kind, lookup.get(), httpEnvironment.pauses(), () -> tryEach(isSuspect, attempt));
+        try {
+            return withRetries(kind, limit, attempts::send);
+        } catch (OriginException e) {
+            return attempts.afterLast(e);
+        }
+    }
+
+    private <T> T withRetries(RequestKind kind, Wait limit, Retry.Call<T, OriginException> request)
+            throws OriginException, InterruptedException {
+        return httpEnvironment.retry(() -> once(kind, request), failure -> switch (failure) {
             case OriginException e when e.status() != 0 -> Optional.of(new Retry.Temporary(limit, e.retryAfter()));
             case OriginException e
             when e.isUnanswered() || e instanceof OriginException.Busy ->
@@ -53,7 +68,11 @@ public final class Failover<E extends HttpEndpoint> {
     /** Tries every endpoint, unless such requests are paused. */
     public <T> T once(RequestKind kind, Predicate<E> isSuspect, EndpointCall<E, T> attempt)
             throws OriginException, InterruptedException {
-        Retry.Call<T, OriginException> request = () -> tryEach(isSuspect, attempt);
+        return once(kind, () -> tryEach(isSuspect, attempt));
+    }
+
+    private <T> T once(RequestKind kind, Retry.Call<T, OriginException> request)
+            throws OriginException, InterruptedException {
         return ResponseWatch.current()
                         .filter(ResponseWatch::claimUnpausedAttempt)
                         .isPresent()
@@ -87,8 +106,7 @@ public final class Failover<E extends HttpEndpoint> {
             return answer.get();
         }
         OriginException failure = combined(List.copyOf(failures.values()));
-        lookup.filter(_ -> failure.isOutage())
-                .ifPresent(watch -> watch.failed(String.valueOf(failure.getMessage()), failure.status() != 0));
+        lookup.filter(_ -> failure.isOutage()).ifPresent(watch -> watch.failed(failure.status() != 0));
         throw failure;
     }
 

@@ -70,6 +70,11 @@ public final class HttpAnswer implements AutoCloseable {
         this.finished = response.getEntity() == null;
     }
 
+    /** The host that has sent this response. */
+    public String host() {
+        return url.host();
+    }
+
     public int status() {
         return response.getCode();
     }

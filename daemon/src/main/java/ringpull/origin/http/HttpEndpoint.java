@@ -27,6 +27,8 @@ public class HttpEndpoint {
     /** Selects the timeout: content may take long to start, other responses may not. */
     public enum Purpose {
         ANSWER,
+        /** A GET whose failure is followed by a HEAD. */
+        CHECK,
         CONTENT
     }
 
@@ -153,6 +155,7 @@ public class HttpEndpoint {
     private Duration maxWait(Purpose purpose) {
         return switch (purpose) {
             case CONTENT -> pool.timeouts().of(Wait.ORIGIN_CONTENT);
+            case CHECK -> pool.timeouts().of(Wait.MANIFEST_CHECK);
             case ANSWER -> pool.maxWait();
         };
     }

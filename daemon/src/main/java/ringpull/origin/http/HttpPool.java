@@ -25,6 +25,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongSupplier;
 import javax.net.ssl.SSLException;
 import org.apache.hc.client5.http.ClientProtocolException;
+import org.apache.hc.client5.http.ConnectTimeoutException;
 import org.apache.hc.client5.http.classic.methods.HttpUriRequestBase;
 import org.apache.hc.client5.http.config.RequestConfig;
 import org.apache.hc.client5.http.impl.classic.CloseableHttpClient;
@@ -110,7 +111,7 @@ public final class HttpPool {
     public HttpAnswer send(HttpRequestSpec question) throws OriginException, InterruptedException {
         HttpUrl url = question.url();
         egress.check(url);
-        Optional<OriginException> silence = silentSites.skip(url.site());
+        Optional<OriginException> silence = silentSites.skip(url.site()).filter(cause -> !triesDespite(cause));
         if (silence.isPresent()) {
             if (silentSites.mayProbe(url.site())) {
                 Thread.ofVirtual().name("origin-probe").start(() -> probe(question));
@@ -130,6 +131,19 @@ public final class HttpPool {
         } catch (RejectedExecutionException e) {
             throw OriginException.stopping(e);
         }
+    }
+
+    /** A site that accepts connections may be back and only slow. So the first attempt to resolve a tag or a branch is never skipped. */
+    private static boolean triesDespite(OriginException silence) {
+        Throwable cause = silence.getCause();
+        boolean hadNoConnection = cause == null // the host is unknown
+                || cause instanceof ConnectException
+                || cause instanceof ConnectTimeoutException
+                || cause instanceof NoRouteToHostException;
+        return !hadNoConnection
+                && ResponseWatch.current()
+                        .filter(lookup -> lookup.mayChange() && !lookup.hasFailed())
+                        .isPresent();
     }
 
     /** Returns the first response to a request or its repetitions. Only the request's own failure ends the wait. */

@@ -15,6 +15,7 @@ import ringpull.core.blob.ContentKind;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.Repository;
 import ringpull.core.limits.MemoryBudget;
+import ringpull.core.limits.ResponseWatch;
 import ringpull.core.limits.Wait;
 import ringpull.core.manifest.ManifestType;
 import ringpull.core.text.Problem;
@@ -112,7 +113,7 @@ final class RegistryClient {
                             path -> (method, headers, purpose) ->
                                     endpoint.ask(method, repository, path, headers, purpose)));
         }
-        if (!SignatureTags.isAttachment(tag)) {
+        if (!SignatureTags.isAttachment(tag) && !ResponseWatch.currentRequest().continuesPull()) {
             // A client would get a new token too, and an old one can outlive the access that it was issued for.
             all.forEach(endpoint -> endpoint.renewToken(repository));
         }
@@ -121,7 +122,13 @@ final class RegistryClient {
                 repository,
                 tag,
                 call -> able.ask(RequestKind.lookup(repository, tag), call),
-                endpoint -> named(manifest(endpoint, repository, tag), tag, endpoint));
+                endpoint -> endpoint.checks()
+                        .check(
+                                repository,
+                                tag,
+                                manifest(endpoint, repository, tag),
+                                manifest -> named(manifest, tag, endpoint),
+                                manifest -> downloaded(manifest, tag, endpoint)));
     }
 
     /** A proxy's page with the status 200, or another manifest than the digest's, is no answer. */
@@ -130,15 +137,19 @@ final class RegistryClient {
         Optional<Digest> wanted = Digest.tryParse(reference);
         Optional<TagAnswer> head = head(manifest, wanted)
                 .filter(found -> wanted.orElse(found.digest()).equals(found.digest()));
-        TagAnswer answer;
-        if (head.isPresent() || wanted.isEmpty()) {
-            answer = head.isPresent() ? head.get() : hashed(read(manifest));
-        } else {
+        return head.isPresent() ? head.get() : downloaded(manifest, reference, endpoint);
+    }
+
+    private static TagAnswer downloaded(HttpContent.Get manifest, String reference, RegistryEndpoint endpoint)
+            throws OriginException, InterruptedException {
+        Optional<Digest> wanted = Digest.tryParse(reference);
+        if (wanted.isPresent()) {
             ManifestAnswer read = read(manifest);
-            answer = new TagAnswer(
+            return new TagAnswer(
                     wanted.get(), read.mediaType.orElse(""), verified(wanted.get(), read.bytes, endpoint).length);
         }
-        if (head.isEmpty() && wanted.isEmpty() && RegistryErrors.isPage(answer.mediaType())) {
+        TagAnswer answer = downloaded(manifest);
+        if (RegistryErrors.isPage(answer.mediaType())) {
             throw new OriginException.Malformed(endpoint.site() + " sent a web page instead of a manifest");
         }
         return answer;
@@ -166,7 +177,11 @@ final class RegistryClient {
     /** Resolves a reference with HEAD, or else by downloading and hashing the manifest. */
     static TagAnswer tagAnswer(HttpContent.Get manifest) throws OriginException, InterruptedException {
         Optional<TagAnswer> head = head(manifest, Optional.empty());
-        return head.isPresent() ? head.get() : hashed(read(manifest));
+        return head.isPresent() ? head.get() : downloaded(manifest);
+    }
+
+    static TagAnswer downloaded(HttpContent.Get manifest) throws OriginException, InterruptedException {
+        return hashed(read(manifest));
     }
 
     OriginStream openManifest(Repository repository, Digest digest, long offset)
@@ -363,6 +378,9 @@ final class RegistryClient {
         try {
             reached = manifest.send("HEAD", MANIFEST_HEADERS, Purpose.ANSWER);
         } catch (OriginException.Denied e) {
+            if (e.isOfLogin()) {
+                throw e;
+            }
             return Optional.empty(); // a refusal of HEAD may look like one of us
         }
         try (reached) {

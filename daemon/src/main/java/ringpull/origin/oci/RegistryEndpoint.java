@@ -35,6 +35,7 @@ final class RegistryEndpoint extends HttpEndpoint {
     private final Settings settings;
     private final String pathPrefix;
     private final RegistryLogin login;
+    private final ManifestChecks checks;
     private final StorageLinks links;
 
     /** The challenges for repositories that this node's token has just failed to open. */
@@ -74,8 +75,13 @@ final class RegistryEndpoint extends HttpEndpoint {
         this.settings = settings;
         this.pathPrefix = path.startsWith(API + "/") ? path.substring(API.length() + 1) + "/" : "";
         this.login = login;
+        this.checks = new ManifestChecks(clock);
         this.links = new StorageLinks(LINKS_LAST, clock);
         this.unmet = Caches.map(TokenCache.SCOPES_MAX, UNMET_LASTS, clock);
+    }
+
+    ManifestChecks checks() {
+        return checks;
     }
 
     Settings settings() {
@@ -214,7 +220,16 @@ final class RegistryEndpoint extends HttpEndpoint {
         if (RegistryErrors.isForeign(first.answer())) {
             throw first.failure().inconclusive();
         }
-        EndpointAnswer second = request.send(Optional.of(login.answer(challenges, scope, ready.orElse(""))));
+        String authorization;
+        try {
+            authorization = login.answer(challenges, scope, ready.orElse(""));
+        } catch (OriginException.Denied e) {
+            if (ready.isEmpty() && !challenges.isEmpty()) {
+                unmet.put(scope, challenges);
+            }
+            throw challenges.isEmpty() ? e : e.ofLogin();
+        }
+        EndpointAnswer second = request.send(Optional.of(authorization));
         if (ready.isEmpty() && second.home() && second.answer().status() == 401) {
             unmet.put(scope, challenges);
         }

@@ -14,6 +14,7 @@ import ringpull.core.blob.ContentKind;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.Repository;
 import ringpull.core.limits.Caches;
+import ringpull.core.limits.ResponseWatch;
 import ringpull.core.limits.Wait;
 import ringpull.origin.Origin.TagAnswer;
 import ringpull.origin.OriginException;
@@ -48,6 +49,9 @@ final class RegistryForClients {
     private final Failover<RegistryEndpoint> asked;
     private final boolean basic;
     private final Function<Digest, OptionalLong> sizes;
+
+    /** Whether the registry has refused the HEAD of a blob and served its GET, as public.ecr.aws does. */
+    private volatile boolean refusesBlobHeads;
 
     /**
      * @param basic whether clients may send this node their passwords
@@ -184,6 +188,9 @@ final class RegistryForClients {
             }
             return challenges.isEmpty() ? "" : registry.logInAs(repository, challenges, dockerConfig);
         });
+        if (RegistryLogin.isToken(header)) {
+            ResponseWatch.current().ifPresent(ResponseWatch::tokenReceived);
+        }
         if (!dockerConfig.isEmpty()) {
             if (header.isEmpty()) {
                 throw new OriginException.Denied(endpoint.site() + " offers no way to log in");
@@ -197,14 +204,14 @@ final class RegistryForClients {
         return endpoint.secret(repository, dockerConfig);
     }
 
-    /** A manifest is looked up with a new token, because a token can outlive the access that it was issued for. */
+    /** A pull begins with a new token, because a token can outlive the access that it was issued for. */
     TagAnswer confirmAnonymously(Repository repository, ContentKind kind, String reference)
             throws OriginException, InterruptedException {
-        if (kind == ContentKind.BLOB) {
+        if (kind == ContentKind.BLOB || ResponseWatch.currentRequest().continuesPull()) {
             try {
                 return confirm(repository, kind, reference, anonymousTokens.getOrDefault(repository, ""));
             } catch (OriginException.Denied e) {
-                // The token is missing, or has expired.
+                // The token may be missing, or may have expired.
             }
         }
         anonymousTokens.remove(repository);
@@ -234,7 +241,13 @@ final class RegistryForClients {
                     path -> (method, headers, purpose) -> registry.askAs(
                             Optional.of(authorization), method, repository, path, headers, purpose, true));
         }
-        return RegistryClient.tagAnswer(get(registry, repository, ContentKind.MANIFEST, reference, authorization));
+        return registry.checks()
+                .check(
+                        repository,
+                        reference,
+                        get(registry, repository, ContentKind.MANIFEST, reference, authorization),
+                        RegistryClient::tagAnswer,
+                        RegistryClient::downloaded);
     }
 
     /**
@@ -243,23 +256,32 @@ final class RegistryForClients {
      */
     private TagAnswer blob(RegistryEndpoint registry, Repository repository, Digest digest, String authorization)
             throws OriginException, InterruptedException {
-        String path = path(ContentKind.BLOB, digest.toString());
-        try (EndpointAnswer reached =
-                registry.askAs(header(authorization), "HEAD", repository, path, Map.of(), Purpose.ANSWER, false)) {
-            HttpAnswer answer = reached.answer();
-            int status = answer.status();
-            if (status >= 400 && status != 405 && status != 501) {
-                throw reached.failure();
-            }
-            Optional<Long> length = status == 200 ? answer.length() : Optional.empty();
-            if (length.isPresent()) {
-                return new TagAnswer(digest, answer.mediaType().orElse(OCTETS), length.get());
+        boolean wasRefused = false;
+        if (!refusesBlobHeads) {
+            String path = path(ContentKind.BLOB, digest.toString());
+            try (EndpointAnswer reached =
+                    registry.askAs(header(authorization), "HEAD", repository, path, Map.of(), Purpose.ANSWER, false)) {
+                HttpAnswer answer = reached.answer();
+                int status = answer.status();
+                boolean needsToken = authorization.isEmpty()
+                        && answer.header("WWW-Authenticate").isPresent();
+                wasRefused = (status == 401 && !needsToken) || status == 403;
+                if (status >= 400 && status != 405 && status != 501 && !wasRefused) {
+                    throw reached.failure();
+                }
+                Optional<Long> length = status == 200 ? answer.length() : Optional.empty();
+                if (length.isPresent()) {
+                    return new TagAnswer(digest, answer.mediaType().orElse(OCTETS), length.get());
+                }
             }
         }
         try (OriginStream stream = HttpContent.openRun(
                 get(registry, repository, ContentKind.BLOB, digest.toString(), authorization),
                 new ByteRange(0, 1),
                 OptionalLong.empty())) {
+            if (wasRefused) {
+                refusesBlobHeads = true;
+            }
             return new TagAnswer(digest, stream.mediaType(), stream.sizeBytes());
         }
     }

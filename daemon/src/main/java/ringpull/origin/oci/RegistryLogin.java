@@ -11,6 +11,7 @@ import java.util.regex.Pattern;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import ringpull.core.limits.Caches;
+import ringpull.core.limits.ResponseWatch;
 import ringpull.core.limits.Retry;
 import ringpull.origin.OriginException;
 import ringpull.origin.http.HttpAnswer;
@@ -212,6 +213,7 @@ final class RegistryLogin {
         if (isUsual) {
             early.expect(server);
         }
+        ResponseWatch.current().ifPresent(ResponseWatch::tokenReceived);
         return token;
     }
 

@@ -42,6 +42,20 @@ class RegistryRefusalsTest {
         return "/v2/team/app/" + rest + "?ns=reg.test";
     }
 
+    /** Docker cannot fall back for a name that begins with the mirror's address. */
+    @ParameterizedTest
+    @CsvSource({
+        "docker/28.2.2, team/app/manifests/v1?ns=closed.test, false",
+        "docker/28.2.2, closed.test/team/app/manifests/v1, true",
+        "containerd/2.3.0, team/app/manifests/v1?ns=closed.test, true"
+    })
+    void aClosedFolderOfDockerDeclinesOnlyItsMirroredRequests(String agent, String path, boolean isAnswered)
+            throws Exception {
+        mirror.head("/v2/" + path, "User-Agent", agent);
+
+        assertThat(mirror.tags.asked()).hasSize(isAnswered ? 1 : 0);
+    }
+
     private void fail(Reason reason, String detail) {
         mirror.blobs.put(DIGEST, _ -> new Delivery.Nowhere(reason, detail));
         for (String tag : List.of("v1", SIGNATURE_TAGS.getFirst(), SIGNATURE_TAGS.getLast())) {

@@ -36,6 +36,7 @@ import ringpull.origin.RegistrySettings;
 record ApiRequest(Target target, boolean head, RequestedRange range, Optional<String> registry) {
     static final String NAMESPACE_HEADER = "OCI-Namespace";
     private static final int QUERY_PARAMETERS_MAX = 16;
+    private static final Pattern NAMESPACE_PARAMETER = Pattern.compile("[?&]ns=");
     private static final Pattern OTHER_DIGEST = Pattern.compile("[a-z0-9]+([+._-][a-z0-9]+)*:[A-Za-z0-9=_-]+");
 
     /** The length limit for a possible digest. The pattern uses stack space for each component of an algorithm's name. */
@@ -75,13 +76,21 @@ record ApiRequest(Target target, boolean head, RequestedRange range, Optional<St
     }
 
     /** Sends the client to the registry if that is excluded, or if the request could be part of a loop. */
-    void checkMirrored(HttpRequest request, Predicate<String> excluded) throws Refusal {
+    void checkMirrored(HttpRequest request, Predicate<String> excluded, Predicate<String> closedToDocker)
+            throws Refusal {
         if (request.headers().contains(RegistrySettings.FORWARDED)) {
             throw Refusal.ofRepository(Reason.FORBIDDEN, "a daemon does not use another daemon's mirror from certs.d");
         }
         if (registry.map(Repository::registryName).filter(excluded).isPresent()) {
             throw Refusal.ofRepository(
                     Reason.FORBIDDEN, "[mirror] exclude lists this registry, or the daemon cannot read its certs.d");
+        }
+        // Docker adds this parameter only if it reads hosts.toml, and can fall back. A name that begins with the
+        // mirror's address has none.
+        if (RegistryClientKind.of(request) == RegistryClientKind.DOCKER
+                && NAMESPACE_PARAMETER.matcher(request.uri()).find()
+                && registry.map(Repository::registryName).filter(closedToDocker).isPresent()) {
+            throw Refusal.ofRepository(Reason.FORBIDDEN, "the daemon cannot read Docker's certs.d");
         }
     }
 

@@ -1,5 +1,6 @@
 package ringpull.api.mirror.registry;
 
+import io.netty.handler.codec.http.HttpMethod;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.Callable;
@@ -13,7 +14,13 @@ import ringpull.core.blob.ContentKind;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.ImageName;
 import ringpull.core.blob.Reason;
+import ringpull.core.limits.NameRequest;
 import ringpull.core.limits.Tasks;
+import ringpull.core.limits.Wait;
+import ringpull.origin.NextStep;
+import ringpull.origin.NextStep.Login;
+import ringpull.origin.NextStep.Recorded;
+import ringpull.origin.OriginReply;
 
 /**
  * Asks the registry about the name that a client pulls: with this node's login, and with the client's if the registry denies or limits
@@ -25,19 +32,34 @@ final class NameCheck {
     private final Tags tags;
     private final AccessGrants grants;
     private final RecentNames recent;
+    private final NameRequest request;
+
+    /** Present if an earlier request of this pull has resolved its name. */
+    private final Optional<TagOutcome.Resolved> root;
+
     private Exchange exchange;
     private boolean waitsLonger;
 
     /** What the client may have. */
     sealed interface Result {
-        /** A manifest that needs no grant. */
+        /** A manifest that needs no further check. */
         record Open(TagOutcome.Resolved manifest) implements Result {}
 
         /** The registry's decision about this client. */
         record ForClient(AccessGrants.Answer answer) implements Result {}
     }
 
-    NameCheck(ImageName name, Optional<String> credentials, Exchange exchange, RegistryContext registry) {
+    NameCheck(
+            ImageName name,
+            Optional<TagOutcome.Resolved> root,
+            Optional<String> credentials,
+            Exchange exchange,
+            RegistryContext registry) {
+        this.root = root;
+        this.request = root.map(first -> first.digest().toString().equals(name.reference())
+                        ? NameRequest.GET_AFTER_HEAD
+                        : NameRequest.GET_OF_PART)
+                .orElse(exchange.request().method().equals(HttpMethod.HEAD) ? NameRequest.HEAD : NameRequest.GET);
         this.name = name;
         this.credentials = credentials;
         this.exchange = exchange;
@@ -52,31 +74,59 @@ final class NameCheck {
     }
 
     Result run() throws Refusal, InterruptedException {
-        if (grants.isClosed(name.repository(), credentials)) {
-            return askForClient();
+        // A client that has logged in for this pull stays with its login, because this node may be limited.
+        boolean hasLoggedIn =
+                root.isPresent() && credentials.isPresent() && grants.isPrivate(name.repository(), credentials);
+        if (hasLoggedIn || grants.isClosed(name.repository(), credentials)) {
+            Result.ForClient result = askForClient();
+            return root.isEmpty() || refuses(result.answer()) ? result : new Result.Open(unrefused());
         }
         return switch (resolve()) {
             case TagOutcome.Resolved manifest -> new Result.Open(manifest);
-            case TagOutcome.Unresolved denied when denied.reason() == Reason.DENIED -> askForClient();
-            case TagOutcome.Unresolved limit
-            when limit.cause() == Tags.Cause.LIMIT && tags.hasRecord(name) -> afterLimit(limit);
-            case TagOutcome.Unresolved failure -> throw refusal(failure);
+            case TagOutcome.Unresolved failure -> afterFailure(failure);
         };
     }
 
-    private Result askForClient() throws Refusal, InterruptedException {
+    /** The node's record has been tried. An error sends the client to the registry, so it gets a challenge only if the ring can help. */
+    private Result afterFailure(TagOutcome.Unresolved failure) throws Refusal, InterruptedException {
+        if (NextStep.after(failure.reply(), Login.AT_CLIENT, Recorded.NONE) == NextStep.ASK_CLIENT) {
+            if (failure.reason() == Reason.DENIED) {
+                return askForClient();
+            }
+            if (failure.reply() == OriginReply.LIMITED && tags.hasRecord(name)) {
+                return afterLimit(failure);
+            }
+        }
+        throw refusal(failure);
+    }
+
+    private static boolean refuses(AccessGrants.Answer answer) {
+        return switch (answer) {
+            case AccessGrants.Answer.Granted _ -> false;
+            case AccessGrants.Answer.Challenge _ -> true;
+            case AccessGrants.Answer.Refused refused ->
+                refused.reason() == Reason.DENIED || refused.reason() == Reason.NOT_FOUND;
+        };
+    }
+
+    /** A later manifest of a pull is sent like a layer, so a private one still needs its grant. */
+    private TagOutcome.Resolved unrefused() {
+        return new TagOutcome.Resolved(Digest.parse(name.reference()), "", -1, Optional.empty());
+    }
+
+    private Result.ForClient askForClient() throws Refusal, InterruptedException {
         if (grants.isGranted(name, credentials)) {
             waitLonger();
         }
-        return new Result.ForClient(inTime(() -> grants.check(name, credentials)));
+        return new Result.ForClient(inTime(() -> grants.check(name, request, credentials)));
     }
 
     /** The header timeout does not end the wait while a record exists, because the client could get that from nobody else. */
     private TagOutcome resolve() throws Refusal, InterruptedException {
-        Future<TagOutcome> lookup = Tasks.startForClient("mirror-name", () -> tags.resolve(name), _ -> {});
+        Future<TagOutcome> lookup = Tasks.startForClient("mirror-name", this::askAsNode, _ -> {});
         try {
             Optional<TagOutcome> outcome = await(lookup);
-            if (outcome.isEmpty() && tags.hasRecord(name)) {
+            if (outcome.isEmpty() && (root.isPresent() || tags.hasRecord(name))) {
                 waitLonger();
                 outcome = await(lookup);
             }
@@ -84,6 +134,14 @@ final class NameCheck {
         } finally {
             lookup.cancel(true);
         }
+    }
+
+    private TagOutcome askAsNode() throws InterruptedException {
+        if (root.isEmpty()) {
+            return tags.resolve(name, new Tags.Asker(Wait.ORIGIN_FAULT_RUNTIME, request, Login.AT_CLIENT));
+        }
+        Optional<TagOutcome.Unresolved> refusal = tags.refusal(name, root.get());
+        return refusal.isPresent() ? refusal.get() : unrefused();
     }
 
     private Optional<TagOutcome> await(Future<TagOutcome> lookup) throws InterruptedException {
@@ -98,16 +156,16 @@ final class NameCheck {
         }
     }
 
-    /** A 429 is an outage once the client's own token, or its lack of one, has met it. A client without a fallback cannot find out. */
+    /** The record counts once the client's own token, or its lack of one, has met the 429 or an outage. A client without a fallback cannot find out. */
     private Result afterLimit(TagOutcome.Unresolved limit) throws Refusal, InterruptedException {
         waitLonger();
         if (hasFallback()) {
             boolean logsInHere = RegistryClientKind.of(exchange.userAgent()) == RegistryClientKind.CONTAINERD;
-            AccessGrants.Answer answer = inTime(() -> grants.checkLimit(name, credentials, logsInHere));
+            AccessGrants.Answer answer = inTime(() -> grants.checkLimit(name, request, credentials, logsInHere));
             if (!(answer instanceof AccessGrants.Answer.Refused refused)) {
                 return new Result.ForClient(answer);
             }
-            if (refused.reason() != Reason.BUSY) {
+            if (NextStep.after(refused.reply(), Login.NONE, Recorded.NAME) != NextStep.USE_RECORD) {
                 if (credentials.isPresent()) {
                     return new Result.ForClient(answer);
                 }

@@ -9,16 +9,18 @@ import java.time.Instant;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.function.BiPredicate;
 import java.util.stream.Stream;
+import ringpull.catalog.tag.Tags.TagOutcome.Resolved;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.ImageName;
 import ringpull.core.blob.Repository;
 import ringpull.core.limits.Caches;
 
 /**
- * What the registry has just said about the names that clients pull, so that one pull needs one check. A pull of containerd or Docker begins
+ * What the registry has just said about the names that clients pull, so that later requests are known to continue a pull. A pull of containerd or Docker begins
  * with a HEAD, and then gets that manifest. One of podman begins with the GET. Each then gets a manifest that its index lists. Thread-safe.
  */
 public final class RecentNames {
@@ -39,7 +41,7 @@ public final class RecentNames {
     private final InstantSource clock;
 
     /** @param client a hash of its User-Agent and its credentials */
-    private record Root(Digest client, Digest manifest, boolean wasHead, Instant at) {}
+    private record Root(Digest client, Resolved manifest, boolean wasHead, Instant at) {}
 
     /** @param lists whether an index lists a manifest */
     public RecentNames(BiPredicate<Digest, Digest> lists, InstantSource clock) {
@@ -56,9 +58,9 @@ public final class RecentNames {
     }
 
     /** Records that a check for this request has named a manifest. */
-    synchronized void named(HttpRequest request, Repository repository, Digest manifest) {
+    synchronized void named(HttpRequest request, Repository repository, Resolved manifest) {
         Root root = new Root(client(request), manifest, request.method().equals(HttpMethod.HEAD), clock.instant());
-        refused.remove(new ImageName(repository, manifest.toString()));
+        refused.remove(new ImageName(repository, manifest.digest().toString()));
         roots.put(
                 repository,
                 Stream.concat(Stream.of(root), roots.getOrDefault(repository, List.of()).stream())
@@ -66,20 +68,24 @@ public final class RecentNames {
                         .toList());
     }
 
-    /** Whether a check for the same client has just named this manifest or its index, so that its GET needs none. */
-    boolean isNamed(HttpRequest request, Repository repository, Digest manifest) {
+    /** Returns what a check for the same client has just named, if that is this manifest or its index. */
+    Optional<Resolved> root(HttpRequest request, Repository repository, Digest manifest) {
         Digest client = client(request);
         Instant oldest = clock.instant().minus(NAMED_FOR);
-        return !wasRefused(repository, manifest)
-                && roots.getOrDefault(repository, List.of()).stream()
-                        .filter(root -> root.client.equals(client) && root.at.isAfter(oldest))
-                        .anyMatch(root ->
-                                root.manifest.equals(manifest) ? root.wasHead : lists.test(root.manifest, manifest));
+        return roots.getOrDefault(repository, List.of()).stream()
+                .filter(root -> root.client.equals(client) && root.at.isAfter(oldest))
+                .filter(root -> root.manifest.digest().equals(manifest)
+                        ? root.wasHead
+                        : lists.test(root.manifest.digest(), manifest))
+                .map(Root::manifest)
+                .findFirst()
+                .filter(_ -> !wasRefused(repository, manifest));
     }
 
     /** Whether an index that a client has recently pulled lists this manifest. */
     boolean isListed(Repository repository, Digest manifest) {
-        return roots.getOrDefault(repository, List.of()).stream().anyMatch(root -> lists.test(root.manifest, manifest));
+        return roots.getOrDefault(repository, List.of()).stream()
+                .anyMatch(root -> lists.test(root.manifest.digest(), manifest));
     }
 
     /** Records that a request for a manifest by its digest has got an error. */

@@ -15,6 +15,7 @@ import ringpull.origin.RegistryLists;
  *
  * @param isManifest whether this node has stored a blob as a manifest
  * @param excluded whether {@code [mirror] exclude} lists a registry
+ * @param closedToDocker whether the daemon cannot read Docker's settings for a registry
  * @param holds empty unless containerd's pulls may wait for the unpacker
  */
 public record RegistryContext(
@@ -26,5 +27,6 @@ public record RegistryContext(
         Arrivals names,
         Optional<ImageSignatures> signatures,
         Predicate<String> excluded,
+        Predicate<String> closedToDocker,
         Optional<HeldPulls> holds,
         EarlyLayers earlyLayers) {}

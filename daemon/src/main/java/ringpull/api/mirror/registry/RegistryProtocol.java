@@ -41,8 +41,8 @@ import ringpull.jobs.unpack.HeldPulls;
 import ringpull.origin.RegistryLists;
 
 /**
- * Answers a request of the registry API, or of containerd's image verifier. The methods follow the request's course: parse it, check the
- * name of a manifest at the registry, ask for a grant if the content is private, and send it. The steps for single features and clients come after that.
+ * Answers a request of the registry API, or of containerd's image verifier. The methods follow the request's course: parse it, check each
+ * manifest at the registry, ask for a grant if the content is private, and send it. The steps for single features and clients come after that.
  */
 public final class RegistryProtocol implements Exchange.Protocol {
     private static final Duration PAUSE_MIN = Duration.ofMillis(100);
@@ -93,7 +93,7 @@ public final class RegistryProtocol implements Exchange.Protocol {
         api.pulled().ifPresent(image -> containerd.mirrorAsked(exchange.userAgent(), image));
         notifyHeldPulls();
         api.registry().ifPresent(name -> echoed = Map.of(ApiRequest.NAMESPACE_HEADER, name));
-        api.checkMirrored(request, registry.excluded());
+        api.checkMirrored(request, registry.excluded(), registry.closedToDocker());
         admitPodman(api.target());
         try (PullTimes.Request _ = exchange.context().meters().pulls().begin(api.pulled(), reply::sentBytes)) {
             switch (api.target()) {
@@ -101,7 +101,7 @@ public final class RegistryProtocol implements Exchange.Protocol {
                     sendJson(
                             headers().set("Docker-Distribution-Api-Version", "registry/2.0"),
                             "{}".getBytes(StandardCharsets.US_ASCII));
-                case Target.ByTag(ImageName tag) -> answerName(tag);
+                case Target.ByTag(ImageName tag) -> answerName(tag, Optional.empty());
                 case Target.ByDigest(BlobRequest blob) when needsCheck(blob) -> answerManifest(blob);
                 case Target.ByDigest(BlobRequest blob) -> answerWhenThereIsCapacity(blob, Optional.empty());
                 case Target.OfList(ListRequest list) -> answerList(list);
@@ -114,20 +114,23 @@ public final class RegistryProtocol implements Exchange.Protocol {
         if (!(blob.source().orElse(null) instanceof Repository repository)) {
             return false;
         }
-        if (blob.kind() == ContentKind.MANIFEST) {
-            return head || !registry.recent().isNamed(request, repository, blob.digest());
-        }
-        return head
-                && (registry.recent().wasRefused(repository, blob.digest())
-                        || registry.isManifest().test(blob.digest()));
+        return blob.kind() == ContentKind.MANIFEST
+                || (head
+                        && (registry.recent().wasRefused(repository, blob.digest())
+                                || registry.isManifest().test(blob.digest())));
     }
 
     private void answerManifest(BlobRequest blob) throws Refusal, Abort, IOException, InterruptedException {
         ImageName name =
                 new ImageName(blob.source().orElseThrow(), blob.digest().toString());
         record.serving(blob.digest());
+        Optional<Tags.TagOutcome.Resolved> root =
+                head ? Optional.empty() : registry.recent().root(request, name.repository(), blob.digest());
+        if (root.isPresent() && !isPrivate(name.repository())) {
+            exchange.context().blobs().startEarly(blob); // so that the check adds no round trip
+        }
         try {
-            answerName(name);
+            answerName(name, root);
         } catch (Refusal e) {
             // containerd begins its download without its token. That challenge says nothing about the check that the
             // token has passed.
@@ -138,15 +141,26 @@ public final class RegistryProtocol implements Exchange.Protocol {
         }
     }
 
-    private void answerName(ImageName name) throws Refusal, Abort, IOException, InterruptedException {
-        NameCheck check = new NameCheck(name, credentials, exchange, registry);
+    /** @param root what an earlier request of this pull has resolved */
+    private void answerName(ImageName name, Optional<Tags.TagOutcome.Resolved> root)
+            throws Refusal, Abort, IOException, InterruptedException {
+        NameCheck check = new NameCheck(name, root, credentials, exchange, registry);
         NameCheck.Result result = check.run();
         exchange = check.exchange();
         switch (result) {
+            case NameCheck.Result.Open(Tags.TagOutcome.Resolved manifest)
+            when root.isPresent() ->
+                answerWhenThereIsCapacity(
+                        new BlobRequest(manifest.digest(), ContentKind.MANIFEST, Optional.of(name.repository())),
+                        Optional.empty());
             case NameCheck.Result.Open(Tags.TagOutcome.Resolved manifest) -> answerResolved(name, manifest);
             case NameCheck.Result.ForClient(AccessGrants.Answer answer) -> {
                 if (answer instanceof AccessGrants.Answer.Granted(Grant grant)) {
-                    registry.recent().named(request, name.repository(), grant.digest());
+                    registry.recent()
+                            .named(
+                                    request,
+                                    name.repository(),
+                                    new Tags.TagOutcome.Resolved(grant.digest(), "", -1, Optional.empty()));
                 }
                 answerPrivately(name.repository(), ContentKind.MANIFEST, name.reference(), answer);
             }
@@ -160,7 +174,7 @@ public final class RegistryProtocol implements Exchange.Protocol {
         if (isPodman && !isInPodmanPull && earlier.isPresent()) {
             PodmanPulls.checkComplete(exchange, digest, earlier.get().why());
         }
-        registry.recent().named(request, name.repository(), digest);
+        registry.recent().named(request, name.repository(), known);
         registry.names().image(name, digest);
         if (head || ImageName.isTag(name.reference())) {
             startSignatureCheck(name, digest, Optional.empty());
@@ -244,7 +258,7 @@ public final class RegistryProtocol implements Exchange.Protocol {
         AccessGrants grants = registry.privateImages().grants();
         Grant grant = switch (answer) {
             case AccessGrants.Answer.Challenge(String header) -> throw Refusal.challenge(header);
-            case AccessGrants.Answer.Refused(Reason reason, String detail) -> {
+            case AccessGrants.Answer.Refused(Reason reason, String detail, var _) -> {
                 // The client cannot log in here. A 403 would hide the registry's answer to its login, such as a 404.
                 boolean declines = reason == Reason.DENIED && credentials.isEmpty() && head;
                 Refusal refusal = Refusal.of(kind, reason, detail);
