@@ -7,12 +7,15 @@ import io.grpc.Status.Code;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Future;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import ringpull.BesideOthers;
+import ringpull.core.limits.Timeouts;
+import ringpull.core.limits.Wait;
 import ringpull.e2e.NeedsRoot;
 import ringpull.host.os.Mounts;
 import ringpull.origin.hub.ModelHub;
@@ -94,6 +97,30 @@ class EarlyVolumeTest extends EarlyFixture {
         assertThat(outcomeOf(shard)).isEqualTo("200 true");
         assertComplete(target.resolve(SNAPSHOT));
         awaitNoRequests();
+    }
+
+    @Test
+    void aLoaderThatWaitsInVainDoesNotDelayTheDaemonsStop() throws Exception {
+        ring.useTimeouts(Timeouts.STRETCHED
+                .with(Wait.LAZY_CLIENT, Duration.ofMillis(100))
+                .with(Wait.STOP_STALL, Duration.ofMillis(500))
+                .with(Wait.STOP_BRIEF, Duration.ofMillis(500)));
+        LocalNode node = grow(1).getFirst();
+        drive(node);
+        publish(Code.OK, early("pod", "hub-cache"));
+        Future<String> shard = head(node, "/_mount/pod", kubelet.target("pod"), LAST_FILE);
+        Await.until(
+                "the request",
+                () -> Files.exists(kubelet.target("pod").resolve(SNAPSHOT).resolve("config.json")));
+        drivers.getLast().close();
+
+        Future<Boolean> stop = ring.inBackground(() -> {
+            node.stop();
+            return true;
+        });
+
+        Await.until("the stop", stop::isDone);
+        Await.until("the end of the request", shard::isDone);
     }
 
     @Test

@@ -118,6 +118,7 @@ final class AdminSide {
                 .add("mounted pages", Periodic.platform("mounted-pages"))
                 .start(MountedPages.PERIOD, pages::dropIfShort);
         mounts = new MountPinsService(store, fetching.names, early, pages::readAhead);
+        meters.problems().watch(ProblemList.Kind.VOLUME, early::problems);
         VolumeReports volumes = mounts.volumes();
         meters.problems().watch(ProblemList.Kind.VOLUME, volumes::problems);
         Map.<String, ToDoubleFunction<VolumeReport>>of(

@@ -13,6 +13,7 @@ import org.junit.jupiter.api.io.TempDir;
 import ringpull.core.limits.TestClock;
 import ringpull.core.limits.Timeouts;
 import ringpull.core.limits.Wait;
+import ringpull.core.text.Problem;
 import ringpull.v1.EarlyMountState;
 import ringpull.v1.EarlyMountState.Stage;
 
@@ -88,13 +89,23 @@ class EarlyMountsTest {
     }
 
     @Test
-    void aMountThatNothingFillsHasAnError() throws Exception {
+    void anIncompleteMountThatNothingFillsIsAProblem() throws Exception {
         EarlyMounts mounts = open();
-        mounts.report(MOUNT);
-        assertThat(mounts.filling().getFirst().getError()).isEmpty();
+        mounts.report(MOUNT.toBuilder().setProgress("downloading").build());
+        mounts.report(MOUNT.toBuilder()
+                .setMountPoint("/done")
+                .setStage(Stage.ALL_FILES)
+                .build());
+        assertThat(mounts.problems()).isEmpty();
+        assertThat(open().filling().getFirst().getProgress()).startsWith("waiting");
 
         nanos.addAndGet(timeouts.nanos(Wait.MOUNT_REPORT) + 1);
 
-        assertThat(mounts.filling().getFirst().getError()).contains("has stopped");
+        assertThat(mounts.problems())
+                .singleElement()
+                .extracting(Problem::text)
+                .asString()
+                .contains("Pod uid-1");
+        assertThat(mounts.filling().getFirst().getProgress()).startsWith("waiting");
     }
 }

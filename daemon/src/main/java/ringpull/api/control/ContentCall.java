@@ -116,7 +116,7 @@ final class ContentCall {
                     .setVersion(resolved.version())
                     .setNote(String.join("; ", resolved.notes().get()));
             resolved.files().forEach(file -> contents.addFiles(PullCall.file(file)));
-            if (caller.identity() instanceof CallerIdentity.Pod) {
+            if (caller.identity() instanceof CallerIdentity.Pod || request.getReserves()) {
                 resolved.blobs()
                         .keySet()
                         .forEach(part -> contents.putBlobBytes(part.digest().toString(), part.sizeBytes()));

@@ -13,6 +13,9 @@ import java.util.concurrent.TimeUnit;
 import ringpull.core.limits.Timeouts;
 import ringpull.core.limits.Wait;
 import ringpull.core.text.MountPoints;
+import ringpull.core.text.Problem;
+import ringpull.core.text.ProblemType;
+import ringpull.core.text.SafeText;
 import ringpull.v1.EarlyMountState;
 import ringpull.v1.EarlyMountState.Stage;
 import ringpull.v1.FillReply;
@@ -57,11 +60,15 @@ public final class EarlyMounts {
             return wantsSmallFiles && state.getStage() == Stage.NO_FILES;
         }
 
-        String error() {
-            return now() - reportedNanos > timeouts.nanos(Wait.MOUNT_REPORT)
-                    ? "its command or the CSI driver has stopped. Start the driver, or unmount the folder and mount it"
-                            + " again"
-                    : state.getError();
+        boolean isAbandoned() {
+            return state.getStage() != Stage.ALL_FILES && now() - reportedNanos > timeouts.nanos(Wait.MOUNT_REPORT);
+        }
+
+        /** The progress is not stored. */
+        String progress() {
+            return isAbandoned() || state.getProgress().isEmpty()
+                    ? "waiting for its command or the CSI driver"
+                    : state.getProgress();
         }
     }
 
@@ -211,14 +218,32 @@ public final class EarlyMounts {
         }
     }
 
+    /** For how long the mount has made no progress. */
+    public synchronized long stallNanos(EarlyMountState mount) {
+        Known known = mounts.get(mount.getMountPoint());
+        return known == null ? 0 : now() - known.advancedNanos;
+    }
+
+    public synchronized List<Problem> problems() {
+        return mounts.values().stream()
+                .filter(Known::isAbandoned)
+                .map(known -> new Problem(
+                        ProblemType.EARLY_MOUNT_ABANDONED,
+                        known.id,
+                        "nothing fills the early mount " + SafeText.line(MountPoints.label(known.state.getMountPoint()))
+                                + ", because its command or the CSI driver has stopped: unmount the folder and mount"
+                                + " it again, or see the log of the container csi"))
+                .toList();
+    }
+
     public synchronized List<StatusReply.FillingMount> filling() {
         return mounts.values().stream()
                 .filter(known -> known.state.getStage() != Stage.ALL_FILES)
                 .map(known -> StatusReply.FillingMount.newBuilder()
                         .setDirectory(known.state.getMountPoint())
                         .setSource(known.state.getSource())
-                        .setProgress(known.state.getProgress())
-                        .setError(known.error())
+                        .setProgress(known.progress())
+                        .setError(known.state.getError())
                         .build())
                 .toList();
     }

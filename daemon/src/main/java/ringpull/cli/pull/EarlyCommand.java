@@ -64,7 +64,7 @@ final class EarlyCommand implements AutoCloseable {
                 endpoint = hasEndpoint ? ControlClient.mirror(daemon.status()) + endpointPath : "";
                 PrintWriter out = command.json() ? command.err() : command.out();
                 view.redraw(() -> {
-                    out.println(point + " is mounted, and its files appear when all are verified");
+                    out.println(point + " is mounted, and the weights appear when all are verified");
                     out.println(
                             hasEndpoint
                                     ? "load it with HF_HUB_CACHE=" + point + " HF_ENDPOINT=" + endpoint
@@ -78,6 +78,10 @@ final class EarlyCommand implements AutoCloseable {
     private void abandon() {
         boolean wasFilling = mount.isFilling();
         mount.abandon();
+        if (wasFilling) {
+            command.err().println("ringpull: " + point + " is no longer mounted, because its download has not ended");
+            command.err().flush();
+        }
         try {
             if (wasFilling && createsPoint) {
                 Files.deleteIfExists(point);

@@ -933,6 +933,14 @@ public enum ProblemType {
      */
     VOLUME_TOO_LARGE(Text.PRIVATE, "a volume does not fit into the store"),
 
+    /**
+     * An early mount is incomplete, and the command or the CSI driver that filled it has been killed. Its programs
+     * wait in vain.
+     *
+     * <p>Fix: For a folder, run `ringpull unmount` and mount it again. For a volume, see the log of the container `csi`.
+     */
+    EARLY_MOUNT_ABANDONED(Text.PRIVATE, "nothing fills an early mount"),
+
     // Section: Internal
 
     /**

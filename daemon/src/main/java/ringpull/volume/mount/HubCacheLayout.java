@@ -17,7 +17,8 @@ record HubCacheLayout(ModelName model) implements MountLayout {
     static HubCacheLayout of(String source) {
         if (!(Reference.parse(source) instanceof Reference.Model reference)) {
             throw new IllegalArgumentException("the layout " + HUB_CACHE
-                    + " needs a repository of a model hub: write hf://org/model, or leave out the layout");
+                    + " needs a repository of a model hub: write hf://org/model, also for a name in [hub]"
+                    + " published, or leave out the layout");
         }
         ModelName model = ModelName.of(reference);
         // The revision becomes a path that root writes to. Git allows none of these names either.

@@ -5,11 +5,9 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Consumer;
-import java.util.stream.Collectors;
 import ringpull.core.limits.Timeouts;
 import ringpull.core.limits.Wait;
 import ringpull.core.text.Quantities;
-import ringpull.v1.Contents;
 import ringpull.v1.ImagePullEvent;
 
 /** The progress of one mount, for the Events of its Pod and for {@code status}. Thread-safe. */
@@ -62,12 +60,11 @@ public final class MountProgress implements Consumer<ImagePullEvent> {
         } else if (event.hasResult() && listedBytes == 0) {
             enter("linking and unpacking the files", false);
         } else if (event.hasContents()) {
-            resolvedBytes = event.getContents().getFilesList().stream()
-                    .collect(Collectors.toMap(Contents.File::getDigest, Contents.File::getSizeBytes, Math::max))
-                    .values()
-                    .stream()
-                    .mapToLong(Long::longValue)
-                    .sum();
+            resolvedBytes = Math.max(
+                    resolvedBytes,
+                    event.getContents().getBlobBytesMap().values().stream()
+                            .mapToLong(Long::longValue)
+                            .sum());
         } else if (event.hasData()) {
             advanced();
         }

@@ -120,7 +120,7 @@ public final class Reply implements ResponseSink {
     }
 
     /** Records for how long the download that this response waits for has received nothing. */
-    void downloadStalled(long nanos) {
+    public void downloadStalled(long nanos) {
         downloadStallNanos = nanos;
     }
 

@@ -128,6 +128,7 @@ record MountEndpoint(EarlyMounts mounts, HubAddress address, HubQuestion questio
             for (Duration wait = interval.dividedBy(4);
                     !mounts.awaitFile(mount, question.file(), wait);
                     wait = interval) {
+                exchange.reply().downloadStalled(mounts.stallNanos(mount)); // a stop does not wait for a dead mount
                 if (request.client().keepAlive() == Loader.KeepAlive.HEADERS) {
                     exchange.reply().sendHeadersSlowly(status, headers);
                 }
