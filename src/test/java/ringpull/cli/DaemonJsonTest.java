@@ -85,7 +85,7 @@ class DaemonJsonTest {
              "problems": ["one", "two"]}
             """));
         assertThat(printed(StatusReply.class, List.of(""), "status")).isEqualTo(json("""
-            {"version": "", "hasher": "", "labels": {}, "ready_since": "1970-01-01T00:00:00Z", "ports": [],
+            {"version": "", "hasher": "", "labels": {}, "filling_mounts": [], "ready_since": "1970-01-01T00:00:00Z", "ports": [],
              "last_client_request_age_seconds": null,
              "last_containerd_request_age_seconds": null, "last_verifier_request_age_seconds": null,
              "store": {"directory": "", "used_bytes": 0, "reserved_bytes": 0, "quota_bytes": 0,

@@ -54,7 +54,7 @@ final class UserCalls extends HandlerRegistry {
         HoldersReply.Blob digest size_bytes role platform note holders holders_total file
         HoldersReply.Holder member id rack zone size_bytes present_bytes complete self
         ResolveRequest name platform url digest renews include exclude hub_token tenant_docker_config copy
-        ResolveRequest wants_url_version bearer private_url is_small lacks_checksum_file has_credential_helper
+        ResolveRequest wants_url_version bearer private_url is_small lacks_checksum_file has_credential_helper will_read
         Contents id name version note files repository manifests available_bytes url_version
         Contents.UrlVersion size_bytes validator
         Contents.ManifestsEntry key value
