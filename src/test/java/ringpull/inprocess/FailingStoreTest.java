@@ -22,6 +22,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.ValueSource;
 import ringpull.cli.Ran;
 import ringpull.core.blob.Digest;
 import ringpull.e2e.NeedsPrograms;
@@ -201,6 +202,20 @@ class FailingStoreTest extends MountFixture {
                 .openStream()) {
             return new String(in.readAllBytes(), StandardCharsets.UTF_8);
         }
+    }
+
+    /** The disk fails at each step between the download and the copy. */
+    @ParameterizedTest
+    @ValueSource(ints = {1, 2, 3})
+    void aCopyGetsAFileThatTheStoreHasJustLost(int sparedReads) throws Exception {
+        startOnFuse();
+        peer.ringpull("pull", NAME + "/config.json");
+        node.awaitHolder(peer.name(), Digest.of(CONFIG));
+
+        fail(new Fault("read", EIO, sparedReads));
+        node.ringpull("pull", "--to", temp + "/model", NAME + "/config.json");
+
+        assertThat(temp.resolve("model/config.json")).hasBinaryContent(CONFIG);
     }
 
     @Test

@@ -106,7 +106,7 @@ public final class StoreReader implements AutoCloseable {
                             daemon.fetch(DaemonLayers.request(layer).build(), _ -> {})) {
                         call.checkArrived();
                     } catch (CommandFailed e) {
-                        isLost = true; // the file of a URL or a share needs a new pull
+                        isLost = true;
                     }
                 }
             }
@@ -121,8 +121,7 @@ public final class StoreReader implements AutoCloseable {
                     repair();
                 }
                 if (isLost) {
-                    throw new IOException(
-                            "its file in the store was damaged: check the node's disk, and run the command again");
+                    return pastStore(layer);
                 }
                 return small.isPresent()
                         ? new ByteArrayInputStream(small.get())
@@ -138,6 +137,21 @@ public final class StoreReader implements AutoCloseable {
                 }
             }
         };
+    }
+
+    /** Reads a blob that the store has lost, and cannot take again because its disk has failed. */
+    private InputStream pastStore(ArtifactSource.Layer layer) throws IOException {
+        PullStream call =
+                daemon.fetch(DaemonLayers.request(layer).setMayBypassStore(true).build(), _ -> {});
+        try {
+            if (call.await().isPresent()) {
+                return call.closingData();
+            }
+        } catch (CommandFailed e) {
+            // The file of a URL or a share needs a new pull.
+        }
+        call.close();
+        throw new IOException("its file in the store was damaged: check the node's disk, and run the command again");
     }
 
     /** For a caller that needs no ladder. Empty if the blob is small, or if the daemon cannot lend it. */
