@@ -116,7 +116,7 @@ class TidyTest {
             "migrations of an installation, and their tests",
             "ImageVerifier preinstall postinstall test other-installations by-hand",
             "readers of users' folders",
-            "FolderRecord FolderUpdate Bookkeeping ShareWalk LinksAndFolders AtomicWriter  AtomicFolder",
+            "FolderRecord FolderUpdate CopyRecord ShareWalk LinksAndFolders AtomicWriter  AtomicFolder",
             "a value in a stored format",
             "FolderManifest",
             "messages about a member of a supported release",

@@ -27,7 +27,7 @@ import ringpull.inprocess.LocalNode;
 import ringpull.inprocess.LocalRing;
 import ringpull.jobs.local.AddClient;
 import ringpull.transport.Await;
-import ringpull.volume.folder.FolderFiles;
+import ringpull.volume.list.FolderFiles;
 
 /** {@code ringpull add} of a checkpoint that is still being saved. */
 class FileUploadTest {

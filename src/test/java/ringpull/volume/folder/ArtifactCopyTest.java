@@ -37,8 +37,13 @@ import ringpull.host.os.FileReads;
 import ringpull.host.os.Mounts;
 import ringpull.inprocess.KnownBlob;
 import ringpull.transport.Await;
-import ringpull.volume.folder.ArtifactLayers.Entry;
 import ringpull.volume.folder.PlacedLayer.State;
+import ringpull.volume.list.ArtifactLayers;
+import ringpull.volume.list.ArtifactLayers.Entry;
+import ringpull.volume.list.ArtifactSource;
+import ringpull.volume.list.Bookkeeping;
+import ringpull.volume.list.LentFile;
+import ringpull.volume.list.Original;
 
 /** Copies by the kernel, and the record that spares later pulls the reading. */
 class ArtifactCopyTest implements ArtifactCopy.Progress {

@@ -26,11 +26,14 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import ringpull.core.blob.Digest;
-import ringpull.core.files.PartFiles;
 import ringpull.core.manifest.ContentPart;
+import ringpull.core.manifest.ManifestJson;
 import ringpull.e2e.NeedsPrograms;
-import ringpull.host.os.Descriptor;
+import ringpull.volume.disk.TargetFolder;
 import ringpull.volume.folder.PlacedLayer.State;
+import ringpull.volume.list.ArtifactLayer;
+import ringpull.volume.list.ArtifactLayers;
+import ringpull.volume.list.ArtifactSource;
 
 /** Layers as strangers may have made them, and archives as the host's tar writes them. */
 class LayerWriterTest {
@@ -140,7 +143,7 @@ class LayerWriterTest {
         blobs.put(part.digest(), new byte[BYTES.length]);
         try (TargetFolder folder = TargetFolder.open(target)) {
             PlacedLayer placed = new LayerWriter(folder)
-                    .write(new ArtifactLayer(part, ArtifactLayer.Form.FILE, "x"), _ -> stored(part.digest()), _ -> {})
+                    .write(ArtifactLayers.file("x", part).layer(), _ -> stored(part.digest()), _ -> {})
                     .layer();
 
             assertThat(placed.state()).isEqualTo(State.FAILED);
@@ -315,25 +318,33 @@ class LayerWriterTest {
 
     @Test
     void anEmptyFolderOfAddIsCreated() throws Exception {
-        write(new byte[0], "application/octet-stream", Map.of(TITLE, "a/empty", ArtifactLayer.UNPACK, "true"));
+        write(new byte[0], "application/octet-stream", Map.of(TITLE, "a/empty", "io.deis.oras.content.unpack", "true"));
 
         assertThat(target.resolve("a/empty")).isEmptyDirectory();
     }
 
     @Test
-    void anIncompleteFileHasNoNameOrIsALockedPartFile() throws Exception {
-        try (TargetFolder top = TargetFolder.open(target);
-                Descriptor folder = top.enter(RelativePath.TOP);
-                UnnamedFile unnamed = UnnamedFile.in(folder, 0600)) {
-            unnamed.write(new ByteArrayInputStream(BYTES), BYTES.length, _ -> {});
-            assertThat(written()).isEmpty();
+    void aPackedFileThatDiffersFromItsLineGetsNoName() throws Exception {
+        byte[] bytes = {0, 1};
+        String digits = Digest.of(new byte[1]).hex();
+        List<ArtifactLayer> files = ArtifactLayer.of(
+                List.of(part(bytes, ManifestJson.PACK_TYPE)),
+                List.of(Map.of("ringpull.files", digits + " 1 0 - right\n" + digits + " 1 0 - wrong\n")));
 
-            try (UnnamedFile part = UnnamedFile.partIn(folder, 0600)) {
-                part.write(new ByteArrayInputStream(BYTES), BYTES.length, _ -> {});
-                PartFiles.removeAbandoned(target, () -> false);
-                part.place("x");
+        try (TargetFolder folder = TargetFolder.open(target)) {
+            for (ArtifactLayer file : files) {
+                var _ = new LayerWriter(folder)
+                        .write(
+                                file,
+                                _ -> new InMemory(
+                                        Optional.empty(),
+                                        bytes,
+                                        file.packOffset().orElseThrow(),
+                                        1),
+                                _ -> {});
             }
         }
-        assertThat(written()).containsExactly("x");
+
+        assertThat(written()).containsExactly("right");
     }
 }

@@ -28,8 +28,8 @@ import ringpull.jobs.local.AddClient;
 import ringpull.v1.NameAddedRequest;
 import ringpull.v1.PinRequest;
 import ringpull.v1.PublishReply;
-import ringpull.volume.folder.FolderFiles;
-import ringpull.volume.folder.ShardCheck;
+import ringpull.volume.list.FolderFiles;
+import ringpull.volume.list.ShardCheck;
 
 /** {@code ringpull add}. */
 @Command(

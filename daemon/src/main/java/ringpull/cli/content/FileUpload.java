@@ -19,9 +19,9 @@ import ringpull.host.os.Consistency;
 import ringpull.host.os.Descriptor;
 import ringpull.jobs.local.AddClient;
 import ringpull.v1.ImagePullEvent;
-import ringpull.volume.folder.FolderFiles;
-import ringpull.volume.folder.FolderManifest;
-import ringpull.volume.folder.Pack;
+import ringpull.volume.list.FolderFiles;
+import ringpull.volume.list.FolderManifest;
+import ringpull.volume.list.Pack;
 
 /** Stores the files of {@code ringpull add} and their list. It fails if the folder changes meanwhile. Used once. */
 final class FileUpload {

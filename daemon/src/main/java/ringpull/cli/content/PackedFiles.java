@@ -17,8 +17,8 @@ import ringpull.core.limits.Pools;
 import ringpull.core.limits.Tasks;
 import ringpull.host.os.Consistency;
 import ringpull.host.os.Descriptor;
-import ringpull.volume.folder.FolderFiles;
-import ringpull.volume.folder.Pack;
+import ringpull.volume.list.FolderFiles;
+import ringpull.volume.list.Pack;
 
 /** Reads the files of packs on several threads, a few packs ahead of the caller. Used by one thread. */
 final class PackedFiles implements AutoCloseable {

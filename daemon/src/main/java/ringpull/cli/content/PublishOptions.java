@@ -14,7 +14,7 @@ import ringpull.core.blob.Digest;
 import ringpull.core.blob.Reference;
 import ringpull.v1.PublishReply;
 import ringpull.v1.PublishRequest;
-import ringpull.volume.folder.FolderFiles;
+import ringpull.volume.list.FolderFiles;
 
 /** The options of {@code ringpull add} that publish the files under a name. */
 final class PublishOptions {

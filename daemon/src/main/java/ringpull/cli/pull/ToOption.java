@@ -8,11 +8,11 @@ import ringpull.api.client.ExitCode;
 import ringpull.cli.common.ControlCommand;
 import ringpull.core.files.PathFilter;
 import ringpull.volume.folder.AtomicFolder;
-import ringpull.volume.folder.FolderRecord;
 import ringpull.volume.pull.AtomicWriter;
 import ringpull.volume.pull.FolderWriter;
 import ringpull.volume.pull.InPlaceWriter;
 import ringpull.volume.pull.Listing;
+import ringpull.volume.record.FolderRecord;
 
 /** The option {@code --to} of {@code ringpull pull}, which writes the files of all its names into a folder. */
 final class ToOption {

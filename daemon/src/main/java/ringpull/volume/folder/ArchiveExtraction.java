@@ -10,13 +10,16 @@ import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
-import java.util.stream.Stream;
 import ringpull.core.blob.DigestMismatch;
 import ringpull.core.tar.TarEntry;
 import ringpull.core.tar.TarReader;
 import ringpull.host.os.Descriptor;
 import ringpull.host.os.Inode;
+import ringpull.volume.disk.FreeSpace;
+import ringpull.volume.disk.TargetFolder;
+import ringpull.volume.disk.VerifiedInput;
 import ringpull.volume.folder.PlacedLayer.State;
+import ringpull.volume.list.RelativePath;
 
 /** Unpacks one archive into a folder. Existing files are never changed. */
 final class ArchiveExtraction {
@@ -172,21 +175,9 @@ final class ArchiveExtraction {
         }
     }
 
-    /**
-     * A link's target may go up only at its start, through real folders: after another link, {@code ..} could lead anywhere.
-     *
-     * @param depth the number of folders between the top folder and the link
-     */
-    static boolean staysInside(String link, int depth) {
-        List<String> names = Stream.of(link.split("/", -1))
-                .filter(name -> !name.isEmpty() && !name.equals("."))
-                .toList();
-        long up = names.stream().takeWhile(".."::equals).count();
-        return !link.isEmpty() && !link.startsWith("/") && names.lastIndexOf("..") < up && up <= depth;
-    }
-
     void symbolicLink(RelativePath path, String link) throws IOException {
-        if (!staysInside(link, path.parent().names().size() - top.names().size())) {
+        if (!RelativePath.staysInside(
+                link, path.parent().names().size() - top.names().size())) {
             skip(path, "is a link that may lead out of the folder");
             return;
         }

@@ -11,6 +11,9 @@ import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
+import ringpull.volume.disk.TargetFolder;
+import ringpull.volume.list.Original;
+import ringpull.volume.list.RelativePath;
 
 /** Writes the new files of an archive. Each gets its name when it is durable: a large one at once, and a small one by {@link #flush}. Used by one thread. */
 final class ArchiveFiles implements AutoCloseable {

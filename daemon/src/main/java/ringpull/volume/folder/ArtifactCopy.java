@@ -24,8 +24,16 @@ import org.jspecify.annotations.Nullable;
 import ringpull.core.blob.Digest;
 import ringpull.core.files.FileProblem;
 import ringpull.core.manifest.ContentPart;
-import ringpull.volume.folder.ArtifactLayers.Entry;
+import ringpull.volume.disk.FreeSpace;
+import ringpull.volume.disk.Parallel;
+import ringpull.volume.disk.TargetFolder;
 import ringpull.volume.folder.LayerWriter.Found;
+import ringpull.volume.list.ArtifactLayer;
+import ringpull.volume.list.ArtifactLayers.Entry;
+import ringpull.volume.list.ArtifactSource;
+import ringpull.volume.list.RelativePath;
+import ringpull.volume.record.CopyRecord;
+import ringpull.volume.record.FileDigests;
 
 /**
  * Writes the files of artifacts into a folder, as their layers arrive. Where the file system can, the files share their blocks with the

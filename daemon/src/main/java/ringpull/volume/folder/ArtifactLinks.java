@@ -19,7 +19,11 @@ import ringpull.core.files.WeightFiles;
 import ringpull.core.manifest.ContentPart;
 import ringpull.core.text.Quantities;
 import ringpull.host.os.Descriptor;
-import ringpull.volume.folder.ArtifactLayers.Entry;
+import ringpull.volume.disk.TargetFolder;
+import ringpull.volume.list.ArtifactLayer;
+import ringpull.volume.list.ArtifactLayers.Entry;
+import ringpull.volume.list.ArtifactSource;
+import ringpull.volume.list.RelativePath;
 
 /**
  * Fills a folder with the files that {@link ArtifactCopy} would write, as hard links. The files become readable for all, so only the

@@ -25,6 +25,10 @@ import ringpull.core.blob.Digest;
 import ringpull.core.files.FileProblem;
 import ringpull.host.os.Descriptor;
 import ringpull.host.os.Processes;
+import ringpull.volume.disk.TargetFolder;
+import ringpull.volume.list.ArtifactLayers;
+import ringpull.volume.record.CopyRecord;
+import ringpull.volume.record.FileDigests;
 
 /**
  * The target of {@code pull --atomic}: a link to one complete version in the directory {@code .NAME.versions} beside it. A version
@@ -93,7 +97,7 @@ public final class AtomicFolder implements AutoCloseable {
         return current(link).isPresent();
     }
 
-    /** As {@link FolderRecord#version}. */
+    /** As {@code FolderRecord#version}. */
     public static Optional<String> version(Path link) {
         Optional<String> name = current(link);
         if (name.isPresent() && Files.isDirectory(link)) {

@@ -24,10 +24,18 @@ import ringpull.core.files.FileProblem;
 import ringpull.host.os.Descriptor;
 import ringpull.host.os.FileStatus;
 import ringpull.host.os.Inode;
-import ringpull.volume.folder.ArtifactLayer.Form;
-import ringpull.volume.folder.ArtifactLayers.Entry;
-import ringpull.volume.folder.FolderRecord.Written;
+import ringpull.volume.disk.TargetFolder;
 import ringpull.volume.folder.PlacedLayer.State;
+import ringpull.volume.list.ArtifactLayer;
+import ringpull.volume.list.ArtifactLayer.Form;
+import ringpull.volume.list.ArtifactLayers;
+import ringpull.volume.list.ArtifactLayers.Entry;
+import ringpull.volume.list.ArtifactSource;
+import ringpull.volume.list.Bookkeeping;
+import ringpull.volume.list.RelativePath;
+import ringpull.volume.record.FileDigests;
+import ringpull.volume.record.FolderRecord;
+import ringpull.volume.record.FolderRecord.Written;
 
 /**
  * Writes one version of a published name over the one that a folder has. It changes only files that {@link FolderRecord} lists, and

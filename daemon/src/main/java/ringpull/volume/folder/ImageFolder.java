@@ -15,6 +15,7 @@ import ringpull.volume.folder.ImageTree.Found;
 import ringpull.volume.folder.ImageTree.Link;
 import ringpull.volume.folder.ImageTree.Node;
 import ringpull.volume.folder.ImageTree.Special;
+import ringpull.volume.list.RelativePath;
 
 /**
  * One folder of an image, in a form that needs nothing around it. Every path leads to the same content as in a container, and no link
@@ -108,7 +109,7 @@ final class ImageFolder {
     /** Returns what takes the place of a link. */
     private Found follow(Link link, List<String> inImage, RelativePath folder) {
         if (isInside(inImage)
-                && ArchiveExtraction.staysInside(link.target(), folder.names().size())) {
+                && RelativePath.staysInside(link.target(), folder.names().size())) {
             return new Found(inImage, link);
         }
         Found omitted = new Found(inImage, Special.MISSING);

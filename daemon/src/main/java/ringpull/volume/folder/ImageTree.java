@@ -10,6 +10,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import ringpull.core.tar.TarEntry;
+import ringpull.volume.list.RelativePath;
 
 /**
  * The names in an image, in memory. It follows containerd's overlayfs snapshotter: each layer is unpacked by itself, so its paths and hard

@@ -18,8 +18,13 @@ import ringpull.core.files.PartFiles;
 import ringpull.core.manifest.ContentPart;
 import ringpull.core.tar.TarEntry;
 import ringpull.core.tar.TarReader;
+import ringpull.volume.disk.TargetFolder;
+import ringpull.volume.disk.VerifiedInput;
 import ringpull.volume.folder.ImageTree.File;
 import ringpull.volume.folder.ImageTree.Node;
+import ringpull.volume.list.ArtifactLayer;
+import ringpull.volume.list.ArtifactSource;
+import ringpull.volume.list.RelativePath;
 
 /**
  * Writes one folder of an image. While the layers are read, the files below that folder become part files. They get their names when all

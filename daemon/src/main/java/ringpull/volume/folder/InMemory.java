@@ -6,6 +6,7 @@ import java.io.InputStream;
 import java.nio.file.Path;
 import java.util.Optional;
 import ringpull.core.manifest.ContentPart;
+import ringpull.volume.list.ArtifactSource;
 
 /** Content that needs nothing from the daemon any more. The writer still verifies it. */
 @SuppressWarnings("ArrayRecordComponent") // it is never compared

@@ -7,9 +7,13 @@ import java.util.function.LongConsumer;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.DigestMismatch;
 import ringpull.core.manifest.ContentPart;
-import ringpull.volume.folder.ArtifactLayer.Form;
-import ringpull.volume.folder.ArtifactSource.Content;
+import ringpull.volume.disk.UnnamedFile;
+import ringpull.volume.disk.VerifiedInput;
 import ringpull.volume.folder.PlacedLayer.State;
+import ringpull.volume.list.ArtifactLayer;
+import ringpull.volume.list.ArtifactLayer.Form;
+import ringpull.volume.list.ArtifactSource.Content;
+import ringpull.volume.list.LentFile;
 
 /** The ways to fill a new file with the verified bytes of a layer. */
 final class LayerBytes {

@@ -20,10 +20,18 @@ import ringpull.core.manifest.ContentPart;
 import ringpull.host.os.Descriptor;
 import ringpull.host.os.FileStatus;
 import ringpull.host.os.Inode;
-import ringpull.volume.folder.ArtifactLayer.Form;
-import ringpull.volume.folder.ArtifactSource.Content;
+import ringpull.volume.disk.FreeSpace;
+import ringpull.volume.disk.TargetFolder;
+import ringpull.volume.disk.UnnamedFile;
+import ringpull.volume.disk.VerifiedInput;
 import ringpull.volume.folder.PlacedLayer.State;
 import ringpull.volume.folder.WriteQueue.Filled;
+import ringpull.volume.list.ArtifactLayer;
+import ringpull.volume.list.ArtifactLayer.Form;
+import ringpull.volume.list.ArtifactSource.Content;
+import ringpull.volume.list.RelativePath;
+import ringpull.volume.record.CopyRecord;
+import ringpull.volume.record.FileDigests;
 
 /** Writes single layers into a folder. No file gets its name before it is verified, and only those of an earlier version are replaced. Several threads may write plain files. */
 final class LayerWriter {

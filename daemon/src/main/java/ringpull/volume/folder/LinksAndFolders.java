@@ -8,6 +8,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
 import ringpull.host.os.Descriptor;
+import ringpull.volume.disk.TargetFolder;
+import ringpull.volume.list.RelativePath;
 
 /**
  * The entries of a tree that have no content: symbolic links with their targets, and empty folders. They are created after the last

@@ -8,7 +8,11 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import ringpull.core.blob.DigestMismatch;
 import ringpull.core.manifest.ContentPart;
-import ringpull.volume.folder.ArtifactLayers.Entry;
+import ringpull.volume.disk.VerifiedInput;
+import ringpull.volume.list.ArtifactLayer;
+import ringpull.volume.list.ArtifactLayers.Entry;
+import ringpull.volume.list.ArtifactSource;
+import ringpull.volume.list.LentFile;
 
 /**
  * Gets the content of layers from a source. The files of a pack follow each other in a list, so one pack is kept in memory. So is the

@@ -3,6 +3,10 @@ package ringpull.volume.folder;
 import java.io.IOException;
 import java.util.function.Function;
 import ringpull.host.os.Descriptor;
+import ringpull.volume.disk.TargetFolder;
+import ringpull.volume.disk.UnnamedFile;
+import ringpull.volume.list.Original;
+import ringpull.volume.list.RelativePath;
 
 /** An {@link UnnamedFile} with its open folder, which can wait in a {@link WriteQueue} for its name. */
 record PendingFile(Descriptor folder, UnnamedFile content) implements AutoCloseable {

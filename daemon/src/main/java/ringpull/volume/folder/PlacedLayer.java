@@ -1,6 +1,7 @@
 package ringpull.volume.folder;
 
 import ringpull.core.manifest.ContentPart;
+import ringpull.volume.list.ArtifactLayer;
 
 /**
  * The result of writing one layer.

@@ -11,6 +11,7 @@ import java.util.concurrent.Semaphore;
 import java.util.function.Consumer;
 import ringpull.core.limits.Pools;
 import ringpull.core.limits.Tasks;
+import ringpull.volume.list.ArtifactLayer;
 
 /**
  * Writes files on several threads. Results are reported in order. Used by one thread.

@@ -1,4 +1,4 @@
-/** Writes the files of OCI artifacts, such as models, from this node's store into a folder. */
+/** Writes the files of a list into a folder: in place, as an update, as a new version behind a link, or as hard links. */
 @NullMarked
 package ringpull.volume.folder;
 

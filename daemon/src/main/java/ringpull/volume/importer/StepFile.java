@@ -21,7 +21,7 @@ import java.util.TreeMap;
 import java.util.UUID;
 import ringpull.core.blob.Digest;
 import ringpull.core.limits.Periodic;
-import ringpull.volume.folder.FreeSpace;
+import ringpull.volume.disk.FreeSpace;
 
 /**
  * The file from which one job step runs: a hard link in the step's folder, which is inside the user's private folder.

@@ -23,7 +23,7 @@ import ringpull.v1.Contents;
 import ringpull.v1.FetchRequest;
 import ringpull.v1.ImagePullEvent;
 import ringpull.v1.ResolveRequest;
-import ringpull.volume.folder.ArtifactSource;
+import ringpull.volume.list.ArtifactSource;
 
 /**
  * Gets layers from the daemon for {@code pull --to}. They are downloaded ahead in batches, as far as the store has space, and each

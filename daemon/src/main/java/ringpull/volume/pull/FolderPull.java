@@ -10,9 +10,9 @@ import ringpull.core.blob.Digest;
 import ringpull.core.blob.Reference;
 import ringpull.core.manifest.ContentPart;
 import ringpull.volume.folder.ArtifactCopy;
-import ringpull.volume.folder.ArtifactLayers;
-import ringpull.volume.folder.ArtifactSource;
 import ringpull.volume.folder.PlacedLayer;
+import ringpull.volume.list.ArtifactLayers;
+import ringpull.volume.list.ArtifactSource;
 
 /**
  * The files of one name that the daemon has resolved for {@code pull --to}.

@@ -20,11 +20,11 @@ import ringpull.core.manifest.ContentPart;
 import ringpull.v1.WrittenFiles;
 import ringpull.v1.WrittenRequest;
 import ringpull.volume.folder.ArtifactCopy;
-import ringpull.volume.folder.ArtifactLayers;
 import ringpull.volume.folder.AtomicFolder;
-import ringpull.volume.folder.FolderRecord;
 import ringpull.volume.folder.FolderUpdate;
 import ringpull.volume.folder.PlacedLayer;
+import ringpull.volume.list.ArtifactLayers;
+import ringpull.volume.record.FolderRecord;
 
 /** Writes into the folder itself. Only a published name replaces files. */
 public final class InPlaceWriter extends FolderWriter {

@@ -15,7 +15,7 @@ import ringpull.api.client.PullStream;
 import ringpull.core.blob.Digest;
 import ringpull.v1.FetchRequest;
 import ringpull.v1.ImagePullEvent;
-import ringpull.volume.folder.ArtifactSource.Layer;
+import ringpull.volume.list.ArtifactSource.Layer;
 
 /** Layers of one repository that the daemon downloads in one call, before they are needed. Used by one thread, but any may close it. */
 final class LayerBatch implements AutoCloseable {

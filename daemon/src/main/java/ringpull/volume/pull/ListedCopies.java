@@ -11,8 +11,8 @@ import ringpull.v1.Contents;
 import ringpull.v1.ImagePullEvent;
 import ringpull.v1.ResolveRequest;
 import ringpull.volume.folder.ArtifactCopy;
-import ringpull.volume.folder.ArtifactLayers;
-import ringpull.volume.folder.ArtifactSource;
+import ringpull.volume.list.ArtifactLayers;
+import ringpull.volume.list.ArtifactSource;
 
 /** Spares listed files their download if the folder has them, and writes the others as soon as they arrive. */
 final class ListedCopies implements FilesAhead.Receiver {

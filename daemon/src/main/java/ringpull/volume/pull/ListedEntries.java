@@ -10,9 +10,9 @@ import java.util.Optional;
 import java.util.function.Predicate;
 import ringpull.core.manifest.ContentPart;
 import ringpull.host.os.Consistency;
-import ringpull.volume.folder.ArtifactLayers;
-import ringpull.volume.folder.ArtifactLayers.Entry;
-import ringpull.volume.folder.Original;
+import ringpull.volume.list.ArtifactLayers;
+import ringpull.volume.list.ArtifactLayers.Entry;
+import ringpull.volume.list.Original;
 
 /** Describes the copies of a command's listed files: their permissions, and what the folder records about their originals. Thread-safe. */
 final class ListedEntries {

@@ -10,7 +10,7 @@ import ringpull.origin.url.FileLink;
 import ringpull.v1.Contents;
 import ringpull.v1.ImagePullEvent;
 import ringpull.v1.ResolveRequest;
-import ringpull.volume.folder.Original;
+import ringpull.volume.list.Original;
 
 /** A file of a bucket or a share, in the version that the command has listed with its own rights. */
 public sealed interface ListedFile permits ListedObject, ListedPath {

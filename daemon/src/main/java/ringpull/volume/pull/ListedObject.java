@@ -12,7 +12,7 @@ import ringpull.origin.url.RemoteFile;
 import ringpull.v1.Contents;
 import ringpull.v1.ImagePullEvent;
 import ringpull.v1.ResolveRequest;
-import ringpull.volume.folder.Original;
+import ringpull.volume.list.Original;
 
 /** An object of a bucket. The daemon gets signed URLs or access tokens for it, and never a key. */
 record ListedObject(BucketObject object) implements ListedFile {

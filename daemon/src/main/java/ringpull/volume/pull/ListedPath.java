@@ -23,8 +23,8 @@ import ringpull.host.os.Readers;
 import ringpull.v1.Contents;
 import ringpull.v1.ImagePullEvent;
 import ringpull.v1.ResolveRequest;
-import ringpull.volume.folder.ArtifactSource;
-import ringpull.volume.folder.Original;
+import ringpull.volume.list.ArtifactSource;
+import ringpull.volume.list.Original;
 
 /**
  * A file of a shared file system, in the version that it had when its folder was listed.

@@ -14,8 +14,8 @@ import ringpull.core.blob.Source;
 import ringpull.core.manifest.ContentPart;
 import ringpull.v1.Contents;
 import ringpull.v1.ImagePullEvent;
-import ringpull.volume.folder.ArtifactLayers;
-import ringpull.volume.folder.ArtifactSource;
+import ringpull.volume.list.ArtifactLayers;
+import ringpull.volume.list.ArtifactSource;
 
 /** The outcome of a pull: what the name consists of, the last event of each blob, and the result. */
 public final class PullReport {

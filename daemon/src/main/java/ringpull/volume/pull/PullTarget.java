@@ -22,7 +22,7 @@ import ringpull.v1.FetchRequest;
 import ringpull.v1.ImagePullEvent;
 import ringpull.v1.RenewUrlRequest;
 import ringpull.v1.ResolveRequest;
-import ringpull.volume.folder.ArtifactLayers;
+import ringpull.volume.list.ArtifactLayers;
 
 /**
  * One image, model or file that {@code ringpull pull} downloads.

@@ -26,9 +26,9 @@ import ringpull.host.os.Consistency;
 import ringpull.host.os.Descriptor;
 import ringpull.host.os.FileStatus;
 import ringpull.host.os.Readers;
-import ringpull.volume.folder.Bookkeeping;
-import ringpull.volume.folder.InnerLinks;
 import ringpull.volume.folder.LinksAndFolders;
+import ringpull.volume.list.Bookkeeping;
+import ringpull.volume.list.InnerLinks;
 import ringpull.volume.pull.ShareClient.Place;
 
 /**

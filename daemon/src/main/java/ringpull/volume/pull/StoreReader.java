@@ -28,8 +28,8 @@ import ringpull.host.containerd.MirrorClient;
 import ringpull.host.os.Descriptor;
 import ringpull.host.os.UnixSocket;
 import ringpull.v1.LendReply;
-import ringpull.volume.folder.ArtifactSource;
-import ringpull.volume.folder.LentFile;
+import ringpull.volume.list.ArtifactSource;
+import ringpull.volume.list.LentFile;
 
 /**
  * Reads the blobs that the store has pinned for a command, in the cheapest way that is open to its user: from the file, from a

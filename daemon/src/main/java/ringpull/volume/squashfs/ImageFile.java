@@ -14,7 +14,7 @@ import ringpull.core.files.FileProblem;
 import ringpull.core.files.WholeFile;
 import ringpull.core.squashfs.Tables;
 import ringpull.host.os.Descriptor;
-import ringpull.volume.folder.UnnamedFile;
+import ringpull.volume.disk.UnnamedFile;
 
 /**
  * The squashfs file while it is written. The size of a tar is known only at its end, so all layers reserve a range for each of their
