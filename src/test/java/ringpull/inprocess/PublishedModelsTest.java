@@ -169,8 +169,6 @@ class PublishedModelsTest extends HubRingFixture {
         assertThat(hub.requests()).isEmpty();
 
         snapshot(node);
-        assertThat(node.send("GET", "/api/datasets/" + MODEL).statusCode()).isNotEqualTo(200);
-        assertThat(hub.requests()).anyMatch(request -> request.contains("datasets/" + MODEL));
         List<String> created = new CopyOnWriteArrayList<>();
         hub.route("/api/repos/create", exchange -> {
             created.add(new String(exchange.getRequestBody().readAllBytes(), UTF_8));
@@ -350,5 +348,47 @@ class PublishedModelsTest extends HubRingFixture {
         assertThat(server.run("pull", "hf://" + MODEL).err()).contains("was changed after the model was signed");
         assertThat(error(server, RESOLVE + signed + "/config.json")).isEqualTo("200 ");
         assertThat(hub.requests()).isEmpty();
+    }
+
+    @Test
+    void aListedNameIsADataSetTooAndTheHubIsNotAskedForIt() throws Exception {
+        LocalNode node = node(LIST);
+        String commit = publish(node, "acme/data", Map.of("train.jsonl", CONFIG));
+
+        assertThat(json(node, "/api/datasets/acme/data").path("sha").asText()).isEqualTo(commit);
+        assertThat(json(node, "/api/datasets/acme/data/tree/main").findValuesAsText("path"))
+                .containsExactly("train.jsonl");
+        assertThat(node.send("GET", "/datasets/acme/data/resolve/main/train.jsonl")
+                        .body())
+                .isEqualTo(CONFIG);
+        node.ringpull("pull", "hf://datasets/acme/data", "--to", temp + "/to");
+        assertThat(temp.resolve("to/train.jsonl")).hasBinaryContent(CONFIG);
+        assertThat(header(node.send("GET", "/api/datasets/acme/at-the-hub"), "x-error-message"))
+                .contains("[hub] published", "the hub is not asked for this data set");
+        assertThat(error(node, "/api/datasets/acme/data/parquet")).startsWith("404");
+        String json = "application/json";
+        assertThat(List.of(
+                        post(node, "/api/repos/create", json, "{\"name\":\"acme/data\",\"type\":\"dataset\"}"),
+                        post(node, "/api/datasets/other/data/duplicate", json, "{\"repository\":\"acme/data\"}"),
+                        post(node, "/api/datasets/acme/data/commit/main", json, "{}")))
+                .allMatch(response -> response.statusCode() == 403);
+        assertThat(hub.requests()).isEmpty();
+    }
+
+    @Test
+    void theMetadataHasWhatTheCardSays() throws Exception {
+        LocalNode trainer = node(LIST);
+        LocalNode server = node(LIST);
+        String card = "---\nlibrary_name: transformers\npipeline_tag: fill-mask\nbase_model: org/base\n---\nOurs.";
+        publish(trainer, MODEL, Map.of("README.md", card.getBytes(UTF_8)));
+
+        JsonNode info = json(server, INFO);
+
+        assertThat(info.path("pipeline_tag").asText()).isEqualTo("fill-mask");
+        assertThat(info.path("library_name").asText()).isEqualTo("transformers");
+        assertThat(info.path("tags").toString()).contains("\"base_model:org/base\"");
+        assertThat(info.findValuesAsText("rfilename")).containsExactly("README.md");
+        publish(trainer, MODEL, Map.of("README.md", new byte[0]));
+        assertThat(json(server, INFO).has("pipeline_tag")).isFalse();
     }
 }

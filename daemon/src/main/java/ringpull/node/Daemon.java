@@ -31,6 +31,7 @@ import ringpull.api.mirror.MirrorServer;
 import ringpull.api.mirror.Watchdog;
 import ringpull.api.mirror.exchange.AccessLog;
 import ringpull.api.mirror.exchange.ExchangeContext;
+import ringpull.api.mirror.exchange.WithoutLists;
 import ringpull.api.mirror.hub.HubContext;
 import ringpull.api.mirror.registry.ContainerdRequests;
 import ringpull.api.mirror.registry.EarlyLayers;
@@ -366,7 +367,7 @@ final class Daemon implements AutoCloseable {
         problems().watch(Kind.STORE, accessLog::problems);
         MirrorServer.Context context = new MirrorServer.Context(
                 new ExchangeContext(
-                        fetching.blobs,
+                        new WithoutLists(fetching.blobs),
                         fetching.reads::open,
                         config.handoff(),
                         metrics.meters(),

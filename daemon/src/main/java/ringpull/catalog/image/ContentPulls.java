@@ -292,6 +292,11 @@ public final class ContentPulls {
         return new ManifestReader(granted, wait).bytes(digest, source);
     }
 
+    /** Reads a small file from the members that have it. */
+    public byte[] document(Digest digest, int limitBytes) throws PullFailed, InterruptedException {
+        return new ManifestReader(blobs, wait).document(digest, limitBytes);
+    }
+
     /** Fails if an image without an index was built for another platform. Only its config names the platform. */
     public void checkPlatform(Image image, Platform wanted, Consumer<PartProgress> progress)
             throws PullFailed, InterruptedException {

@@ -24,10 +24,13 @@ import ringpull.store.BlobStore;
  * @param parts all blobs, including the manifest
  * @param files the parts that have a path
  * @param archives the paths of the files that are extracted as folders. An empty one is an empty folder
+ * @param links the targets of symbolic links, by their paths. Those are not in {@code files}
  */
-public record ManifestContents(List<ContentPart> parts, Map<String, ContentPart> files, Set<String> archives) {
+public record ManifestContents(
+        List<ContentPart> parts, Map<String, ContentPart> files, Set<String> archives, Map<String, String> links) {
     private static final String TITLE = "org.opencontainers.image.title";
     private static final String UNPACK = "io.deis.oras.content.unpack";
+    private static final String LINK = "ringpull.link";
 
     /** Reads a manifest; empty if it is not available. */
     public interface Manifests {
@@ -76,7 +79,8 @@ public record ManifestContents(List<ContentPart> parts, Map<String, ContentPart>
 
     private static Optional<ManifestContents> of(Manifests manifests, Digest root, boolean withPaths)
             throws IOException {
-        ManifestContents contents = new ManifestContents(new ArrayList<>(), new LinkedHashMap<>(), new HashSet<>());
+        ManifestContents contents =
+                new ManifestContents(new ArrayList<>(), new LinkedHashMap<>(), new HashSet<>(), new LinkedHashMap<>());
         try {
             return contents.add(manifests, root, withPaths) ? Optional.of(contents) : Optional.empty();
         } catch (MalformedManifest e) {
@@ -110,7 +114,10 @@ public record ManifestContents(List<ContentPart> parts, Map<String, ContentPart>
         List<Map<String, String>> annotations = withPaths ? LayerAnnotations.of(digest, json) : List.of();
         for (int i = 0; i < Math.min(layers.size(), annotations.size()); i++) {
             String path = annotations.get(i).get(TITLE);
-            if (path != null) {
+            String target = annotations.get(i).get(LINK);
+            if (path != null && target != null) {
+                links.put(path, target);
+            } else if (path != null) {
                 files.put(path, layers.get(i));
                 if ("true".equals(annotations.get(i).get(UNPACK))) {
                     archives.add(path);

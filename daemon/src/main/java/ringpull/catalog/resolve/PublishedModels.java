@@ -6,7 +6,9 @@ import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import ringpull.catalog.hub.HubFailed;
@@ -24,14 +26,16 @@ import ringpull.core.blob.Reference;
 import ringpull.core.blob.Source;
 import ringpull.core.config.PublishedPatterns;
 import ringpull.core.files.PathFilter;
+import ringpull.core.files.ToolFolders;
 import ringpull.core.limits.Caches;
 import ringpull.core.manifest.ContentPart;
+import ringpull.core.manifest.ListedLinks;
 import ringpull.origin.hub.CommitFiles;
 import ringpull.origin.hub.HubQuestion;
 import ringpull.origin.hub.HubRepository;
 
 /**
- * Presents the names in {@code [hub] published} as models. The branch {@code main} is the current version, and a commit is the start of a
+ * Presents the names in {@code [hub] published} as models and as data sets. The branch {@code main} is the current version, and a commit is the start of a
  * version in the name's own history. Neither the hub nor the ring's records of its answers are used. Blocks. Thread-safe.
  */
 public final class PublishedModels {
@@ -44,6 +48,8 @@ public final class PublishedModels {
 
     /** The length of an LFS pointer without the digits of its size. */
     private static final int POINTER_BYTES = 125;
+
+    private static final Set<String> KINDS = Set.of("models", "datasets");
 
     private static final int CACHE_BYTES = 16 << 20;
     private static final int ENTRY_BYTES = 2 << 10;
@@ -60,6 +66,13 @@ public final class PublishedModels {
     /** By {@code NAME@COMMIT}. A version never changes. */
     private final Map<String, Version> versions =
             Caches.mapOfBytes(CACHE_BYTES, version -> ENTRY_BYTES + version.files.memoryBytes());
+
+    /** The lists that have the metadata of their card. */
+    private final Map<CardKey, CommitFiles> described =
+            Caches.mapOfBytes(CACHE_BYTES, files -> ENTRY_BYTES + files.memoryBytes());
+
+    /** An enforced policy admits fewer files. */
+    private record CardKey(HubRepository repository, Digest root, boolean isEnforced) {}
 
     /**
      * One version of a published name, with all of its files.
@@ -90,7 +103,7 @@ public final class PublishedModels {
 
     /** Whether this class answers for a repository, in place of the hub. The ring need not have it. */
     public boolean covers(HubRepository repository) {
-        return repository.kind().equals("models") && listed.covers(repository.name());
+        return KINDS.contains(repository.kind()) && listed.covers(repository.name());
     }
 
     public boolean covers(ModelName name) {
@@ -110,15 +123,16 @@ public final class PublishedModels {
                 return known;
             }
         }
-        return find(repository.name(), names, revision).version;
+        return find(repository, names, revision).version;
     }
 
     /** @param names the published names that the model may stand for */
-    private Found find(String model, List<String> names, String revision) throws PullFailed, InterruptedException {
+    private Found find(HubRepository repository, List<String> names, String revision)
+            throws PullFailed, InterruptedException {
         PullFailed missing = new PullFailed(
                 Reason.NOT_FOUND,
-                "[hub] published reserves " + model + " for published names, and none is listed in this spelling:"
-                        + " check its letter case");
+                "[hub] published reserves " + repository.name()
+                        + " for published names, and none is listed in this spelling:" + " check its letter case");
         for (Iterator<String> next =
                         names.stream().filter(NAME.asMatchPredicate()).iterator();
                 next.hasNext(); ) {
@@ -131,7 +145,13 @@ public final class PublishedModels {
                 missing = e;
             }
         }
-        throw missing;
+        throw repository.kind().equals("datasets")
+                ? new PullFailed(
+                        Reason.NOT_FOUND,
+                        "[hub] published lists " + repository.name() + ", so the hub is not asked for this data set. If"
+                                + " the hub has it, publish it with ringpull add, or take it off that list. "
+                                + missing.getMessage())
+                : missing;
     }
 
     private Found find(String name, String revision) throws PullFailed, InterruptedException {
@@ -187,18 +207,50 @@ public final class PublishedModels {
             throw notAModel(name, "it has more than 5,000 small files, which are packed");
         }
         CommitFiles.Builder files = new CommitFiles.Builder();
-        for (Map.Entry<String, ContentPart> file : contents.files().entrySet()) {
-            if (!contents.archives().contains(file.getKey())) {
-                files.add(entry(file.getKey(), file.getValue()));
-            } else if (file.getValue().sizeBytes() > 0) {
-                throw notAModel(name, "its folder " + file.getKey() + " is packed into an archive");
-            }
-        }
+        files(name, contents).forEach((path, file) -> files.add(entry(path, file)));
         return new Version(
                 name,
                 image.root(),
                 files.build(commit(image.root())).orElseThrow(() -> notAModel(name, "its list of files is too long")),
                 manifests);
+    }
+
+    /** Loaders know no links, so they get a file for each path that leads to one. */
+    private static Map<String, ContentPart> files(ImageName name, ManifestContents contents) throws PullFailed {
+        Map<String, ContentPart> files = new HashMap<>(contents.files());
+        for (String folder : contents.archives()) {
+            if (Objects.requireNonNull(files.remove(folder)).sizeBytes() > 0) {
+                throw notAModel(name, "its folder " + folder + " is packed into an archive");
+            }
+        }
+        ListedLinks links =
+                new ListedLinks(files.keySet(), contents.archives(), contents.links(), ToolFolders::contains);
+        if (links.problem().isPresent()) {
+            throw notAModel(name, links.problem().get());
+        }
+        links.reached().forEach((path, file) -> files.putIfAbsent(path, files.get(file)));
+        files.keySet().removeIf(ToolFolders::contains);
+        return files;
+    }
+
+    /** Returns the admitted files with the metadata of their card, which is downloaded for that. */
+    public CommitFiles withCard(HubRepository repository, Version version, Admitted admitted)
+            throws PullFailed, InterruptedException {
+        Optional<Digest> card = admitted.files
+                .find(ModelCard.FILE)
+                .filter(file -> file.sizeBytes() <= ModelCard.BYTES_MAX)
+                .flatMap(CommitFiles.Entry::digest);
+        if (card.isEmpty()) {
+            return admitted.files;
+        }
+        CardKey key = new CardKey(repository.inLowerCase(), version.root, admitted.isEnforced);
+        CommitFiles files = described.get(key);
+        if (files == null) {
+            byte[] readme = services.pulls().document(card.get(), ModelCard.BYTES_MAX);
+            files = admitted.files.with(ModelCard.metadata(readme), Map.of());
+            described.put(key, files);
+        }
+        return files;
     }
 
     /** Every file counts as one in LFS, because clients then name and verify it by its SHA-256. */
@@ -215,8 +267,8 @@ public final class PublishedModels {
     private static PullFailed notAModel(ImageName name, String why) {
         return new PullFailed(
                 Reason.FORBIDDEN,
-                name + " cannot be served as a model, because " + why + ": get it with ringpull pull " + name
-                        + " --to DIR");
+                name + " cannot be served as a model or a data set, because " + why + ": get it with ringpull pull "
+                        + name + " --to DIR");
     }
 
     /** Applies the signature policies of {@code hf://} names. */
@@ -261,7 +313,7 @@ public final class PublishedModels {
             }
             names = names.stream().filter(name.repository()::equals).toList(); // the entry is for this spelling
         }
-        Found found = find(name.repository(), names, name.revision());
+        Found found = find(repository(name), names, name.revision());
         ModelFiles model = select(name, admit(repository(name), found.version).files);
         List<String> notes = Stream.concat(
                         found.notes.stream(),

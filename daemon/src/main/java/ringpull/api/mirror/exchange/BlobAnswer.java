@@ -105,6 +105,8 @@ public record BlobAnswer(ExchangeContext context) {
             case Delivery.Arriving(var fetch) -> {
                 try (ArrivingAnswer answer = new ArrivingAnswer(wanted, fetch, reply, context)) {
                     answer.send();
+                } catch (WithoutLists.Refused e) {
+                    throw wanted.failure(reply, WithoutLists.REFUSAL.reason(), WithoutLists.REFUSAL.detail());
                 }
             }
             case Delivery.PassThrough pass -> {

@@ -16,11 +16,12 @@ import ringpull.catalog.resolve.PublishedModels;
 import ringpull.core.text.Mapper;
 import ringpull.origin.http.HttpBody;
 import ringpull.origin.hub.CommitAnswers;
+import ringpull.origin.hub.CommitFiles;
 import ringpull.origin.hub.HubAnswer;
 import ringpull.origin.hub.HubQuestion;
 import ringpull.origin.hub.HubWrite;
 
-/** Answers a request for a model in {@code [hub] published} from the version's list of files. The client's token is ignored. */
+/** Answers a request for a model or a data set in {@code [hub] published} from the version's list of files. The client's token is ignored. */
 record PublishedExchange(
         HubRequest request, Optional<XetExchange> xet, Exchange exchange, HubContext hub, PublishedModels models) {
     private static final int FORM_BYTES_MAX = 64 << 10;
@@ -29,7 +30,7 @@ record PublishedExchange(
     void run() throws Refusal, Abort, IOException, InterruptedException {
         Optional<HubQuestion> question = question();
         if (question.isEmpty()) {
-            notFound("EntryNotFound", "this model is in [hub] published, and has only files and their lists");
+            notFound("EntryNotFound", "this name is in [hub] published, and has only files and their lists");
             return;
         }
         try {
@@ -84,7 +85,10 @@ record PublishedExchange(
         PublishedModels.Version version = models.find(question.repository(), question.revision());
         PublishedModels.Admitted admitted = models.admit(question.repository(), version);
         admitted.verdict().ifPresent(exchange.record()::signature);
-        HubAnswer answer = CommitAnswers.answer(admitted.files(), question)
+        CommitFiles files = question.route() == HubQuestion.Route.INFO
+                ? models.withCard(question.repository(), version, admitted)
+                : admitted.files();
+        HubAnswer answer = CommitAnswers.answer(files, question)
                 .orElseThrow(() -> Refusal.malformed(
                         HttpResponseStatus.BAD_REQUEST, "the list was begun at the hub: list the files again"));
         if (answer.file().isPresent() && !request.head()) {

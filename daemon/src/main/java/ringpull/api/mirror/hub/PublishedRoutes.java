@@ -7,6 +7,7 @@ import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.regex.Pattern;
 import ringpull.api.mirror.exchange.Refusal;
 import ringpull.catalog.resolve.PublishedModels;
@@ -19,7 +20,7 @@ import ringpull.origin.hub.HubQuestion;
 import ringpull.origin.hub.HubRepository;
 import ringpull.origin.hub.HubWrite;
 
-/** Recognizes the requests that concern a model in {@code [hub] published}, none of which may reach the hub. */
+/** Recognizes the requests that concern a model or a data set in {@code [hub] published}, none of which may reach the hub. */
 record PublishedRoutes(PublishedModels models) {
     /** These paths have the form of a model's. */
     private static final Pattern OTHER = Pattern.compile("(?s)uploads|(?:buckets|papers|oauth)/.*");
@@ -31,7 +32,7 @@ record PublishedRoutes(PublishedModels models) {
 
     /** These name a repository in the body. */
     private static final Pattern MANAGEMENT =
-            Pattern.compile("api/(?:repos/(?:create|delete|move)|models/.+/duplicate)");
+            Pattern.compile("api/(?:repos/(?:create|delete|move)|(?:models|datasets)/.+/duplicate)");
 
     private static final int MANAGEMENT_BYTES_MAX = 32 << 10;
 
@@ -98,7 +99,7 @@ record PublishedRoutes(PublishedModels models) {
             return List.of(); // the hub refuses it
         }
         String owner = json.path("organization").asText("");
-        return json.path("type").asText("model").equals("model")
+        return Set.of("model", "dataset").contains(json.path("type").asText("model"))
                 ? List.of(
                         (owner.isEmpty() ? "" : owner + "/") + json.path("name").asText(""),
                         json.path("repository").asText(""),
@@ -112,7 +113,7 @@ record PublishedRoutes(PublishedModels models) {
                 HttpResponseStatus.FORBIDDEN,
                 "DENIED",
                 Reason.FORBIDDEN,
-                "this model is in [hub] published, so it can only be downloaded, and not with git. Publish a version"
-                        + " with ringpull add DIR --name NAME");
+                "this name is in [hub] published, so the hub is not asked for it, as a model or as a data set. It can"
+                        + " only be downloaded, and not with git. Publish a version with ringpull add DIR --name NAME");
     }
 }
