@@ -79,8 +79,8 @@ class NamesTest extends LocalRingFixture {
 
         assertThat(names(node)).containsExactly(APP + ":half", APP + ":v1", APP + ":v2");
         assertThat(node.ringpull("ls").out().lines().toList())
-                .anyMatch(line -> line.matches(".*:v1 +image +[0-9a-f]{12} +3.0 MiB +\\d+ s ago +1 +-"))
-                .anyMatch(line -> line.matches(".*:half .* 0 +partly cached \\(.* present\\)"));
+                .anyMatch(line -> line.matches(".*:v1 +image +[0-9a-f]{12} +3.0 MiB +\\d+ s ago +1 +until .* -"))
+                .anyMatch(line -> line.matches(".*:half .* 0 +until .* partly cached \\(.* present\\)"));
         assertEnds(node.run("rm", base.digest().toString()), 1, "is part of " + APP + ":v1");
         assertEnds(
                 node.run("rm", "--dry-run", APP + ":v1"),

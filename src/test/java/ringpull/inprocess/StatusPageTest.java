@@ -224,7 +224,7 @@ class StatusPageTest extends HubRingFixture {
     }
 
     @Test
-    void aFailingVolumeIsListedWithoutItsSource() throws Exception {
+    void aFailingVolumeIsListedWithoutItsSourceAndPod() throws Exception {
         LocalNode node = grow(1).getFirst();
         VolumeReport report = VolumeReport.newBuilder()
                 .setFailing(2)
@@ -241,8 +241,8 @@ class StatusPageTest extends HubRingFixture {
         }
 
         assertThat(page(node, "", LOCAL))
-                .contains("Failing volumes: 2", "team-a/server-0 permission denied", "1 more are not shown")
-                .doesNotContain("org/secret");
+                .contains("Failing volumes: 2", "permission denied", "1 more are not shown")
+                .doesNotContain("org/secret", "team-a", "server-0");
         assertThat(page(node, "", "Host: node.example"))
                 .contains("Failing volumes: 2")
                 .doesNotContain("team-a", "org/secret");

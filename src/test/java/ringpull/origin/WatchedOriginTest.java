@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import java.security.cert.CertificateException;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicReference;
@@ -35,7 +36,15 @@ class WatchedOriginTest {
             logins,
             () -> now);
 
-    private static final class Settings implements RegistrySettings {
+    private String route = "";
+    private int requests;
+
+    private final class Settings implements RegistrySettings {
+        @Override
+        public String route(Source source) {
+            return route;
+        }
+
         @Override
         public boolean isExcluded(String registry) {
             return registry.equals("excluded.example");
@@ -56,6 +65,7 @@ class WatchedOriginTest {
     private final class Scripted implements Origin {
         @Override
         public TagAnswer resolve(Source repository, String tag) throws OriginException {
+            requests++;
             OriginException next = failure.get();
             if (next != null) {
                 throw next;
@@ -103,6 +113,56 @@ class WatchedOriginTest {
                         login -> assertThat(login).contains("a.example", "answered 401", "username and password"),
                         expired -> assertThat(expired).contains("b.example").endsWith("renew it"),
                         other -> assertThat(other).contains("c.example", "cached images are served"));
+    }
+
+    private List<String> recheck() throws InterruptedException {
+        List<String> answered = new ArrayList<>();
+        origin.recheck(source -> source.wireHost().equals("pinned.example"), source -> answered.add(source.wireHost()));
+        return answered;
+    }
+
+    @Test
+    void checksARegistryThatStaysDownForAnHour() throws Exception {
+        fail("b.example", new OriginException.Unreachable("x"));
+        failure.set(new OriginException.Unreachable("x"));
+
+        now = now.plusSeconds(3_000);
+        assertThat(recheck()).isEmpty();
+        assertThat(origin.problems()).hasSize(1);
+        now = now.plusSeconds(1_000);
+        assertThat(recheck()).isEmpty();
+
+        assertThat(origin.problems()).isEmpty();
+        assertThat(requests).isEqualTo(2);
+    }
+
+    @Test
+    void checksARefusalOnceForEachNewLogin() throws Exception {
+        fail("a.example", new OriginException.Denied("401"));
+        failure.set(new OriginException.Denied("401"));
+        assertThat(recheck()).isEmpty();
+        route = "wrong too";
+        assertThat(recheck()).isEmpty();
+        assertThat(recheck()).isEmpty();
+        assertThat(requests).isEqualTo(2);
+
+        failure.set(null);
+        route = "right";
+
+        assertThat(recheck()).containsExactly("a.example");
+        assertThat(origin.problems()).isEmpty();
+    }
+
+    @Test
+    void checksTheRegistryOfACommandOnlyIfAnotherProblemWaitsForIt() throws Exception {
+        failure.set(new OriginException.Unreachable("x"));
+        for (String registry : List.of("pinned.example", "mistyped.example")) {
+            assertThatThrownBy(() -> origin.resolve(new Repository(registry, "team/app"), "v1"))
+                    .isSameAs(failure.get());
+        }
+        failure.set(null);
+
+        assertThat(recheck()).containsExactly("pinned.example");
     }
 
     @Test

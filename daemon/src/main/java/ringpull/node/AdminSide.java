@@ -13,6 +13,7 @@ import ringpull.api.admin.MemberAdminService;
 import ringpull.api.admin.NodeAdmin;
 import ringpull.api.admin.RemoteCommands;
 import ringpull.api.admin.RosterExchange;
+import ringpull.api.admin.RowDetails;
 import ringpull.api.admin.Savings;
 import ringpull.api.control.MountPinsService;
 import ringpull.api.control.VolumeReports;
@@ -33,6 +34,7 @@ import ringpull.api.rollout.RolloutRemoval;
 import ringpull.api.rollout.RolloutService;
 import ringpull.api.rollout.TaskRunner;
 import ringpull.catalog.publish.PublishedNames;
+import ringpull.catalog.tag.OutageTags;
 import ringpull.cluster.ring.Keepers;
 import ringpull.cluster.ring.wire.RingNode;
 import ringpull.core.blob.Digest;
@@ -153,7 +155,13 @@ final class AdminSide {
                         .map(policies -> policies.label(content))
                         .orElse(""),
                 published,
-                removal);
+                removal,
+                new RowDetails(
+                        new OutageTags(
+                                fetching.tags.records(),
+                                config.mirror().tagStaleMax(),
+                                config.mirror().tagStaleLimit().isPresent()),
+                        () -> volumes.current().getVolumesList()));
         service = new AdminService(node, savings, drain, cordon, jobs.pause, context.live()::reload, others, roster);
         members.serve(new MemberAdminService(node, savings, intake, cordon, others, remote, roster));
         rollouts = new RolloutService(runner, tasks, node, others, removal);

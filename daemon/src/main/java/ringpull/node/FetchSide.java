@@ -49,6 +49,7 @@ import ringpull.core.blob.PrivateNames;
 import ringpull.core.config.Config;
 import ringpull.core.config.PrivateAddresses;
 import ringpull.core.config.PublishedPatterns;
+import ringpull.core.limits.Periodic;
 import ringpull.core.limits.RateLimiter;
 import ringpull.core.limits.Wait;
 import ringpull.core.manifest.ManifestType;
@@ -239,6 +240,11 @@ final class FetchSide {
             meters.gauge("ringpull.origin.pauses", pauses, all -> all.count(status.equals("429")), status);
         }
         meters.problems().watch(Kind.ORIGIN, pins::problems);
+        parts.add("origin checks", Periodic.virtual("origin-checks"))
+                .start(node.timeouts().of(Wait.ORIGIN_RECHECK), () -> {
+                    origin.recheck(pins::awaits, pins::answered);
+                    registries.recheck();
+                });
         meters.problems().watch(Kind.STORE, wrongHandoffs::problems);
     }
 

@@ -40,7 +40,7 @@ final class HealthSide {
                 all -> markers.announce(all.stream().map(PublicProblem::type).toList()));
         node.parts().add("problem log", log);
 
-        MemberHealthService own = new MemberHealthService(problems, isMirrorUsed, admin.remote);
+        MemberHealthService own = new MemberHealthService(problems, isMirrorUsed, node.store(), admin.remote);
         members.serve(own);
         service = new RingStatusService(
                 ring.self().id(), own, () -> new RingHealth(members.roster, ring, node.reputation()), admin.others);

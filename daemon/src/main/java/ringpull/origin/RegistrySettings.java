@@ -2,6 +2,7 @@ package ringpull.origin;
 
 import java.util.Optional;
 import ringpull.core.blob.Repository;
+import ringpull.core.blob.Source;
 
 /** What this node knows about a registry, to explain why it fails. */
 public interface RegistrySettings {
@@ -16,6 +17,9 @@ public interface RegistrySettings {
 
     /** Whether this node logs in with credentials of its own. */
     boolean hasCredentials(Repository repository);
+
+    /** Identifies the login and the endpoints with which this node reads a source. */
+    String route(Source source);
 
     /** The settings of the container runtime that this node could not use, with the fix. Does not block. */
     Optional<String> unused(String registry);

@@ -6,6 +6,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
 import ringpull.core.blob.ByteRange;
 import ringpull.core.blob.ContentKind;
 import ringpull.core.blob.Digest;
@@ -26,10 +28,23 @@ public final class WatchedOrigin extends RateLimitedOrigin {
 
     private final StreamLimit streams;
     private final RegistrySettings settings;
-    private final Map<String, OriginException> failures;
+    private final Map<String, Failure> failures;
 
     private final Set<String> requested;
     private final ClientLogins logins;
+
+    /**
+     * An origin's last failure.
+     *
+     * @param isProblem whether it is reported
+     * @param route the login and the endpoints of the request
+     * @param recheck repeats the request, without downloading anything
+     */
+    private record Failure(Source source, OriginException why, boolean isProblem, String route, Recheck recheck) {}
+
+    private interface Recheck {
+        void run() throws OriginException, InterruptedException;
+    }
 
     public WatchedOrigin(
             Origin origin,
@@ -61,19 +76,23 @@ public final class WatchedOrigin extends RateLimitedOrigin {
 
     @Override
     public TagAnswer resolve(Source source, String tag) throws OriginException, InterruptedException {
-        return watch(source, false, () -> super.resolve(source, tag));
+        return watch(source, false, () -> super.resolve(source, tag), () -> {
+            var _ = super.resolve(source, tag);
+        });
     }
 
     @Override
     public OriginStream open(Source source, ContentKind kind, Digest digest, long offsetBytes)
             throws OriginException, InterruptedException {
-        return watch(source, true, () -> super.open(source, kind, digest, offsetBytes));
+        return watch(
+                source, true, () -> super.open(source, kind, digest, offsetBytes), () -> probe(source, kind, digest));
     }
 
     @Override
     public OriginStream openRun(Source source, Digest digest, ByteRange run)
             throws OriginException, InterruptedException {
-        return watch(source, true, () -> super.openRun(source, digest, run));
+        return watch(
+                source, true, () -> super.openRun(source, digest, run), () -> probe(source, ContentKind.BLOB, digest));
     }
 
     @Override
@@ -81,7 +100,7 @@ public final class WatchedOrigin extends RateLimitedOrigin {
         return streams.share();
     }
 
-    private <T> T watch(Source source, boolean isDownload, Question<T> question)
+    private <T> T watch(Source source, boolean isDownload, Question<T> question, Recheck recheck)
             throws OriginException, InterruptedException {
         try {
             T answer = question.ask();
@@ -95,22 +114,70 @@ public final class WatchedOrigin extends RateLimitedOrigin {
             if (isDownload && e.status() != 0) {
                 throw e; // its pause is the problem, which may concern a single blob
             }
-            if (source instanceof Source.Hub || (source instanceof Repository repository && isProblem(repository, e))) {
-                failures.put(source.wireHost(), e);
+            if (isForLogin(source, e)) {
+                failures.remove(source.wireHost());
+            } else if (source instanceof Source.Hub || source instanceof Repository) {
+                failures.merge(
+                        source.wireHost(),
+                        new Failure(source, e, isProblem(source), settings.route(source), recheck),
+                        (old, next) -> old.isProblem && !next.isProblem ? old : next);
             }
             throw e;
         }
     }
 
-    /** A refusal of anonymous access is no problem by itself, because clients may log in. */
-    private boolean isProblem(Repository repository, OriginException failure) {
-        if (failure instanceof OriginException.Denied
-                && failure.extent() != OriginException.Extent.NONE
-                && !settings.hasCredentials(repository)) {
-            failures.remove(repository.registry());
+    /**
+     * Repeats the failed request of each origin that is a problem, so that the problem ends with its cause even if no client asks again.
+     * A refusal is checked only after the login or the endpoints have changed, because failed logins can lock an account.
+     *
+     * @param isAwaited selects further origins, whose failure has caused another problem
+     * @param answered receives each origin that has answered
+     */
+    public void recheck(Predicate<Source> isAwaited, Consumer<Source> answered) throws InterruptedException {
+        for (Failure failure : List.copyOf(failures.values())) {
+            Source source = failure.source;
+            if ((failure.isProblem || isAwaited.test(source))
+                    && !(failure.why instanceof OriginException.Denied && failure.route.equals(settings.route(source)))
+                    && hasEnded(failure)) {
+                failures.remove(source.wireHost(), failure);
+                answered.accept(source);
+            }
+        }
+    }
+
+    /** Another outage does not renew the failure, so an origin that nobody uses is checked for an hour at most. */
+    private boolean hasEnded(Failure failure) throws InterruptedException {
+        Source source = failure.source;
+        try {
+            failure.recheck.run();
+            return true;
+        } catch (OriginException.NotFound | OriginException.Busy e) {
+            return true;
+        } catch (OriginException.Denied e) {
+            if (source instanceof Source.Hub || isForLogin(source, e)) {
+                return true;
+            }
+            failures.replace(
+                    source.wireHost(),
+                    failure,
+                    new Failure(source, e, failure.isProblem, settings.route(source), failure.recheck));
+            return false;
+        } catch (OriginException e) {
             return false;
         }
-        return requested.contains(repository.registry()) && !settings.isExcluded(repository.registry());
+    }
+
+    /** A refusal of anonymous access is no problem by itself, because clients may log in. */
+    private boolean isForLogin(Source source, OriginException failure) {
+        return source instanceof Repository repository
+                && failure instanceof OriginException.Denied
+                && failure.extent() != OriginException.Extent.NONE
+                && !settings.hasCredentials(repository);
+    }
+
+    private boolean isProblem(Source source) {
+        return !(source instanceof Repository repository)
+                || (requested.contains(repository.registry()) && !settings.isExcluded(repository.registry()));
     }
 
     /** The registries that failed within the last hour and have not succeeded since, each with advice. */
@@ -126,8 +193,9 @@ public final class WatchedOrigin extends RateLimitedOrigin {
                                         + settings.unused(registry)
                                                 .map(more -> "; " + more)
                                                 .orElse(""))));
-        failures.forEach((registry, why) -> {
-            if (!(why instanceof OriginException.Denied && logins.hasLoggedIn(registry))) {
+        failures.forEach((registry, failure) -> {
+            OriginException why = failure.why;
+            if (failure.isProblem && !(why instanceof OriginException.Denied && logins.hasLoggedIn(registry))) {
                 problems.put(registry, new Problem(ProblemType.ORIGIN_FAILING, registry, problem(registry, why)));
             }
         });

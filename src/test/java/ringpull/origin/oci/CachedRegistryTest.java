@@ -130,6 +130,23 @@ class CachedRegistryTest extends HostileFixture {
     }
 
     @Test
+    void theProblemOfACacheEndsWithoutARequestOfAClient() throws Exception {
+        OciOrigin origin = start();
+        cache = DOWN;
+        origin.resolve(REPOSITORY, "v1");
+        now = now.plus(EndpointWatch.LASTING);
+        origin.resolve(REPOSITORY, "v1");
+
+        cache = status(502);
+        origin.recheck();
+        assertThat(origin.problems()).hasSize(1);
+
+        cache = HostileFixture::sendManifest;
+        origin.recheck();
+        assertThat(origin.problems()).isEmpty();
+    }
+
+    @Test
     void aCacheThatRefusesWhatTheRegistryServesIsAProblem() throws Exception {
         OciOrigin origin = start();
         cache = (_, out) -> send(out, 401, "WWW-Authenticate: Basic realm=cache");

@@ -8,6 +8,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.BiConsumer;
 import ringpull.api.handover.Cordon;
 import ringpull.api.handover.Drain;
 import ringpull.api.members.OtherMembers;
@@ -87,21 +88,38 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
             ListRequest whole = request.toBuilder()
                     .setName(node.completed(request.getName()))
                     .build();
+            if (request.getMounts()) {
+                return listMounts(whole);
+            }
             return request.getEverywhere() ? listRing(whole) : node.list(whole, true);
         });
     }
 
-    private ListReply listRing(ListRequest request) throws IOException, InterruptedException {
-        Selection selection = others.select(request.getOn(), false);
-        RingListing listing = new RingListing(!request.getName().isEmpty());
-        if (selection.includesSelf()) {
-            listing.add(node.name(), node.list(request, false));
+    private ListReply listMounts(ListRequest request) throws IOException, InterruptedException {
+        MountListing listing = new MountListing();
+        if (request.getEverywhere()) {
+            return listing.reply(collect(request, listing::add)).build();
         }
-        List<MissedNode> missed = others.ask(
+        listing.add(node.name(), node.list(request, false));
+        return listing.reply(List.of()).clearSelected().build();
+    }
+
+    private ListReply listRing(ListRequest request) throws IOException, InterruptedException {
+        RingListing listing = new RingListing(!request.getName().isEmpty());
+        return listing.reply(collect(request, listing::add));
+    }
+
+    /** Passes on the listing of each selected node with its name, and returns the nodes that were missed. */
+    private List<MissedNode> collect(ListRequest request, BiConsumer<String, ListReply> listings)
+            throws IOException, InterruptedException {
+        Selection selection = others.select(request.getOn(), false);
+        if (selection.includesSelf()) {
+            listings.accept(node.name(), node.list(request, false));
+        }
+        return others.ask(
                 selection,
                 channel -> MemberAdminGrpc.newBlockingStub(channel).list(request),
-                (member, reply) -> listing.add(member.name(), reply));
-        return listing.reply(missed);
+                (member, reply) -> listings.accept(member.name(), reply));
     }
 
     @Override

@@ -79,6 +79,7 @@ public final class NodeAdmin {
     private final Function<NamedContent, String> signature;
     private final Supplier<PublishedNames> published;
     private final Listener listener;
+    private final RowDetails details;
 
     /** Ends what depends on a name outside the store. It must not call the {@link NodeAdmin}. */
     public interface Listener {
@@ -107,7 +108,9 @@ public final class NodeAdmin {
             Supplier<Map<Digest, Long>> arriving,
             Function<NamedContent, String> signature,
             Supplier<PublishedNames> published,
-            Listener listener) {
+            Listener listener,
+            RowDetails details) {
+        this.details = details;
         this.published = published;
         this.listener = listener;
         this.arriving = arriving;
@@ -171,9 +174,11 @@ public final class NodeAdmin {
                     .build();
         }
         holdings.withHidden(pattern.isPresent() ? pattern.get()::selects : holdings::isListed)
+                .filter(entry -> !request.getMounts() || !entry.mountPoints().isEmpty())
                 .forEach(entry -> {
                     if (reply.getEntriesCount() < ENTRIES_MAX) {
-                        reply.addEntries(listener.listed(describe.apply(entry)));
+                        ListEntry.Builder row = listener.listed(describe.apply(entry));
+                        reply.addEntries(request.getMounts() ? details.withPods(row) : details.withOutage(row));
                     }
                     reply.setTotal(reply.getTotal() + 1);
                 });

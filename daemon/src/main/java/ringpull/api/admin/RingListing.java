@@ -30,6 +30,9 @@ final class RingListing {
     private static final Set<String> OWNERS =
             Stream.of(PinOwner.Kind.values()).map(String::valueOf).collect(Collectors.toSet());
 
+    /** From the worst to the best. */
+    private static final List<String> OUTAGES = List.of(RowDetails.NONE, RowDetails.RECORDED, RowDetails.PINNED);
+
     /** Limit for the text of all rows, so that no member can exhaust this node's memory. */
     private static final long CHARS_MAX = 12 << 20;
 
@@ -85,6 +88,31 @@ final class RingListing {
             }
             merge(row, node, entry);
             count(row, entry);
+            mergeOutage(row, entry);
+        }
+    }
+
+    /** Nodes use each other's records and pins, so the best one counts. */
+    private static void mergeOutage(ListEntry.Builder row, ListEntry entry) {
+        if (OUTAGES.indexOf(entry.getOutage()) > OUTAGES.indexOf(row.getOutage())) {
+            row.setOutage(entry.getOutage());
+        }
+        if (entry.getOutageUntilMs() > row.getOutageUntilMs()) {
+            row.setOutageUntilMs(entry.getOutageUntilMs());
+        }
+    }
+
+    /** A node may still have the record from before a tag moved, but the latest one of the ring wins. */
+    private void dropReplacedRecords() {
+        Map<String, Long> latest = new HashMap<>();
+        rows.values().forEach(row -> latest.merge(row.getName(), row.getOutageUntilMs(), Math::max));
+        for (ListEntry.Builder row : rows.values()) {
+            if (row.hasOutageUntilMs() && row.getOutageUntilMs() < latest.getOrDefault(row.getName(), 0L)) {
+                row.clearOutageUntilMs();
+                if (row.getOutage().equals(RowDetails.RECORDED)) {
+                    row.setOutage(RowDetails.NONE);
+                }
+            }
         }
     }
 
@@ -159,6 +187,7 @@ final class RingListing {
     }
 
     ListReply reply(List<MissedNode> missed) {
+        dropReplacedRecords();
         if (namesLacking) {
             dropFilesOfFolders();
         }

@@ -12,21 +12,25 @@ import ringpull.cluster.rpc.Answers;
 import ringpull.core.metrics.ProblemList;
 import ringpull.core.text.ProblemType;
 import ringpull.core.text.SafeText;
+import ringpull.store.BlobStore;
 import ringpull.v1.MemberHealthGrpc;
 import ringpull.v1.MemberProblemsReply;
 import ringpull.v1.MemberProblemsRequest;
 
-/** Lists this node's problems for other members. Only a member that may give commands gets the texts that may name content. */
+/** Lists this node's problems and the size of its store for other members. Only a member that may give commands gets the texts that may name content. */
 public final class MemberHealthService extends MemberHealthGrpc.MemberHealthImplBase {
     static final int TEXT_CHARS_MAX = 1_000;
     private static final int PER_TYPE_MAX = 5;
 
     private final ProblemList problems;
     private final BooleanSupplier isMirrorUsed;
+    private final BlobStore store;
     private final RemoteCommands remote;
     private final Answers answers = new Answers();
 
-    public MemberHealthService(ProblemList problems, BooleanSupplier isMirrorUsed, RemoteCommands remote) {
+    public MemberHealthService(
+            ProblemList problems, BooleanSupplier isMirrorUsed, BlobStore store, RemoteCommands remote) {
+        this.store = store;
         this.problems = problems;
         this.isMirrorUsed = isMirrorUsed;
         this.remote = remote;
@@ -49,6 +53,11 @@ public final class MemberHealthService extends MemberHealthGrpc.MemberHealthImpl
 
     MemberProblemsReply list(boolean mayNameContent) {
         MemberProblemsReply.Builder reply = MemberProblemsReply.newBuilder().setMirrorUsed(isMirrorUsed.getAsBoolean());
+        BlobStore.Usage usage = store.usage();
+        reply.getStoreBuilder()
+                .setUsedBytes(usage.usedBytes())
+                .setPinnedBytes(store.pins().pinnedBytes())
+                .setAllowedBytes(usage.quotaBytes());
         Map<ProblemType, Integer> counts = new EnumMap<>(ProblemType.class);
         for (ProblemList.Entry entry : problems.entries()) {
             ProblemType type = entry.problem().type();

@@ -5,9 +5,11 @@ import static ringpull.api.health.MemberHealthService.cut;
 
 import io.grpc.stub.StreamObserver;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.function.Supplier;
 import ringpull.api.members.OtherMembers;
 import ringpull.cluster.health.Finding;
@@ -24,6 +26,7 @@ import ringpull.v1.MissedNode;
 import ringpull.v1.RingStatusQueryGrpc;
 import ringpull.v1.RingStatusReply;
 import ringpull.v1.RingStatusRequest;
+import ringpull.v1.StoreUse;
 
 /** Asks all members for their problems, and groups them. A member that does not answer is shown with what it has announced. */
 public final class RingStatusService extends RingStatusQueryGrpc.RingStatusQueryImplBase {
@@ -31,13 +34,23 @@ public final class RingStatusService extends RingStatusQueryGrpc.RingStatusQuery
     private static final int ID_CHARS_MAX = 64;
     private static final int SUMMARY_CHARS_MAX = 200;
 
+    /** Every cache fills its store in time. From this share on, the pins tell which node is closer to refusing content. */
+    private static final double FULL = 0.9;
+
+    static final Comparator<StoreUse> FULLEST_FIRST = Comparator.comparingDouble(
+                    (StoreUse store) -> Math.min(FULL, share(store.getUsedBytes(), store)))
+            .thenComparingDouble(store -> share(store.getPinnedBytes(), store))
+            .thenComparingDouble(store -> share(store.getUsedBytes(), store))
+            .reversed()
+            .thenComparing(StoreUse::getNode);
+
     private final MemberId self;
     private final MemberHealthService own;
     private final Supplier<RingHealth> health;
     private final OtherMembers others;
     private final Answers answers = new Answers();
 
-    private record Answer(List<Finding> problems, boolean isMirrorUsed) {}
+    private record Answer(List<Finding> problems, boolean isMirrorUsed, Optional<StoreUse> store) {}
 
     public RingStatusService(MemberId self, MemberHealthService own, Supplier<RingHealth> health, OtherMembers others) {
         this.self = self;
@@ -64,18 +77,23 @@ public final class RingStatusService extends RingStatusQueryGrpc.RingStatusQuery
         boolean isAnyMirrorUsed = answered.values().stream().anyMatch(Answer::isMirrorUsed);
         RingHealth ring = health.get();
         FindingGroups groups = new FindingGroups();
+        List<StoreUse> stores = new ArrayList<>();
         for (Membership.MemberState state : ring.members()) {
             Answer answer = answered.get(state.member().id());
             List<Finding> findings = new ArrayList<>(answer == null ? ring.of(state) : answer.problems);
             if (answer != null) {
                 findings.addAll(ring.besideOwnProblems(state.member()));
+                answer.store.ifPresent(store -> stores.add(
+                        store.toBuilder().setNode(state.member().name()).build()));
                 if (isAnyMirrorUsed && !answer.isMirrorUsed) {
                     findings.add(Finding.of(Note.MIRROR_UNUSED, ""));
                 }
             }
             groups.add(state.member().name(), findings);
         }
+        stores.sort(FULLEST_FIRST);
         return RingStatusReply.newBuilder()
+                .addAllStores(stores)
                 .setNodes(answered.size() + missed.size())
                 .setNodesAnswered(answered.size())
                 .setNodesWithProblems(groups.nodesWithProblems())
@@ -95,6 +113,12 @@ public final class RingStatusService extends RingStatusQueryGrpc.RingStatusQuery
                                 cut(problem.getSummary(), SUMMARY_CHARS_MAX),
                                 cut(problem.getText(), TEXT_CHARS_MAX)))
                         .toList(),
-                reply.getMirrorUsed());
+                reply.getMirrorUsed(),
+                Optional.of(reply.getStore()).filter(_ -> reply.hasStore()));
+    }
+
+    /** A store that may hold nothing is full. */
+    private static double share(long bytes, StoreUse store) {
+        return store.getAllowedBytes() <= 0 ? 1 : (double) bytes / store.getAllowedBytes();
     }
 }

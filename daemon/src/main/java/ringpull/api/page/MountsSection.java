@@ -27,14 +27,15 @@ final class MountsSection {
         return Html.join(Stream.of(failing(showsNames), mounted(showsNames)));
     }
 
-    /** A source that has failed may be private, so neither it nor the error's text is shown. */
+    /** A source that has failed may be private, so neither it nor the error's text is shown. A Pod's name is for administrators. */
     private Html failing(boolean showsNames) {
         VolumeReport report = sources.volumes().get();
         if (report.getFailing() == 0) {
             return Html.NONE;
         }
         Html count = Html.of(
-                "<p class=\"bad\">Failing volumes: %s. kubectl describe pod shows the error.</p>", report.getFailing());
+                "<p class=\"bad\">Failing volumes: %s. kubectl get events -A shows their Pods and errors.</p>",
+                report.getFailing());
         if (!showsNames) {
             return count;
         }
@@ -42,13 +43,12 @@ final class MountsSection {
                 report.getFailuresList().stream().limit(ROWS_MAX).map(this::row).toList();
         return Html.join(Stream.of(
                 count,
-                Html.table(List.of("Pod", "Error", "Failing for"), rows),
+                Html.table(List.of("Error", "Failing for"), rows),
                 Html.more(report.getFailing() - rows.size(), "")));
     }
 
     private List<Object> row(VolumeReport.Failure failure) {
         return List.of(
-                failure.getNamespace() + "/" + failure.getPod(),
                 failure.getCode().replace('_', ' '),
                 Quantities.age(Duration.between(
                         Instant.ofEpochMilli(failure.getSinceMs()),

@@ -25,7 +25,7 @@ import ringpull.store.TagRecords;
 public final class PinnedNames {
     private static final int REPORTED_MAX = 64;
 
-    /** Without further requests, nothing shows that the origin is back. */
+    /** For an origin that stays down, and that nobody asks any more. */
     private static final Duration REPORTED_FOR = Duration.ofHours(1);
 
     private final SharedRecords shared;
@@ -111,6 +111,11 @@ public final class PinnedNames {
                         shown + " resolves to its pinned version " + version
                                 + ", because its origin is unavailable, and this node can get no later one whole:"
                                 + " if the name has moved, pin it again when the origin is back"));
+    }
+
+    /** Whether a report waits for this origin to answer. */
+    public boolean awaits(Source origin) {
+        return used.keySet().stream().anyMatch(name -> name.source().wireHost().equals(origin.wireHost()));
     }
 
     /** Ends the reports about an origin that has answered. */

@@ -14,9 +14,20 @@ public final class MissedNodes {
     /** Nodes with more different details than this share one line for their reason, with an example. */
     private static final int DETAILS_MAX = 3;
 
+    private static final int BRIEF_CHARS_MAX = 400;
+
     private MissedNodes() {}
 
     public static void print(List<MissedNode> missed, PrintWriter err) {
+        print(missed, Integer.MAX_VALUE, err);
+    }
+
+    /** Shortens the long lists of nodes whose names have no common pattern. */
+    public static void printBriefly(List<MissedNode> missed, PrintWriter err) {
+        print(missed, BRIEF_CHARS_MAX, err);
+    }
+
+    private static void print(List<MissedNode> missed, int charsMax, PrintWriter err) {
         missed.stream()
                 .sorted(Comparator.comparing(MissedNode::getReason))
                 .collect(Collectors.groupingBy(MissedNode::getReason, LinkedHashMap::new, Collectors.toList()))
@@ -25,10 +36,15 @@ public final class MissedNodes {
                             .collect(Collectors.groupingBy(
                                     MissedNode::getDetail, LinkedHashMap::new, Collectors.toList()));
                     if (byDetail.size() <= DETAILS_MAX) {
-                        byDetail.forEach((detail, some) -> print(some, reason, detail, err));
+                        byDetail.forEach((detail, some) -> print(some, reason, detail, charsMax, err));
                     } else {
                         MissedNode first = nodes.getFirst();
-                        print(nodes, reason, "for example " + first.getNode() + ": " + first.getDetail(), err);
+                        print(
+                                nodes,
+                                reason,
+                                "for example " + first.getNode() + ": " + first.getDetail(),
+                                charsMax,
+                                err);
                     }
                 });
     }
@@ -41,8 +57,8 @@ public final class MissedNodes {
         }
     }
 
-    private static void print(List<MissedNode> nodes, String reason, String detail, PrintWriter err) {
-        String names = HostList.compress(nodes.stream().map(MissedNode::getNode).toList());
+    private static void print(List<MissedNode> nodes, String reason, String detail, int charsMax, PrintWriter err) {
+        String names = HostList.compress(nodes.stream().map(MissedNode::getNode).toList(), charsMax);
         String count = nodes.size() == 1 ? "" : " (" + nodes.size() + " nodes)";
         err.println("ringpull: " + names + count + ": " + reason + ": " + detail);
     }

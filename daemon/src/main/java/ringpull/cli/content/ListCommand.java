@@ -2,9 +2,13 @@ package ringpull.cli.content;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.time.Duration;
+import java.time.Instant;
 import java.time.InstantSource;
+import java.time.ZoneOffset;
+import java.time.format.DateTimeFormatter;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.Optional;
 import java.util.function.Function;
 import java.util.stream.Collectors;
@@ -50,6 +54,10 @@ import ringpull.v1.VersionsReply;
             "An image is unpacked if containerd has the snapshots that --unpack or [prefetch] unpack asked for. If"
                     + " a pinned one is not unpacked, ringpull status says why.",
             "",
+            "TAG IN OUTAGE says until when, in UTC, an image's tag resolves to this version if its registry goes down."
+                    + " Some node must also have its layers. Nodes use each other's records, so add --everywhere to see"
+                    + " the latest. A private image never resolves without its registry.",
+            "",
             "For ring://NAME, the list also has the versions that are not on this node. It marks the current one, and"
                     + " shows when and on which node each was published, if that is known. ring://PREFIX/ selects the"
                     + " names below it that this node knows, or with --everywhere that any node has.",
@@ -63,21 +71,28 @@ import ringpull.v1.VersionsReply;
             "  ringpull ls",
             "  ringpull ls --everywhere hf://Qwen/Qwen3-8B",
             "  ringpull ls ring://acme/",
+            "  ringpull ls --mounts --everywhere ring://acme/policy",
             "",
             "Keys of --json: total, selected (the number of nodes that were asked), unnamed_blobs, unnamed_bytes,"
-                    + " entries [name, kind, version, size_bytes, present_bytes, blobs, last_use, nodes, complete,"
-                    + " private, pinned_by (operator, prefetch, mount, publisher), pinned_nodes, pins [owner, nodes],"
-                    + " unpacked_nodes, not_unpacked_nodes,"
-                    + " downloading_nodes, download_percent (of the slowest), holders (the first 8, with --everywhere),"
-                    + " lacking and unpinned (host lists), mount_points (not with --everywhere), signature (this node's"
-                    + " last verdict; empty without a policy, and always empty with --everywhere)], "
-                    + "versions [name, version, current, published, publisher] (only for ring://), "
-                    + NodesOption.MISSED_KEYS
+                + " entries [name, kind, version, size_bytes, present_bytes, blobs, last_use, nodes, complete,"
+                + " private, pinned_by (operator, prefetch, mount, publisher), pinned_nodes, pins [owner, nodes],"
+                + " unpacked_nodes, not_unpacked_nodes, downloading_nodes, download_percent (of the slowest), holders"
+                + " (the first 8, with --everywhere), lacking and unpinned (host lists), mount_points (not with"
+                + " --everywhere), outage (pinned, recorded or none; empty unless it is an image's tag), outage_until,"
+                + " signature (this node's last verdict; empty without a policy, and always empty with --everywhere)],"
+                + " versions [name, version, current, published, publisher] (only for ring://), "
+                    + NodesOption.MISSED_KEYS,
+            "",
+            "Keys with --mounts: total, selected, missed, mounts [node, mount_point, name, version, pod_uid, volume,"
+                    + " namespace, pod, waited_seconds]"
         })
 public final class ListCommand extends ControlCommand {
     private static final int HOLDERS_NAMED_MAX = 4;
     private static final int LACKING_LINES_MAX = 16;
     private static final int ABSENT_VERSIONS_MAX = 20;
+    private static final String OUTAGE = "TAG IN OUTAGE";
+    private static final DateTimeFormatter MINUTE =
+            DateTimeFormatter.ofPattern("uuuu-MM-dd HH:mm", Locale.ROOT).withZone(ZoneOffset.UTC);
 
     @Parameters(arity = "0..1", paramLabel = "NAME", description = "List only this. " + NameArgument.HELP)
     private String name = "";
@@ -91,35 +106,39 @@ public final class ListCommand extends ControlCommand {
                     "List the blobs that belong to no name instead. For this node, --json then has the key has_origin.")
     private boolean unnamed;
 
-    @Option(names = "--mounts", description = "List each mount and each Pod's volume instead, with its version.")
+    @Option(
+            names = "--mounts",
+            description = "List each mount and each Pod's volume instead, with its version,"
+                    + " the Pod's name, and how long the Pod has waited for it.")
     private boolean mounts;
 
     @Override
     protected int ask(ControlClient daemon) throws CommandFailed {
-        if (mounts && (nodes.isWanted() || unnamed || json())) {
-            throw new CommandFailed(
-                    ExitCode.WRONG_USAGE,
-                    "--mounts cannot be combined with --everywhere, --on, --unnamed or --json; ls --json has"
-                            + " mount_points");
+        if (mounts && unnamed) {
+            throw new CommandFailed(ExitCode.WRONG_USAGE, "--mounts cannot be combined with --unnamed");
         }
         ListRequest request = ListRequest.newBuilder()
                 .setName(NameArgument.local(daemon, name))
                 .setEverywhere(nodes.isWanted())
                 .setOn(nodes.selector())
                 .setUnnamed(unnamed)
+                .setMounts(mounts)
                 .build();
-        Optional<VersionList> published = unnamed || mounts ? Optional.empty() : VersionList.ask(daemon, request);
+        if (mounts) {
+            return new MountList(this, nodes).run(daemon, request);
+        }
+        Optional<VersionList> published = unnamed ? Optional.empty() : VersionList.ask(daemon, request);
         ListReply reply = published.isPresent() ? published.get().content() : daemon.list(request);
         if (json()) {
             ObjectNode json = Json.of(reply);
+            json.remove("mounts");
             published.ifPresent(
                     list -> json.set("versions", Json.of(list.history()).get("versions")));
-            List<String> omitted =
-                    unnamed && !nodes.isWanted() ? List.of("blob_set") : List.of("blob_set", "has_origin");
+            List<String> omitted = unnamed && !nodes.isWanted()
+                    ? List.of("blob_set", "volumes")
+                    : List.of("blob_set", "volumes", "has_origin");
             json.path("entries").forEach(entry -> ((ObjectNode) entry).remove(omitted));
             Json.print(out(), json);
-        } else if (mounts) {
-            printMounts(reply);
         } else {
             print(reply, published);
         }
@@ -165,7 +184,8 @@ public final class ListCommand extends ControlCommand {
     }
 
     private void printContent(ListReply reply) {
-        Table table = new Table("NAME", "KIND", "VERSION", "SIZE", "LAST USED", "NODES", "STATE");
+        Table table = new Table("NAME", "KIND", "VERSION", "SIZE", "LAST USED", "NODES", OUTAGE, "STATE")
+                .hidingIfEmpty(OUTAGE);
         for (ListEntry entry : reply.getEntriesList()) {
             table.row(
                     entry.getName(),
@@ -174,9 +194,19 @@ public final class ListCommand extends ControlCommand {
                     Text.bytes(entry.getSizeBytes()),
                     ago(entry.getLastUseMs()),
                     nodes(entry, reply.getSelected()),
+                    outage(entry),
                     Text.orDash(state(entry, reply.getSelected())));
         }
         table.print(out());
+    }
+
+    private static String outage(ListEntry entry) {
+        return switch (entry.getOutage()) {
+            case "pinned" -> "while pinned";
+            case "recorded" -> "until " + MINUTE.format(Instant.ofEpochMilli(entry.getOutageUntilMs()));
+            case "none" -> "no record";
+            default -> "-";
+        };
     }
 
     private void printVersions(VersionList list) {
@@ -220,16 +250,6 @@ public final class ListCommand extends ControlCommand {
                 .limit(LACKING_LINES_MAX)
                 .forEach(entry -> out().println(entry.getName() + " (" + NameArgument.brief(entry.getVersion()) + ") "
                         + state + ": " + hosts.apply(entry)));
-    }
-
-    private void printMounts(ListReply reply) {
-        Table table = new Table("MOUNT", "NAME", "VERSION");
-        for (ListEntry entry : reply.getEntriesList()) {
-            for (String point : entry.getMountPointsList()) {
-                table.row(MountPoints.label(point), entry.getName(), NameArgument.brief(entry.getVersion()));
-            }
-        }
-        table.print(out());
     }
 
     private static String nodes(ListEntry entry, int selected) {

@@ -62,7 +62,8 @@ import ringpull.v1.StatusReply;
                 + " progress, error]",
             "",
             "Keys with --everywhere: nodes, nodes_answered, nodes_with_problems, problems and notes [id, summary,"
-                    + " nodes, details [text, nodes], details_omitted], missed [node, reason, detail]"
+                    + " nodes, details [text, nodes], details_omitted], missed [node, reason, detail],"
+                    + " stores [node, used_bytes, pinned_bytes, allowed_bytes] (all, the fullest first)"
         })
 public final class StatusCommand extends ControlCommand {
 
@@ -78,7 +79,8 @@ public final class StatusCommand extends ControlCommand {
     @Option(
             names = "--everywhere",
             description = "Show the problems of all nodes, grouped by type, with slow nodes and rate limits that delay"
-                    + " transfers. Exits with code 3 if a node has a problem or does not answer.")
+                    + " transfers, and the five fullest stores. Of those that are 90 % full, the ones with the most"
+                    + " pinned content come first. Exits with code 3 if a node has a problem or does not answer.")
     private boolean everywhere;
 
     private final boolean terminal;

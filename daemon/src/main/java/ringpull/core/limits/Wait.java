@@ -196,6 +196,8 @@ public enum Wait {
     ORIGIN_PAUSE(ofSeconds(1)),
     /** The longest time without a probe, whatever an origin's Retry-After says. */
     ORIGIN_PROBE_INTERVAL(ofMinutes(1)),
+    /** Between the checks of an origin that is reported as a problem. */
+    ORIGIN_RECHECK(ofSeconds(30)),
     /** The end of an origin's fault, for any request. Its caller may have another source, or an earlier answer. */
     ORIGIN_FAULT_BRIEF(ofSeconds(2)),
     /** The same for a tag or an access check that a container runtime waits for, and for a rate limit on tags and manifests. */

@@ -2,6 +2,7 @@ package ringpull.core.text;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -32,10 +33,21 @@ public record MountPoints(List<String> folders, List<String> pods) {
                 pods.stream().distinct().sorted().toList());
     }
 
+    /** A Pod's volume. */
+    public record Volume(String podUid, String name) {}
+
+    /** Empty for a folder. */
+    public static Optional<Volume> volume(String point) {
+        return Optional.of(VOLUME.matcher(point))
+                .filter(Matcher::matches)
+                .map(parts -> new Volume(parts.group(1), parts.group(2)));
+    }
+
     /** The folder, or the volume's name and its Pod's UID. */
     public static String label(String point) {
-        Matcher volume = VOLUME.matcher(point);
-        return volume.matches() ? "volume " + volume.group(2) + " of Pod " + volume.group(1) : point;
+        return volume(point)
+                .map(volume -> "volume " + volume.name + " of Pod " + volume.podUid)
+                .orElse(point);
     }
 
     /** Such as "mounted at /a, /b and in 2 Pods". */

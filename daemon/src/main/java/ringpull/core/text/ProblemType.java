@@ -625,7 +625,8 @@ public enum ProblemType {
     // Section: Registries and hubs
 
     /**
-     * A request to a registry or model hub failed within the last hour, and none has succeeded since. Container
+     * A request to a registry or model hub failed within the last hour, and none has succeeded since. The node repeats it twice a
+     * minute, unless it was refused. Container
      * runtimes then ask the registry themselves, and model loaders get only cached files. A registry that only commands
      * have asked is not listed, because they report their own failures.
      *

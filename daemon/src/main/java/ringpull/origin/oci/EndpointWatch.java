@@ -16,7 +16,9 @@ import ringpull.core.text.ProblemType;
 import ringpull.origin.Grantors;
 import ringpull.origin.OriginException;
 import ringpull.origin.OriginException.Extent;
+import ringpull.origin.http.EndpointAnswer;
 import ringpull.origin.http.Failover;
+import ringpull.origin.http.HttpEndpoint.Purpose;
 
 /**
  * Watches the endpoints of a registry that has several. A request that one of them fails usually succeeds at the next, so nobody else
@@ -34,7 +36,13 @@ final class EndpointWatch {
     private final Map<String, Fault> faults = new ConcurrentHashMap<>();
     private final Set<String> hasServed = ConcurrentHashMap.newKeySet();
 
-    private record Fault(Instant first, Instant last, boolean isRefusal, String message) {}
+    private record Fault(Request request, Instant first, Instant last, boolean isRefusal, String message) {}
+
+    private record Request(RegistryEndpoint endpoint, Repository repository, String reference) {
+        Request at(RegistryEndpoint other) {
+            return new Request(other, repository, reference);
+        }
+    }
 
     /** Sends a call to the endpoints, as {@link Failover} does. */
     interface Round<T> {
@@ -58,7 +66,7 @@ final class EndpointWatch {
         String tag = repository + ":" + reference;
         try {
             return round.of(endpoint -> {
-                T answer = attempt(endpoint, call, failures);
+                T answer = attempt(new Request(endpoint, repository, reference), call, failures);
                 grantors.record(repository.toString(), endpoint == registry);
                 if (Digest.tryParse(reference).isEmpty()) {
                     grantors.record(tag, endpoint == registry);
@@ -84,41 +92,44 @@ final class EndpointWatch {
     }
 
     private <T> T attempt(
-            RegistryEndpoint endpoint,
+            Request request,
             Failover.EndpointCall<RegistryEndpoint, T> call,
             Map<RegistryEndpoint, OriginException> failures)
             throws OriginException, InterruptedException {
+        RegistryEndpoint endpoint = request.endpoint;
         try {
             T answer = call.at(endpoint);
             hasServed.add(endpoint.site());
             faults.remove(endpoint.site());
             failures.forEach((other, failure) -> {
                 if (other != endpoint && failure instanceof OriginException.Denied) {
-                    failed(other, true, failure.getMessage());
+                    failed(request.at(other), true, failure.getMessage());
                 }
             });
             return answer;
         } catch (OriginException e) {
             failures.put(endpoint, e);
             if (e instanceof OriginException.Unreachable) {
-                failed(endpoint, false, e.getMessage());
+                failed(request, false, e.getMessage());
             } else {
                 faults.computeIfPresent(endpoint.site(), (_, fault) -> fault.isRefusal ? fault : null);
             }
             throw e;
         } catch (InterruptedException e) {
-            failed(endpoint, false, "it does not answer in time"); // a later endpoint was faster
+            failed(request, false, "it does not answer in time"); // a later endpoint was faster
             throw e;
         }
     }
 
     /** The registry's own failures reach the clients, and have other reports. */
-    private void failed(RegistryEndpoint endpoint, boolean isRefusal, @Nullable String message) {
+    private void failed(Request request, boolean isRefusal, @Nullable String message) {
+        RegistryEndpoint endpoint = request.endpoint;
         if (endpoint != registry) {
             Instant now = clock.instant();
             faults.compute(
                     endpoint.site(),
                     (_, old) -> new Fault(
+                            request,
                             old == null || old.isRefusal != isRefusal || isOver(old) ? now : old.first,
                             now,
                             isRefusal,
@@ -130,12 +141,37 @@ final class EndpointWatch {
         return Duration.between(fault.last, clock.instant()).compareTo(REPORTED_FOR) > 0;
     }
 
+    /** Ends the fault of each endpoint that was reported as down, and answers now. */
+    void recheck() throws InterruptedException {
+        for (Fault fault : List.copyOf(faults.values())) {
+            if (!fault.isRefusal && lasts(fault) && !isOver(fault) && answers(fault.request)) {
+                faults.remove(fault.request.endpoint.site(), fault);
+            }
+        }
+    }
+
+    private static boolean answers(Request request) throws InterruptedException {
+        try (EndpointAnswer reached = request.endpoint.ask(
+                "HEAD",
+                request.repository,
+                "manifests/" + request.reference,
+                RegistryClient.MANIFEST_HEADERS,
+                Purpose.ANSWER)) {
+            return reached.answer().status() < 500;
+        } catch (OriginException e) {
+            return !(e instanceof OriginException.Unreachable);
+        }
+    }
+
+    private static boolean lasts(Fault fault) {
+        return Duration.between(fault.first, fault.last).compareTo(LASTING) >= 0;
+    }
+
     /** A cache that has served this node may refuse single repositories, so only one that never has is reported at once. */
     List<Problem> problems(String name) {
         List<Problem> problems = new ArrayList<>();
         faults.forEach((site, fault) -> {
-            boolean lasts = Duration.between(fault.first, fault.last).compareTo(LASTING) >= 0;
-            if (!isOver(fault) && (lasts || (fault.isRefusal && !hasServed.contains(site)))) {
+            if (!isOver(fault) && (lasts(fault) || (fault.isRefusal && !hasServed.contains(site)))) {
                 problems.add(
                         fault.isRefusal
                                 ? new Problem(

@@ -332,6 +332,11 @@ public final class OciOrigin
         return registries.problems();
     }
 
+    /** Asks the endpoints that are reported as down, so that their problems end without a client's request. */
+    public void recheck() throws InterruptedException {
+        registries.recheck();
+    }
+
     /** Identifies the endpoints from which this node reads a source, so that members can compare theirs. Empty unless it is a registry. */
     public String endpointsId(Source source) {
         try {
@@ -343,7 +348,8 @@ public final class OciOrigin
         }
     }
 
-    /** Identifies the login and the endpoints with which this node reads a source. Empty unless it is a registry. */
+    /** Empty unless the source is a registry. */
+    @Override
     public String route(Source source) {
         return source instanceof Repository ? credentialId(source, false) + "@" + endpointsId(source) : "";
     }

@@ -107,6 +107,12 @@ final class Registries {
                         : Optional.empty());
     }
 
+    void recheck() throws InterruptedException {
+        for (Known last : List.copyOf(known.values())) {
+            last.client.recheck();
+        }
+    }
+
     List<Problem> problems() {
         List<Problem> problems = new ArrayList<>(rejections.problems());
         Map.copyOf(known).forEach((registry, last) -> {

@@ -164,6 +164,10 @@ final class RegistryClient {
         return hasOneEndpoint() ? round.of(call) : watch.run(repository, reference, round, call);
     }
 
+    void recheck() throws InterruptedException {
+        watch.recheck();
+    }
+
     /** The endpoints that stay down, or refuse this node. */
     List<Problem> problems(String name) {
         return watch.problems(name);

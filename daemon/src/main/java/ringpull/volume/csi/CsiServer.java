@@ -154,6 +154,7 @@ public final class CsiServer implements AutoCloseable {
             try {
                 volumes.report(node.report());
             } catch (IOException e) {
+                nextReportNanos = System.nanoTime(); // a daemon that starts must soon learn of the Pods
                 log.debug("cannot report to the daemon: {}", e.getMessage());
             }
         }

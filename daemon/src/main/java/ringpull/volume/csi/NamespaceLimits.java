@@ -44,7 +44,8 @@ public final class NamespaceLimits {
         }
     }
 
-    private static List<Path> entries(Path folder) throws IOException {
+    /** The entries of a folder that may be missing, without temporary files. */
+    static List<Path> entries(Path folder) throws IOException {
         try (Stream<Path> all = Files.list(folder)) {
             return all.filter(path -> !path.getFileName().toString().startsWith("."))
                     .toList();

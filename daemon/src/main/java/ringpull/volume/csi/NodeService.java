@@ -1,5 +1,6 @@
 package ringpull.volume.csi;
 
+import com.google.protobuf.CodedOutputStream;
 import io.grpc.Context;
 import io.grpc.Deadline;
 import io.grpc.Status;
@@ -21,6 +22,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import ringpull.core.files.FileProblem;
 import ringpull.core.text.SafeText;
+import ringpull.v1.PodVolume;
 import ringpull.v1.VolumeReport;
 import ringpull.v1.kubelet.NodeGetCapabilitiesRequest;
 import ringpull.v1.kubelet.NodeGetCapabilitiesResponse;
@@ -70,10 +72,14 @@ final class NodeService extends NodeGrpc.NodeImplBase implements AutoCloseable {
     /** An event has at most 1,024 characters, and kubelet adds some. */
     private static final int MESSAGE_CHARS_MAX = 800;
 
+    /** The daemon's limit for a request. Several hundred volumes fit. */
+    private static final int REPORT_BYTES_MAX = 64 << 10;
+
     private final CsiVolumes volumes;
     private final DriverHealth health;
     private final Sweeper sweeper;
     private final EarlyRequests early;
+    private final PodRecords records;
     private final Path pods;
     private final String node;
     private final AtomicBoolean hasChanged = new AtomicBoolean();
@@ -88,11 +94,13 @@ final class NodeService extends NodeGrpc.NodeImplBase implements AutoCloseable {
         this.sweeper = sweeper;
         this.early = early;
         this.pods = pods;
+        this.records = new PodRecords(pods);
         this.node = node;
     }
 
     /** Continues to fill the early volumes of the driver's last run. */
     synchronized void resume() throws IOException {
+        records.load();
         for (NodePublishVolumeRequest request : early.load(pods)) {
             Path target = Path.of(request.getTargetPath()).normalize();
             try {
@@ -131,6 +139,7 @@ final class NodeService extends NodeGrpc.NodeImplBase implements AutoCloseable {
                 find(target).ifPresent(this::answered);
                 status = Status.OK;
             } else {
+                records.requested(target);
                 status = attempt(request, Volume.of(request, pods), isOnRecord);
             }
             health.clear(request.getTargetPath());
@@ -139,6 +148,7 @@ final class NodeService extends NodeGrpc.NodeImplBase implements AutoCloseable {
             health.failed(request, status);
         }
         if (status.isOk()) {
+            records.mounted(request, target);
             sweeper.request();
             return status;
         }
@@ -289,6 +299,7 @@ final class NodeService extends NodeGrpc.NodeImplBase implements AutoCloseable {
             forget(running);
         }
         volumes.unmount(target, Volume.recordFile(pods, target));
+        records.unmounted(target);
         log.info("unmounted {}", target);
         sweeper.requestAndWait();
     }
@@ -337,12 +348,19 @@ final class NodeService extends NodeGrpc.NodeImplBase implements AutoCloseable {
                 .filter(Publication::isRunning)
                 .map(Publication::age)
                 .toList();
-        return health.report()
+        VolumeReport.Builder report = health.report()
                 .setMounted(volumes.mounted(pods))
                 .setWaiting(waits.size())
                 .setLongestWaitMs(
-                        waits.stream().mapToLong(Duration::toMillis).max().orElse(0))
-                .build();
+                        waits.stream().mapToLong(Duration::toMillis).max().orElse(0));
+        int freeBytes = REPORT_BYTES_MAX - report.build().getSerializedSize();
+        for (PodVolume volume : records.all()) {
+            freeBytes -= CodedOutputStream.computeMessageSize(VolumeReport.VOLUMES_FIELD_NUMBER, volume);
+            if (freeBytes >= 0) {
+                report.addVolumes(volume);
+            }
+        }
+        return report.build();
     }
 
     private static Status statusOf(Exception failure) {

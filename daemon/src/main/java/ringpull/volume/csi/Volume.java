@@ -201,8 +201,12 @@ public record Volume(
     }
 
     /** The target's parent has the volume's name. */
+    static Path name(Path target) {
+        return target.getName(target.getNameCount() - 2);
+    }
+
     static Path recordFile(Path pods, Path target) {
-        return podFolder(pods, target).resolve(VolumeRecord.FOLDER).resolve(target.getName(target.getNameCount() - 2));
+        return podFolder(pods, target).resolve(VolumeRecord.FOLDER).resolve(name(target));
     }
 
     /** The version that the Pod has had, if the volume was mounted before. */
