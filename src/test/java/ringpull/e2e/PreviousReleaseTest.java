@@ -181,7 +181,8 @@ class PreviousReleaseTest extends ClusterFixture {
     }
 
     @Test
-    void theLastReleasePullsAPackedTreeAndGivesAnOrdinaryOneTheSameDigest() throws IOException, InterruptedException {
+    void theLastReleasePullsAPackedTreeGivesAModelTheSameDigestAndRefusesNewLinks()
+            throws IOException, InterruptedException {
         NodeProcess old = lastRelease.start(cluster, config("o1", "127.0.0.1"));
         NodeProcess current = cluster.start(config("n1", "127.0.0.1").joining(old.control()));
         Cluster.awaitAllEligible(List.of(old, current));
@@ -189,9 +190,7 @@ class PreviousReleaseTest extends ClusterFixture {
         Path to = temp.resolve("to");
         Path small = temp.resolve("small");
         Files.createDirectories(small.resolve("empty"));
-        Files.createSymbolicLink(small.resolve("lib"), tree.resolve("lib/p1"));
-        Files.createSymbolicLink(small.resolve("lib64"), Path.of("lib"));
-        Files.createSymbolicLink(small.resolve("tool"), tree.resolve("bin/tool"));
+        Files.writeString(small.resolve("model.gguf"), "weights");
         String root = Ran.against(current.socket(), "add", "--json", "--name", "env", small.toString())
                 .json()
                 .path("root")
@@ -203,6 +202,13 @@ class PreviousReleaseTest extends ClusterFixture {
 
         assertThat(SmallFileTree.describe(to).keySet())
                 .isEqualTo(SmallFileTree.describe(tree).keySet());
+
+        Files.createSymbolicLink(small.resolve("link"), Path.of("model.gguf"));
+        Ran.against(current.socket(), "add", "--name", "env", small.toString());
+        assertThat(lastRelease
+                        .run(old, "pull", "ring://env", "--to", temp + "/refused")
+                        .output())
+                .contains("0.10.0-or-later");
     }
 
     /** No registry has these blobs, so they can only come from the other node. */

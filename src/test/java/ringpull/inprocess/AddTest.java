@@ -12,6 +12,7 @@ import java.util.UUID;
 import org.junit.jupiter.api.Test;
 import ringpull.cli.Ran;
 import ringpull.core.blob.Digest;
+import ringpull.core.text.Mapper;
 import ringpull.origin.OriginContract;
 import ringpull.origin.hub.ModelHub;
 
@@ -37,7 +38,7 @@ class AddTest extends LocalRingFixture {
         Digest one = Digest.of(weights);
         nodes.get(1).ringpull("pull", one.toString(), "--to", temp.toString());
 
-        assertThat(added.at("/files/2/digest").asText()).isEqualTo(one.toString());
+        assertThat(added.at("/files/1/digest").asText()).isEqualTo(one.toString());
         assertThat(all.resolve("shards/one.safetensors")).hasBinaryContent(weights);
         assertThat(all.resolve("link")).hasBinaryContent(weights);
         assertThat(all.resolve("empty")).isEmptyFile();
@@ -81,5 +82,49 @@ class AddTest extends LocalRingFixture {
         Ran result = node.ringpull("pull", url, "--sha256", Digest.of(bytes).hex(), "--to", folder.toString());
         assertThat(folder.resolve("data.bin")).hasBinaryContent(bytes);
         return result;
+    }
+
+    @Test
+    void aSmallTreeKeepsItsLinksAndTimesAndItsCopyIsAddedWithTheSameDigest() throws Exception {
+        List<LocalNode> nodes = ring.grow(2);
+        Path tree = temp.resolve("tree");
+        SmallFileTree.write(tree, "lib/module.py", "source");
+        SmallFileTree.write(tree, "pyvenv.cfg", "home");
+        Files.createSymbolicLink(tree.resolve("lib64"), Path.of("lib"));
+        Files.createSymbolicLink(tree.resolve("lib/libcuda.so"), Path.of("../../nowhere"));
+        Files.createSymbolicLink(Files.createDirectory(tree.resolve("bin")).resolve("python"), Path.of("/bin/sh"));
+        Path to = temp.resolve("to");
+
+        String root = nodes.getFirst()
+                .ringpull("add", tree.toString(), "--name", "env", "--json")
+                .json()
+                .path("root")
+                .asText();
+        nodes.getLast().ringpull("pull", "ring://env", "--to", to.toString());
+
+        assertThat(SmallFileTree.describe(to)).isEqualTo(SmallFileTree.describe(tree));
+        assertThat(nodes.getLast().ringpull("add", to.toString()).out()).contains(root);
+    }
+
+    @Test
+    void aRegistrysCopyOfAListHasNoLinkOutOfItsFolder() throws Exception {
+        LocalNode node = ring.grow(1).getFirst();
+        Path tree = temp.resolve("tree");
+        SmallFileTree.write(tree, "file", "text");
+        Files.createSymbolicLink(tree.resolve("out"), temp);
+        String root = node.ringpull("add", tree.toString(), "--links", "keep", "--json")
+                .json()
+                .path("root")
+                .asText();
+        byte[] index = Files.readAllBytes(node.storedFile(Digest.parse(root)));
+        String page = Mapper.JSON.readTree(index).at("/manifests/0/digest").asText();
+        ring.registry().tag("page", Files.readAllBytes(node.storedFile(Digest.parse(page))));
+        ring.registry().tag("v1", index);
+
+        Ran ran = node.run("pull", LocalRing.REGISTRY + "/team/app:v1", "--to", temp + "/to");
+
+        assertThat(ran.exitCode()).isNotZero();
+        assertThat(ran.toString()).contains("a link that may lead out of the folder");
+        assertThat(Files.isSymbolicLink(temp.resolve("to/out"))).isFalse();
     }
 }

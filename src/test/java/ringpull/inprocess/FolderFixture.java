@@ -39,9 +39,13 @@ abstract class FolderFixture extends HubRingFixture {
         return folder;
     }
 
-    /** Returns the version. */
+    /** Returns the version, which is the same for the same files. */
     String publish(Map<String, String> files) throws IOException {
-        return add(write(Files.createTempDirectory(temp, "step"), files), "--name", POLICY);
+        Path folder = write(Files.createTempDirectory(temp, "step"), files);
+        for (String name : files.keySet()) {
+            Files.setLastModifiedTime(folder.resolve(name), SmallFileTree.TIME);
+        }
+        return add(folder, "--name", POLICY);
     }
 
     String add(Path folder, String... options) {

@@ -166,6 +166,28 @@ class MountTest extends MountFixture {
     }
 
     @Test
+    void aSmallTreeHasItsLinksAndTheTimesOfItsSmallFiles() throws Exception {
+        LocalNode node = grow(1).getFirst();
+        Path tree = temp.resolve("tree");
+        SmallFileTree.write(tree, "lib/module.py", "source");
+        SmallFileTree.write(tree, "lib/same.py", "source");
+        Files.setLastModifiedTime(tree.resolve("lib/same.py"), FileTime.fromMillis(5_000));
+        Files.createSymbolicLink(tree.resolve("lib64"), Path.of("lib"));
+        Files.createSymbolicLink(tree.resolve("driver"), Path.of("/nowhere/libcuda.so"));
+        Map<String, String> small = SmallFileTree.describe(tree);
+        byte[] data = OriginContract.random((1 << 20) + 1);
+        Files.write(tree.resolve("data"), data);
+        node.ringpull("add", tree.toString(), "--name", "env");
+
+        mount(node, 0, "ring://env", "one");
+
+        assertThat(SmallFileTree.describe(temp.resolve("one"))).containsAllEntriesOf(small);
+        assertThat(inode(temp.resolve("one/data"))).isEqualTo(inode(node.storedFile(Digest.of(data))));
+        unmount(node, 0, "one");
+        assertThat(leftOver(node)).isEmpty();
+    }
+
+    @Test
     void aPackedLayerIsUnpackedOnceForAllMounts() throws Exception {
         Path folder = Files.createDirectories(temp.resolve("source/docs/deep"));
         Files.setAttribute(Files.writeString(folder.resolve("card.md"), "card"), "unix:mode", 0600);

@@ -22,7 +22,7 @@ class MountedExecutablesTest extends MountFixture {
         Path script = Files.writeString(folder.resolve("run"), "#!/bin/sh\n");
         Path stored = node.storedFile(Digest.of(Files.readAllBytes(script)));
         Files.copy(script, folder.resolve("text"));
-        Files.setAttribute(script, "unix:mode", 0700);
+        Files.setAttribute(script, "unix:mode", 0744);
         Files.setAttribute(Files.write(folder.resolve("model.safetensors"), WEIGHTS), "unix:mode", 0777);
         node.ringpull("add", folder.toString(), "--name", "tool");
         Path point = temp.resolve("mounted");

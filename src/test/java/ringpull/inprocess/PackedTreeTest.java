@@ -50,7 +50,7 @@ class PackedTreeTest extends LocalRingFixture {
         Files.createSymbolicLink(tree.resolve("bin/absolute"), outside);
         Files.createSymbolicLink(tree.resolve("bin/relative"), Path.of("../../python"));
         Files.createSymbolicLink(tree.resolve("bin/python3"), Path.of("absolute"));
-        JsonNode added = add(nodes.getFirst(), tree);
+        JsonNode added = add(nodes.getFirst(), tree, "--links", "follow");
         nodes.getLast().awaitHolder(nodes.getFirst().name(), Digest.parse(root(added)));
         Path to = temp.resolve("to");
 

@@ -391,4 +391,31 @@ class PublishedModelsTest extends HubRingFixture {
         publish(trainer, MODEL, Map.of("README.md", new byte[0]));
         assertThat(json(server, INFO).has("pipeline_tag")).isFalse();
     }
+
+    @Test
+    void loadersGetLinksAsFilesAndNeverGitsFolder() throws Exception {
+        LocalNode node = node(LIST);
+        Path folder = temp.resolve("model");
+        for (String name : List.of("step/weights", ".git/config", "step/.cache/huggingface/lock")) {
+            SmallFileTree.write(folder, name, name);
+        }
+        Files.createSymbolicLink(folder.resolve("latest"), Path.of("step"));
+        Files.createSymbolicLink(folder.resolve("model.gguf"), Path.of("latest/weights"));
+        Files.createSymbolicLink(folder.resolve("alias"), Path.of(".git"));
+        node.ringpull("add", folder.toString(), "--name", MODEL, "--all-files");
+
+        node.ringpull("pull", "hf://" + MODEL, "--include", "*.gguf", "--to", temp + "/to");
+
+        assertThat(json(node, INFO).findValuesAsText("rfilename"))
+                .containsExactly("latest/weights", "model.gguf", "step/weights");
+        assertThat(error(node, RESOLVE + "main/.git/config")).isEqualTo("404 EntryNotFound");
+        assertThat(node.send("GET", RESOLVE + "main/model.gguf").body())
+                .asString(UTF_8)
+                .isEqualTo("step/weights");
+        assertThat(temp.resolve("to/model.gguf")).hasContent("step/weights");
+
+        Files.createSymbolicLink(folder.resolve("out"), temp);
+        node.ringpull("add", folder.toString(), "--name", MODEL, "--links", "keep");
+        assertThat(header(node.send("GET", INFO), "x-error-message")).contains("its link out has no target in it");
+    }
 }

@@ -22,12 +22,12 @@ import org.junit.jupiter.params.provider.CsvSource;
 import ringpull.cli.Ran;
 import ringpull.core.blob.Digest;
 import ringpull.core.delta.Checkpoints;
-import ringpull.core.files.PathFilter;
 import ringpull.inprocess.LocalNode;
 import ringpull.inprocess.LocalRing;
 import ringpull.jobs.local.AddClient;
 import ringpull.transport.Await;
 import ringpull.volume.list.FolderFiles;
+import ringpull.volume.list.TreeRules;
 
 /** {@code ringpull add} of a checkpoint that is still being saved. */
 class FileUploadTest {
@@ -100,10 +100,51 @@ class FileUploadTest {
 
         try (AddClient port = AddClient.connect(node.socket())) {
             FileUpload adding = new FileUpload(port, Optional.empty(), false);
-            assertThatThrownBy(() -> adding.store(FolderFiles.of(latest, PathFilter.ALL), beforeEachFile))
+            assertThatThrownBy(() -> adding.store(FolderFiles.of(latest, TreeRules.DEFAULT), beforeEachFile))
                     .isInstanceOf(FolderFiles.Changed.class)
                     .hasMessageStartingWith(latest + "/" + message);
         }
+    }
+
+    @Test
+    void aNewHardLinkIsNoChange() throws Exception {
+        Path folder = step("one");
+        String root = add(folder);
+        FolderFiles found = FolderFiles.of(folder, TreeRules.DEFAULT);
+        Object changed = Files.getAttribute(folder.resolve("a"), "unix:ctime");
+        Await.until("the clock's next tick", () -> {
+            Files.deleteIfExists(temp.resolve("second"));
+            return !Files.getAttribute(Files.createLink(temp.resolve("second"), folder.resolve("a")), "unix:ctime")
+                    .equals(changed);
+        });
+
+        try (AddClient port = AddClient.connect(node.socket())) {
+            assertThat(new FileUpload(port, Optional.empty(), false)
+                            .store(found, _ -> {})
+                            .root())
+                    .hasToString(root);
+        }
+    }
+
+    @Test
+    void anIncompleteCheckpointDoesNotMoveItsName() throws Exception {
+        byte[] shard = Checkpoints.safetensors("", Map.of("w", new byte[1000]));
+        Path file = Files.write(temp.resolve("model.safetensors"), shard);
+        String whole = node.ringpull("add", temp.toString(), "--name", "cut", "--json")
+                .json()
+                .path("root")
+                .asText();
+        Files.write(file, Arrays.copyOf(shard, 500));
+
+        Ran refused = node.run("add", temp.toString(), "--name", "cut");
+
+        assertThat(refused.exitCode()).isOne();
+        assertThat(refused.err()).contains("ring://cut was not changed", "is truncated", "--allow-incomplete");
+        assertThat(node.ringpull("ls", "ring://cut", "--json").json().findValuesAsText("version"))
+                .containsOnly(whole);
+        assertThat(node.ringpull("add", temp.toString(), "--name", "cut", "--allow-incomplete")
+                        .err())
+                .contains("is truncated");
     }
 
     @Test
@@ -133,6 +174,7 @@ class FileUploadTest {
     @Test
     void theExecutableBitIsKeptAndChangesNoOtherDigest() throws Exception {
         Path folder = step("one");
+        Files.move(folder.resolve("b"), folder.resolve("b.gguf")); // a model's folder has no times
         String plain = """
             {"schemaVersion":2,"mediaType":"application/vnd.oci.image.manifest.v1+json",\
             "artifactType":"application/vnd.unknown.artifact.v1","config":{"mediaType":\
@@ -140,7 +182,7 @@ class FileUploadTest {
             {"mediaType":"application/octet-stream","digest":"%2$s","size":3,\
             "annotations":{"org.opencontainers.image.title":"a"}},\
             {"mediaType":"application/octet-stream","digest":"%2$s","size":3,\
-            "annotations":{"org.opencontainers.image.title":"b"}}]}\
+            "annotations":{"org.opencontainers.image.title":"b.gguf"}}]}\
             """.formatted(digest("{}"), digest("one"));
         assertThat(add(folder)).isEqualTo(digest(plain));
 
@@ -150,7 +192,7 @@ class FileUploadTest {
         node.ringpull("pull", root, "--to", to.toString());
 
         assertThat(to.resolve("a")).isExecutable();
-        assertThat(Files.isExecutable(to.resolve("b"))).isFalse();
+        assertThat(Files.isExecutable(to.resolve("b.gguf"))).isFalse();
         assertThat(add(to)).isEqualTo(root);
     }
 

@@ -15,6 +15,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import ringpull.core.blob.Digest;
+import ringpull.core.manifest.AddedLists;
 import ringpull.core.manifest.MalformedManifest;
 import ringpull.core.manifest.ManifestJson;
 import ringpull.host.os.FileStatus;
@@ -26,7 +27,7 @@ class FolderManifestTest {
     private final Map<Digest, byte[]> blobs = new HashMap<>();
 
     private Digest list(int files, String prefix) throws IOException {
-        FolderManifest manifest = new FolderManifest(false);
+        FolderManifest manifest = new FolderManifest(false, false);
         for (int i = 0; i < files; i++) {
             manifest.add(new FolderFiles.File(Path.of(""), prefix + (10_000 + i), EMPTY), Digest.of(new byte[0]));
         }
@@ -63,6 +64,7 @@ class FolderManifestTest {
                     .doesNotContain("manifests", "config", "layers", "blobs");
         }
         assertThat(listed).isEqualTo(files);
+        assertThat(blobs.values()).allMatch(AddedLists::isList);
     }
 
     @Test

@@ -19,7 +19,6 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import ringpull.core.blob.Digest;
-import ringpull.core.files.PathFilter;
 import ringpull.core.manifest.ContentPart;
 import ringpull.host.os.FileStatus;
 import ringpull.host.os.Inode;
@@ -65,7 +64,7 @@ class PackTest {
     /** The rules are part of the digests that users keep. */
     @Test
     void aPackedListKeepsItsDigest() throws IOException {
-        FolderManifest list = new FolderManifest(true);
+        FolderManifest list = new FolderManifest(true, true);
         for (Pack pack : Pack.of(files(6_000, 3_000))) {
             list.add(pack, EMPTY.digest(), Collections.nCopies(pack.files().size(), EMPTY.digest()));
         }
@@ -80,12 +79,12 @@ class PackTest {
         Path tree = SmallFileTree.unpacked(temp);
         Files.write(tree.resolve("large"), new byte[Pack.FILE_BYTES_MAX + 1]);
         Files.createSymbolicLink(tree.resolve("to-large"), Path.of("large"));
-        FolderFiles single = FolderFiles.of(tree, PathFilter.ALL);
+        FolderFiles single = FolderFiles.of(tree, TreeRules.DEFAULT);
         Files.createSymbolicLink(tree.resolve("to-small"), Path.of("lib/p0/m0.py"));
-        FolderFiles packed = FolderFiles.of(tree, PathFilter.ALL);
+        FolderFiles packed = FolderFiles.of(tree, TreeRules.DEFAULT);
 
-        assertThat(single.singleFiles()).hasSize(5_002);
-        assertThat(single.links()).isEmpty();
+        assertThat(single.singleFiles()).hasSize(5_001);
+        assertThat(single.links()).containsOnlyKeys("to-large");
         assertThat(packed.singleFiles()).extracting(FolderFiles.File::name).containsExactly("large");
         assertThat(packed.links()).containsOnlyKeys("to-large", "to-small");
     }

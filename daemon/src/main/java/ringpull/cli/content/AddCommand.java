@@ -22,14 +22,12 @@ import ringpull.cli.common.ControlCommand;
 import ringpull.cli.common.Json;
 import ringpull.cli.common.NameArgument;
 import ringpull.cli.common.Text;
-import ringpull.cli.pull.FilterOptions;
 import ringpull.core.blob.Digest;
 import ringpull.jobs.local.AddClient;
 import ringpull.v1.NameAddedRequest;
 import ringpull.v1.PinRequest;
 import ringpull.v1.PublishReply;
 import ringpull.volume.list.FolderFiles;
-import ringpull.volume.list.ShardCheck;
 
 /** {@code ringpull add}. */
 @Command(
@@ -41,14 +39,19 @@ import ringpull.volume.list.ShardCheck;
                     + " shares their blocks, if it is on the same file system; otherwise it copies them.",
             "",
             "Prints the digest and the name of each file, and at the end a digest that covers all of them, with"
-                    + " their names. Any client of any node can read them, if it knows a digest.",
+                    + " their names. Any client of any node can read a file, if it knows that file's digest.",
             "",
             "The command fails if a file changes, appears or vanishes while it runs. It warns of truncated safetensors"
-                + " files, and of shards that an index lists and the folder lacks. Executable files stay executable.",
+                    + " files and missing shards, and with --name it fails for them. Executable files stay executable.",
+            "",
+            "A folder keeps its modification times, unless it has weights at its top and is not packed. Relative links"
+                + " inside it, an environment's link to its interpreter, and links without a target stay links. Other"
+                + " links inside it, and those of a hub's snapshot, become files. The command fails for any other link"
+                + " that leads out of the folder, and for a file or folder that is more private than the rest. It"
+                + " leaves out .git and .cache/huggingface.",
             "",
             "A tree with more than 5,000 files of up to 256 KiB is packed: those files share a few blobs, and cannot be"
-                    + " fetched by their own digests. It keeps its modification times, and the relative links that stay"
-                    + " inside it. Only its own digest is printed, and only nodes of 0.9.0 or later can pull it.",
+                    + " fetched by their own digests. Only its own digest is printed.",
             "",
             "The files must fit into the store together, and may be 250,000 at most. Without --name, they stay"
                     + " pinned on this node until ringpull rm or unpin, and ringpull ls shows them under their path.",
@@ -70,9 +73,7 @@ import ringpull.volume.list.ShardCheck;
 public final class AddCommand extends ControlCommand {
     private final boolean terminal;
 
-    @Parameters(
-            paramLabel = "FILE|DIR",
-            description = "What to add. Symbolic links are followed, except within a packed tree.")
+    @Parameters(paramLabel = "FILE|DIR", description = "What to add.")
     private Path path = Path.of("");
 
     @Option(
@@ -86,7 +87,7 @@ public final class AddCommand extends ControlCommand {
     private boolean noPin;
 
     @Mixin
-    private FilterOptions selection = new FilterOptions();
+    private TreeOptions tree = new TreeOptions();
 
     @Mixin
     private PublishOptions publishing = new PublishOptions();
@@ -115,16 +116,16 @@ public final class AddCommand extends ControlCommand {
             throw new CommandFailed(ExitCode.NOT_FOUND, "there is no " + path);
         }
         try (AddClient port = AddClient.connect(socket())) {
-            FolderFiles found = FolderFiles.of(path, selection.filter());
+            FolderFiles found = tree.list(path);
+            List<String> warnings = tree.checkShards(found, publishing.name());
             publishing.prepare(daemon, found);
             if (publishing.name().isEmpty()) {
                 port.checkSpace(found.storeBytes());
             }
             pin |= copies.isGiven() && publishing.name().isEmpty();
             copies.prepare(daemon, publishing.name().orElse(absolutePath()), pin, publishing.keep());
-            found.partFiles()
-                    .forEach(part -> err().println("ringpull: ignored " + part + ", an incomplete file of pull --to"));
-            return add(daemon, port, found);
+            found.notes().forEach(note -> err().println("ringpull: " + note));
+            return add(daemon, port, found, warnings);
         } catch (CommandFailed e) {
             throw e;
         } catch (FileSystemException e) {
@@ -140,8 +141,7 @@ public final class AddCommand extends ControlCommand {
         }
     }
 
-    private int add(ControlClient daemon, AddClient port, FolderFiles found) throws IOException {
-        List<String> warnings = ShardCheck.warnings(found);
+    private int add(ControlClient daemon, AddClient port, FolderFiles found, List<String> warnings) throws IOException {
         FileUpload.Result added = new FileUpload(port, json() ? Optional.empty() : Optional.of(out()), terminal)
                 .store(found, sizeBytes -> publishing.makeRoom(daemon, sizeBytes));
         warnings.forEach(warning -> err().println("ringpull: warning: " + warning));

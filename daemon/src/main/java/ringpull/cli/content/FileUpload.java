@@ -2,6 +2,8 @@ package ringpull.cli.content;
 
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import com.google.common.hash.Hashing;
+import com.google.common.io.MoreFiles;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.ByteBuffer;
@@ -51,7 +53,7 @@ final class FileUpload {
     }
 
     Result store(FolderFiles found, Space space) throws IOException {
-        FolderManifest manifest = new FolderManifest(found.isPacked());
+        FolderManifest manifest = new FolderManifest(found.isPacked(), found.keepsTimes());
         Map<String, Digest> digests = new HashMap<>();
         for (FolderFiles.File file : found.singleFiles()) {
             space.reserve(file.sizeBytes());
@@ -64,8 +66,14 @@ final class FileUpload {
         }
         List<Pack> packs = found.packs();
         storePacks(packs, space, manifest, digests);
-        found.checkUnchanged();
-        if (found.isPacked() || !found.emptyFolders().isEmpty()) {
+        for (FolderFiles.File touched : found.checkUnchanged()) {
+            if (!read(touched, mounts, FileUpload::hash).equals(digests.get(touched.name()))) {
+                throw new FolderFiles.Changed(touched.path(), "changed");
+            }
+        }
+        if (found.isPacked()
+                || !found.emptyFolders().isEmpty()
+                || !found.links().isEmpty()) {
             var _ = store(new byte[0]);
         }
         manifest.addLinksAndFolders(found);
@@ -123,6 +131,11 @@ final class FileUpload {
         } finally {
             view.ifPresent(PullView::end);
         }
+    }
+
+    private static Digest hash(Descriptor file) throws IOException {
+        return Digest.ofBytes(
+                MoreFiles.asByteSource(file.path()).hash(Hashing.sha256()).asBytes());
     }
 
     interface Reading {

@@ -40,6 +40,12 @@ public final class ManifestJson {
     /** The pages of a packed list, which also has packs, times and links. A reader that lacks those must refuse it. */
     public static final String PACKED_PAGE_TYPE = "application/vnd.ringpull.files.page.v2+json";
 
+    /**
+     * The pages of a list whose links a reader of the other types would get wrong: it would skip those that leave the folder, and give those
+     * of an unpacked list to loaders as empty files.
+     */
+    public static final String LINKED_PAGE_TYPE = "application/vnd.ringpull.files.page.v3+json";
+
     /** A blob that consists of small files, one after the other. */
     public static final String PACK_TYPE = "application/vnd.ringpull.pack.v1";
 
@@ -186,7 +192,7 @@ public final class ManifestJson {
     }
 
     private static boolean isPage(@Nullable String mediaType) {
-        return PAGE_TYPE.equals(mediaType) || PACKED_PAGE_TYPE.equals(mediaType);
+        return PAGE_TYPE.equals(mediaType) || PACKED_PAGE_TYPE.equals(mediaType) || LINKED_PAGE_TYPE.equals(mediaType);
     }
 
     private static List<@Nullable Descriptor> orEmpty(@Nullable List<@Nullable Descriptor> list) {

@@ -40,7 +40,10 @@ public final class ArtifactLinks implements AutoCloseable {
     private static final long EXPANSION_MAX = 100;
 
     /** Programs compare the mtimes of sources. A larger file is data, whose time is not worth a second copy. */
-    private static final long TIMED_BYTES_MAX = 64L << 20;
+    private static final long PACKED_TIMED_BYTES_MAX = 64L << 20;
+
+    /** A tree without packs may be a data set, which would take twice its size. */
+    private static final long TIMED_BYTES_MAX = 1L << 20;
 
     private final TargetFolder target;
     private final ArtifactSource source;
@@ -176,13 +179,16 @@ public final class ArtifactLinks implements AutoCloseable {
 
     /** Adds the files of layers that have passed {@link #check}. The files of a pack are unpacked together. */
     public void add(List<Entry> entries) throws IOException, InterruptedException {
+        boolean isPacked =
+                entries.stream().anyMatch(entry -> entry.layer().packOffset().isPresent());
+        long timedBytesMax = isPacked ? PACKED_TIMED_BYTES_MAX : TIMED_BYTES_MAX;
         for (int start = 0, end = 1; start < entries.size(); start = end++) {
             while (end < entries.size()
                     && isInSamePack(entries.get(start).layer(), entries.get(end).layer())) {
                 end++;
             }
             try {
-                addTogether(entries.subList(start, end));
+                addTogether(entries.subList(start, end), timedBytesMax);
             } catch (IOException | IllegalArgumentException e) {
                 throw failure(entries.get(start).layer(), e);
             }
@@ -195,13 +201,13 @@ public final class ArtifactLinks implements AutoCloseable {
                 && first.blobs().equals(other.blobs());
     }
 
-    private void addTogether(List<Entry> entries) throws IOException, InterruptedException {
+    private void addTogether(List<Entry> entries, long timedBytesMax) throws IOException, InterruptedException {
         ArtifactLayer layer = entries.getFirst().layer();
         if (layer.form() == ArtifactLayer.Form.LINK) {
             addLink(layer.name(), Path.of(layer.link()));
             return;
         }
-        if (layer.form() == ArtifactLayer.Form.FILE && !needsCopy(layer) && linkStored(layer)) {
+        if (layer.form() == ArtifactLayer.Form.FILE && !needsCopy(layer, timedBytesMax) && linkStored(layer)) {
             return;
         }
         List<ContentPart> blobs = layer.blobs();
@@ -249,9 +255,9 @@ public final class ArtifactLinks implements AutoCloseable {
      * A link has the mode and the mtime of the stored blob, which other mounts share. So a file that needs its own is copied. Weights are
      * executable only by accident, as after {@code chmod -R 777}, and are too large to copy.
      */
-    private static boolean needsCopy(ArtifactLayer layer) {
+    private static boolean needsCopy(ArtifactLayer layer, long timedBytesMax) {
         return layer.packOffset().isPresent()
-                || (layer.original().modified().isPresent() && layer.part().sizeBytes() <= TIMED_BYTES_MAX)
+                || (layer.original().modified().isPresent() && layer.part().sizeBytes() <= timedBytesMax)
                 || (layer.isExecutable() && !WeightFiles.matches(layer.name()));
     }
 

@@ -47,10 +47,10 @@ public record ArtifactLayer(
     /** Set by {@code ringpull add}. */
     static final String EXECUTABLE = "ringpull.executable";
 
-    /** In a packed list: the mtime of a large file, in seconds since 1970. */
+    /** The mtime of an added file that is in no pack, in seconds since 1970. */
     static final String MODIFIED = "ringpull.modified";
 
-    /** In a packed list: the target of a symbolic link, whose blob is empty. */
+    /** The target of a symbolic link, whose blob is empty. */
     public static final String LINK = "ringpull.link";
 
     /** ModelPack's annotation, under its current and its earlier name. Docker Model Runner and KitOps use it too. */
@@ -101,7 +101,7 @@ public record ArtifactLayer(
         /** All layers of an image for containers. Its part has the manifest's digest, and the size of the layers. */
         IMAGE,
 
-        /** A symbolic link that stays inside the folder. */
+        /** A symbolic link. Only one from a list of added files may lead out of the folder. */
         LINK,
         SKIPPED
     }
@@ -130,11 +130,11 @@ public record ArtifactLayer(
     }
 
     /** The target comes from the list, so it is checked here. */
-    private static ArtifactLayer link(ContentPart part, String name, String target) {
-        boolean isInside = RelativePath.ofEntry(name)
-                .filter(path -> path.canLinkTo(target))
+    private static ArtifactLayer link(ContentPart part, String name, String target, boolean mayLeave) {
+        boolean isAllowed = RelativePath.ofEntry(name)
+                .filter(path -> mayLeave ? RelativePath.isLinkTarget(target) : path.canLinkTo(target))
                 .isPresent();
-        return isInside && part.sizeBytes() == 0
+        return isAllowed && part.sizeBytes() == 0
                 ? new ArtifactLayer(
                         part,
                         Form.LINK,
@@ -224,6 +224,12 @@ public record ArtifactLayer(
     }
 
     public static List<ArtifactLayer> of(List<ContentPart> parts, List<Map<String, String>> annotations) {
+        return of(parts, annotations, false);
+    }
+
+    /** @param allowsOuterLinks whether links may lead out of the folder */
+    static List<ArtifactLayer> of(
+            List<ContentPart> parts, List<Map<String, String>> annotations, boolean allowsOuterLinks) {
         Map<String, Integer> totals = new HashMap<>();
         for (int i = 0; i < parts.size(); i++) {
             if (name(annotations.get(i)).isEmpty()) {
@@ -240,7 +246,7 @@ public record ArtifactLayer(
             if (type.equals(ManifestJson.PACK_TYPE)) {
                 layers.addAll(Pack.files(parts.get(i), annotations.get(i).getOrDefault(Pack.FILES, "")));
             } else {
-                layers.add(of(parts.get(i), name, annotations.get(i)));
+                layers.add(of(parts.get(i), name, annotations.get(i), allowsOuterLinks));
             }
         }
         return layers;
@@ -258,7 +264,8 @@ public record ArtifactLayer(
         return DEFAULT_NAMES.getOrDefault(mediaType, "").replace("%s", shard);
     }
 
-    private static ArtifactLayer of(ContentPart part, String name, Map<String, String> annotations) {
+    private static ArtifactLayer of(
+            ContentPart part, String name, Map<String, String> annotations, boolean allowsOuterLinks) {
         if (part.foreign()) {
             return skipped(part, name, "it is a foreign layer, which only its own URLs have");
         }
@@ -273,7 +280,7 @@ public record ArtifactLayer(
         }
         String target = annotations.get(LINK);
         if (target != null) {
-            return link(part, name, target);
+            return link(part, name, target, allowsOuterLinks);
         }
         Form form = COMPRESSED.matcher(part.mediaType()).matches() ? Form.COMPRESSED_FILE : Form.FILE;
         ArtifactLayer file = new ArtifactLayer(part, form, name, mode(annotations), "");

@@ -30,6 +30,9 @@ public final class ArtifactLayers {
     private final String folder;
     private final List<Entry> entries = new ArrayList<>();
 
+    /** The pages that may have links out of the folder. No registry's artifact has any. */
+    private final Set<Digest> linkedPages = new HashSet<>();
+
     private int bases;
 
     /** A layer, and the repository that has it. */
@@ -114,6 +117,10 @@ public final class ArtifactLayers {
             switch (ManifestJson.parse(digest, ByteBuffer.wrap(json), "")) {
                 case ManifestJson.Parsed.Index index -> {
                     for (ManifestJson.Child child : index.manifests()) {
+                        if (child.mediaType().equals(ManifestJson.LINKED_PAGE_TYPE)
+                                && artifact.repository().known().isEmpty()) {
+                            linkedPages.add(child.digest());
+                        }
                         if ((index.isPaged()
                                         || artifact.manifests()
                                                 .contains(child.digest().toString()))
@@ -134,7 +141,10 @@ public final class ArtifactLayers {
                     add(artifact, withKitfile(new Layer(artifact.repository(), config), json, layers, isBase), isBase);
                 }
                 case ManifestJson.Parsed.Artifact(List<ContentPart> parts) ->
-                    add(artifact, ArtifactLayer.of(parts, LayerAnnotations.of(digest, json)), isBase);
+                    add(
+                            artifact,
+                            ArtifactLayer.of(parts, LayerAnnotations.of(digest, json), linkedPages.contains(digest)),
+                            isBase);
             }
         } catch (MalformedManifest | DigestMismatch e) {
             throw new IOException(e.getMessage(), e);

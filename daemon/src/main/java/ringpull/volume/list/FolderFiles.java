@@ -1,50 +1,39 @@
 package ringpull.volume.list;
 
 import java.io.IOException;
-import java.nio.file.DirectoryIteratorException;
-import java.nio.file.DirectoryStream;
-import java.nio.file.FileSystemLoopException;
 import java.nio.file.Files;
-import java.nio.file.LinkOption;
 import java.nio.file.Path;
-import java.nio.file.attribute.BasicFileAttributes;
+import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.Collections;
-import java.util.Comparator;
-import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
-import java.util.Set;
 import java.util.SortedMap;
-import java.util.TreeMap;
+import java.util.SortedSet;
 import java.util.concurrent.atomic.AtomicLong;
-import ringpull.core.blob.Chunk;
-import ringpull.core.files.PartFiles;
-import ringpull.core.files.PathFilter;
+import java.util.stream.Stream;
+import ringpull.core.files.WeightFiles;
 import ringpull.core.manifest.ContentPart;
-import ringpull.core.manifest.ManifestJson;
+import ringpull.core.manifest.ListedLinks;
+import ringpull.host.os.FileStatus;
 import ringpull.host.os.Inode;
 
 /**
- * The files that {@code ringpull add} takes from a path.
+ * The files, links and empty folders that {@code ringpull add} takes from a path.
  *
- * <p>Symbolic links count as their targets, as in the cache of Hugging Face. If that gives more than {@link Pack#TREE_FILES} small files,
- * the tree is packed, and then keeps the links that stay inside it. So a copy of either kind is added as the same kind again.
+ * <p>A tree is packed if it has more than {@link Pack#TREE_FILES} small files, counting a file once for each path that leads to it. A
+ * model's folder is an unpacked one with weights at its top. It has no times, so that the same weights always give the same version.
  */
 public final class FolderFiles {
     private final Path source;
-    private final PathFilter filter;
-    private final List<File> files = new ArrayList<>();
-    private final List<String> emptyFolders = new ArrayList<>();
-    private final SortedMap<String, String> links = new TreeMap<>();
-
-    /** Present if links are kept. */
-    private final Optional<InnerLinks> inner;
-
-    private boolean isPacked;
-    private final List<Path> partFiles = new ArrayList<>();
+    private final TreeRules rules;
+    private final TreeWalk found;
+    private final Map<String, File> byPath = new LinkedHashMap<>();
+    private final boolean isPacked;
+    private final boolean isModel;
+    private final boolean keepsTimes;
 
     /**
      * A file as it was when the folder was listed.
@@ -69,94 +58,152 @@ public final class FolderFiles {
             return sizeBytes() <= Pack.FILE_BYTES_MAX;
         }
 
-        /** @param now its path, or that of an open descriptor */
+        /**
+         * Compares all but the ctime, which a new hard link changes too.
+         *
+         * @param now its path, or that of an open descriptor
+         */
         public void checkUnchanged(Path now) throws IOException {
-            Optional<Inode> found = Inode.behind(now);
-            if (!found.equals(Optional.of(stamp))) {
-                throw new Changed(path, found.isEmpty() ? "vanished" : "changed");
+            Inode inode = Inode.behind(now).orElseThrow(() -> new Changed(path, "vanished"));
+            if (!withoutCtime(inode).equals(withoutCtime(stamp))) {
+                throw new Changed(path, "changed");
             }
         }
     }
 
+    private static Inode withoutCtime(Inode inode) {
+        FileStatus status = inode.status();
+        return new Inode(
+                inode.device(),
+                new FileStatus(
+                        status.inode(),
+                        status.owner(),
+                        status.mode(),
+                        status.sizeBytes(),
+                        status.modified(),
+                        Instant.EPOCH,
+                        status.isEncrypted()));
+    }
+
     /** The folder is no longer what was listed. */
     public static final class Changed extends IOException {
-        private Changed(Path file, String how) {
+        public Changed(Path file, String how) {
             super(file + " " + how + " while the files were read, so nothing was added. Run the command again when"
                     + " nothing writes to them");
         }
     }
 
-    private FolderFiles(Path source, PathFilter filter, boolean keepsLinks) throws IOException {
-        inner = keepsLinks && Files.isDirectory(source)
-                ? Optional.of(new InnerLinks(source.toRealPath(), filter))
-                : Optional.empty();
-        this.filter = filter;
+    private FolderFiles(Path source, TreeRules rules) throws IOException {
         this.source = source;
+        this.rules = rules;
+        found = TreeWalk.of(source, rules);
+        found.files.forEach(file -> byPath.put(file.name, file));
+        new ListedLinks(byPath.keySet(), found.emptyFolders, found.links, _ -> false)
+                .reached()
+                .forEach((path, name) -> byPath.put(path, byPath.get(name)));
+        isPacked = byPath.values().stream().filter(File::isSmall).count() > Pack.TREE_FILES;
+        isModel = !isPacked && hasWeightsAtTop();
+        keepsTimes = !isModel && Files.isDirectory(source);
+    }
+
+    /** Among Python's packages, a file that ends with {@code .pth} lists paths. */
+    private boolean hasWeightsAtTop() {
+        boolean hasPackages = byPath.keySet().stream()
+                .anyMatch(path -> path.startsWith(".dist-info/", path.indexOf('/') - ".dist-info".length()));
+        return Stream.concat(byPath.keySet().stream(), found.links.keySet().stream())
+                .anyMatch(path ->
+                        !path.contains("/") && WeightFiles.matches(path) && !(hasPackages && path.endsWith(".pth")));
+    }
+
+    /** @throws IOException if there are no files, if the rules refuse an entry, or if a limit is exceeded */
+    public static FolderFiles of(Path path, TreeRules rules) throws IOException {
+        FolderFiles tree = new FolderFiles(path, rules);
+        tree.checkLinks();
+        tree.checkHasFiles();
+        tree.checkPrivateFiles();
+        return tree;
+    }
+
+    private void checkLinks() throws IOException {
+        if (!found.outside.isEmpty() && rules.outerLinks() == TreeRules.OuterLinks.REFUSE) {
+            throw new IOException("links lead out of " + source + ": " + describe(found.outside)
+                    + ". Pass --links keep to keep them as links, --links follow to add their targets, which every"
+                    + " reader of the folder then gets, or --exclude to leave them out");
+        }
+        List<String> broken = found.dangling.stream()
+                .filter(name -> isModel || WeightFiles.matches(name))
+                .toList();
+        if (!broken.isEmpty()) {
+            throw new IOException(source + " has a broken link in place of a model's file: " + describe(broken)
+                    + ". Repair it, or leave it out with --exclude");
+        }
+    }
+
+    private String describe(Collection<String> links) {
+        return TreeRules.some(links.stream()
+                .map(name -> name + " -> " + found.links.get(name))
+                .toList());
+    }
+
+    private void checkHasFiles() throws IOException {
+        if (!found.files.isEmpty()) {
+            return;
+        }
+        if (!found.omitted.isEmpty()) {
+            throw new IOException(
+                    source + " has no files beside " + TreeRules.some(found.omitted) + ", which only --all-files adds");
+        }
+        if (!rules.filter().selectsAll()) {
+            throw new IOException("the patterns select no file of " + source
+                    + ". A pattern must match a whole path below the folder, such as 'optimizer.*'");
+        }
+        throw new IOException(
+                source + (found.partFiles.isEmpty() ? " has no files" : " has only incomplete files of pull --to"));
+    }
+
+    private void checkPrivateFiles() throws IOException {
+        Inode top = Inode.behind(source).orElseThrow(() -> new Changed(source, "vanished"));
+        SortedSet<String> closed = found.privacy.find(top.status());
+        if (!closed.isEmpty() && !rules.takesAllFiles()) {
+            throw new IOException("copies and mounts of " + source
+                    + " would open what is more private than the rest of it: " + TreeRules.some(closed)
+                    + ". Leave each out with --exclude, in which a folder's name ends with a slash, or pass"
+                    + " --all-files");
+        }
     }
 
     /**
-     * @param filter selects by the paths below the folder. The other files are not opened, and may change
-     * @throws IOException if there are no files, if one cannot be added, or if a limit is exceeded
+     * Lists the path again, and fails if it differs. Returns the files that have only another ctime, which the caller must read again. If
+     * their bytes are the same, all files had the content that was read at one and the same time.
      */
-    public static FolderFiles of(Path path, PathFilter filter) throws IOException {
-        FolderFiles found = list(path, filter, true);
-        found.isPacked = found.hasManySmallFiles();
-        if (!found.isPacked && !found.links.isEmpty()) {
-            FolderFiles followed = list(path, filter, false);
-            found.isPacked = followed.hasManySmallFiles();
-            found = found.isPacked ? found : followed;
-        }
-        if (found.files.isEmpty() && !filter.selectsAll()) {
-            throw new IOException("the patterns select no file of " + path
-                    + ". A pattern must match a whole path below the folder, such as 'optimizer.*'");
-        }
-        if (found.files.isEmpty()) {
-            throw new IOException(
-                    path + (found.partFiles.isEmpty() ? " has no files" : " has only incomplete files of pull --to"));
-        }
-        return found;
-    }
-
-    private boolean hasManySmallFiles() {
-        return files.stream().filter(File::isSmall).count() > Pack.TREE_FILES;
-    }
-
-    private static FolderFiles list(Path path, PathFilter filter, boolean keepsLinks) throws IOException {
-        FolderFiles found = new FolderFiles(path, filter, keepsLinks);
-        if (Files.isDirectory(path)) {
-            found.walk(path, "", new HashSet<>());
-        } else {
-            String name = String.valueOf(path.toAbsolutePath().normalize().getFileName());
-            found.add(path, name, Inode.behind(path));
-        }
-        found.files.sort(Comparator.comparing(File::path));
-        found.emptyFolders.sort(Comparator.naturalOrder());
-        return found;
-    }
-
-    /** Lists the path again. If nothing differs, all files had the content that was read at one and the same time. */
-    public void checkUnchanged() throws IOException {
+    public List<File> checkUnchanged() throws IOException {
         if (!Files.isDirectory(source)) {
-            files.getFirst().checkUnchanged(files.getFirst().path);
+            found.files.getFirst().checkUnchanged(found.files.getFirst().path);
         }
-        FolderFiles now = list(source, filter, inner.isPresent());
-        Map<String, Object> before = entries();
-        for (Map.Entry<String, Object> entry : now.entries().entrySet()) {
+        TreeWalk now = TreeWalk.of(source, rules);
+        Map<String, Object> before = entries(found);
+        for (Map.Entry<String, Object> entry : entries(now).entrySet()) {
             Object old = before.remove(entry.getKey());
-            if (!entry.getValue().equals(old)) {
+            boolean isSame = old instanceof Inode was && entry.getValue() instanceof Inode is
+                    ? withoutCtime(was).equals(withoutCtime(is))
+                    : entry.getValue().equals(old);
+            if (!isSame) {
                 throw new Changed(pathOf(entry.getKey()), old == null ? "appeared" : "changed");
             }
         }
         if (!before.isEmpty()) {
             throw new Changed(pathOf(before.keySet().iterator().next()), "vanished");
         }
+        return now.files.stream()
+                .filter(file -> !file.equals(byPath.get(file.name)))
+                .toList();
     }
 
-    private Map<String, Object> entries() {
+    private static Map<String, Object> entries(TreeWalk walk) {
         Map<String, Object> entries = new LinkedHashMap<>();
-        files.forEach(file -> entries.put(file.name, file.stamp));
-        emptyFolders.forEach(name -> entries.put(name, "folder"));
-        links.forEach((name, target) -> entries.put(name, Path.of(target)));
+        walk.files.forEach(file -> entries.put(file.name, file.stamp));
+        walk.emptyFolders.forEach(name -> entries.put(name, "folder"));
+        walk.links.forEach((name, target) -> entries.put(name, Path.of(target)));
         return entries;
     }
 
@@ -164,138 +211,53 @@ public final class FolderFiles {
         return Files.isDirectory(source) ? source.resolve(name) : source;
     }
 
-    /** @param above the folders on the way */
-    private void walk(Path folder, String name, Set<Object> above) throws IOException {
-        Object key = Files.readAttributes(folder, BasicFileAttributes.class).fileKey();
-        if (!above.add(key)) {
-            throw new FileSystemLoopException(folder.toString());
+    /** What the user should know about the entries that are left out, or that may not work in a copy. */
+    public List<String> notes() {
+        List<String> notes = new ArrayList<>();
+        found.partFiles.forEach(part -> notes.add("ignored " + part + ", an incomplete file of pull --to"));
+        if (!found.omitted.isEmpty()) {
+            notes.add("left out " + TreeRules.some(found.omitted) + ", which only --all-files adds");
         }
-        List<Path> entries = new ArrayList<>();
-        try (DirectoryStream<Path> stream = Files.newDirectoryStream(folder)) {
-            stream.forEach(entries::add);
-        } catch (DirectoryIteratorException e) {
-            throw e.getCause();
+        if (!found.dangling.isEmpty()) {
+            notes.add("kept links that have no target here: " + describe(found.dangling));
         }
-        boolean isEmpty = true;
-        for (Path entry : entries) {
-            isEmpty &= !visit(entry, (name.isEmpty() ? "" : name + "/") + entry.getFileName(), above);
-            checkCount();
-        }
-        if (isEmpty && !name.isEmpty() && filter.selectsEmpty(name)) {
-            emptyFolders.add(checked(name, folder));
-        }
-        above.remove(key);
-    }
-
-    /** Returns false for what {@code pull --to} has left in a folder, which is then still empty. */
-    private boolean visit(Path entry, String name, Set<Object> above) throws IOException {
-        Optional<Inode> found = Inode.at(entry);
-        boolean isLink = found.filter(inode -> inode.status().isLink()).isPresent();
-        found = isLink ? Inode.behind(entry) : found;
-        boolean isFolder = found.filter(inode -> inode.status().isFolder()).isPresent();
-        if (isFolder ? Bookkeeping.isName(String.valueOf(entry.getFileName())) : PartFiles.isPart(entry)) {
-            if (!isFolder && filter.selects(name)) {
-                partFiles.add(entry);
-            }
-            return false;
-        }
-        if (!(isFolder ? filter.maySelectBelow(name) : filter.selects(name)) || (isLink && keep(entry, name))) {
-            return true;
-        }
-        if (isFolder) {
-            walk(entry, name, above);
-        } else {
-            add(entry, name, found);
-        }
-        return true;
-    }
-
-    /** Lists a link as such, if it would work in a copy, and its writer would accept it. */
-    private boolean keep(Path link, String name) throws IOException {
-        if (inner.isEmpty()) {
-            return false;
-        }
-        Path target = Files.readSymbolicLink(link);
-        boolean isKept = new RelativePath(checked(name, link)).canLinkTo(target.toString())
-                && target.toString().indexOf('\uFFFD') < 0
-                && inner.get().worksInCopy(Path.of(name));
-        if (isKept) {
-            links.put(name, Path.of(target.toString()).toString());
-        }
-        return isKept;
-    }
-
-    private void checkCount() throws IOException {
-        if (files.size() + emptyFolders.size() + links.size() > ManifestJson.FILES_MAX) {
-            throw new IOException(source + " exceeds the limit of " + ManifestJson.FILES_MAX
-                    + " files and empty folders: add its subfolders one by one");
-        }
-    }
-
-    private void add(Path file, String name, Optional<Inode> listed) throws IOException {
-        if (!filter.selects(name)) {
-            return;
-        }
-        if (PartFiles.isPart(file)) {
-            partFiles.add(file);
-            return;
-        }
-        String valid = checked(name, file);
-        if (listed.filter(inode -> inode.status().isRegular()).isEmpty()) {
-            var _ = Files.readAttributes(file, BasicFileAttributes.class, LinkOption.NOFOLLOW_LINKS); // names the cause
-            throw new IOException(file + " is not a regular file, or is a broken link");
-        }
-
-        Files.newByteChannel(file).close(); // makes NFS refresh its cached attributes
-        File found = new File(file, valid, Inode.behind(file).orElseThrow(() -> new Changed(file, "vanished")));
-        if (found.sizeBytes() > Chunk.BLOB_BYTES_MAX) {
-            throw new IOException(file + " has " + found.sizeBytes() + " bytes, and the limit for one file is "
-                    + Chunk.BLOB_BYTES_MAX);
-        }
-        files.add(found);
-    }
-
-    private static String checked(String name, Path file) throws IOException {
-        try {
-            // Bytes that are not UTF-8 do not survive the conversion to text.
-            if (name.indexOf('\uFFFD') >= 0 && !file.endsWith(name)) {
-                throw new IllegalArgumentException("a name that is not valid UTF-8");
-            }
-            return RelativePath.parse(name).toString();
-        } catch (IllegalArgumentException e) {
-            throw new IOException(e.getMessage() + ": " + file + ". Rename it", e);
-        }
+        return notes;
     }
 
     public List<File> files() {
-        return List.copyOf(files);
+        return List.copyOf(found.files);
+    }
+
+    /** Has each file under its name, and under the paths that lead to it through links. */
+    Map<String, File> byPath() {
+        return Collections.unmodifiableMap(byPath);
     }
 
     public List<String> emptyFolders() {
-        return List.copyOf(emptyFolders);
+        return List.copyOf(found.emptyFolders);
     }
 
     /** The targets of the links that are kept, by their paths. */
-    SortedMap<String, String> links() {
-        return Collections.unmodifiableSortedMap(links);
+    public SortedMap<String, String> links() {
+        return Collections.unmodifiableSortedMap(found.links);
     }
 
     public boolean isPacked() {
         return isPacked;
     }
 
+    /** False for a model's folder, and for a single file. */
+    public boolean keepsTimes() {
+        return keepsTimes;
+    }
+
     public List<Pack> packs() {
-        return isPacked ? Pack.of(files.stream().filter(File::isSmall).toList()) : List.of();
+        return isPacked ? Pack.of(found.files.stream().filter(File::isSmall).toList()) : List.of();
     }
 
     /** The files that are blobs of their own. */
     public List<File> singleFiles() {
-        return files.stream().filter(file -> !isPacked || !file.isSmall()).toList();
-    }
-
-    /** The incomplete files of {@code pull --to}, which are left out. */
-    public List<Path> partFiles() {
-        return List.copyOf(partFiles);
+        return found.files.stream().filter(file -> !isPacked || !file.isSmall()).toList();
     }
 
     /**
@@ -304,7 +266,7 @@ public final class FolderFiles {
      * @throws IOException if the manifest would exceed its size limit
      */
     public long storeBytes() throws IOException {
-        FolderManifest manifest = new FolderManifest(isPacked);
+        FolderManifest manifest = new FolderManifest(isPacked, keepsTimes);
         List<Pack> packs = packs();
         singleFiles().forEach(file -> manifest.add(file, ContentPart.UNKNOWN_DIGEST));
         packs.forEach(pack -> manifest.add(

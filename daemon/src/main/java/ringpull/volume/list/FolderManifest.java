@@ -24,6 +24,8 @@ import ringpull.core.text.Mapper;
  *
  * <p>A packed list is always an index, and its pages have another type. Beside large files with their mtimes, it has {@link Pack}s
  * and links. Some of its pages end at packs that their first path chooses, so that a new version shares most pages with the old one.
+ *
+ * <p>A list is an index of a third type of pages if it has a link that leaves the folder, or is unpacked and has any link.
  */
 public final class FolderManifest {
     /** An artifact without a config has this one. */
@@ -43,6 +45,8 @@ public final class FolderManifest {
     private static final int PACKED_PAGES = 6;
 
     private final boolean isPacked;
+    private final boolean keepsTimes;
+    private boolean needsLinkedPages;
     private final List<Layer> layers = new ArrayList<>();
 
     /**
@@ -51,8 +55,23 @@ public final class FolderManifest {
      */
     private record Layer(String path, boolean isPack, ByteString json) {}
 
-    public FolderManifest(boolean isPacked) {
+    private enum PageType {
+        PLAIN(ManifestJson.PAGE_TYPE, "0.4.0"),
+        PACKED(ManifestJson.PACKED_PAGE_TYPE, "0.9.0"),
+        LINKED(ManifestJson.LINKED_PAGE_TYPE, "0.10.0");
+
+        private final String mediaType;
+        private final String firstRelease;
+
+        PageType(String mediaType, String firstRelease) {
+            this.mediaType = mediaType;
+            this.firstRelease = firstRelease;
+        }
+    }
+
+    public FolderManifest(boolean isPacked, boolean keepsTimes) {
         this.isPacked = isPacked;
+        this.keepsTimes = keepsTimes;
     }
 
     /** Receives the blobs that the list consists of. */
@@ -63,7 +82,10 @@ public final class FolderManifest {
     /** Call it after the files. An empty folder is an empty archive under the folder's name. */
     public void addLinksAndFolders(FolderFiles found) {
         found.emptyFolders().forEach(name -> addEmpty(name, ArtifactLayer.UNPACK, "true"));
-        found.links().forEach((name, target) -> addEmpty(name, ArtifactLayer.LINK, target));
+        found.links().forEach((name, target) -> {
+            addEmpty(name, ArtifactLayer.LINK, target);
+            needsLinkedPages |= !isPacked || !RelativePath.parse(name).canLinkTo(target);
+        });
     }
 
     private void addEmpty(String name, String annotation, String value) {
@@ -78,7 +100,7 @@ public final class FolderManifest {
         if (file.isExecutable()) {
             annotations.put(ArtifactLayer.EXECUTABLE, "true");
         }
-        if (isPacked) {
+        if (keepsTimes) {
             annotations.put(ArtifactLayer.MODIFIED, Long.toString(file.modifiedSeconds()));
         }
         add(file.name(), false, layer);
@@ -108,7 +130,7 @@ public final class FolderManifest {
         if (isPacked) {
             layers.sort(
                     Comparator.comparing((Layer layer) -> layer.path.isEmpty()).thenComparing(Layer::path));
-        } else if (layers.size() <= ManifestJson.LAYERS_MAX) {
+        } else if (!needsLinkedPages && layers.size() <= ManifestJson.LAYERS_MAX) {
             byte[] config = CONFIG.getBytes(StandardCharsets.UTF_8);
             ObjectNode manifest = document(MANIFEST_TYPE).put("artifactType", ARTIFACT_TYPE);
             manifest.set("config", descriptor(CONFIG_TYPE, Digest.of(config), config.length));
@@ -120,14 +142,12 @@ public final class FolderManifest {
         }
         ObjectNode index = document(INDEX_TYPE);
         ArrayNode children = index.putArray("manifests");
-        String pageType = isPacked ? ManifestJson.PACKED_PAGE_TYPE : ManifestJson.PAGE_TYPE;
+        PageType type = needsLinkedPages ? PageType.LINKED : isPacked ? PageType.PACKED : PageType.PLAIN;
         for (List<Layer> page : pages()) {
-            byte[] json = bytes(document(pageType), "ringpull.files", page);
-            ObjectNode child = descriptor(pageType, blobs.store(json), json.length);
+            byte[] json = bytes(document(type.mediaType), "ringpull.files", page);
+            ObjectNode child = descriptor(type.mediaType, blobs.store(json), json.length);
             // A reader that does not know the page's type prints the platform when it refuses the list.
-            child.putObject("platform")
-                    .put("os", "ringpull")
-                    .put("architecture", isPacked ? "0.9.0-or-later" : "0.4.0-or-later");
+            child.putObject("platform").put("os", "ringpull").put("architecture", type.firstRelease + "-or-later");
             children.add(child);
         }
         return blobs.store(bytes(index));

@@ -99,9 +99,7 @@ public record RelativePath(String text) {
 
     /** Whether a link at this path can have this target, and then stays inside the top folder. */
     boolean canLinkTo(String target) {
-        return bytes(target) <= BYTES_MAX
-                && target.codePoints().allMatch(RelativePath::isAllowed)
-                && staysInside(target, parent().names().size());
+        return isLinkTarget(target) && staysInside(target, parent().names().size());
     }
 
     /**
@@ -115,6 +113,13 @@ public record RelativePath(String text) {
                 .toList();
         long up = names.stream().takeWhile(".."::equals).count();
         return !link.isEmpty() && !link.startsWith("/") && names.lastIndexOf("..") < up && up <= depth;
+    }
+
+    /** Whether any link can have this target, wherever it leads. */
+    static boolean isLinkTarget(String target) {
+        return !target.isEmpty()
+                && bytes(target) <= BYTES_MAX
+                && target.codePoints().allMatch(RelativePath::isAllowed);
     }
 
     private static boolean isAllowed(int point) {
