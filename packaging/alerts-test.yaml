@@ -59,6 +59,9 @@ tests:
       - {series: 'ringpull_store_limit_bytes{instance="b"}', values: "100x1500"}
       - {series: 'ringpull_store_pinned_bytes{instance="a"}', values: "95x1500"}
       - {series: 'ringpull_store_pinned_bytes{instance="b"}', values: "50x1500"}
+      - {series: 'ringpull_published_versions{instance="a",state="copies_missing"}', values: "0x1400 1x100"}
+      - {series: 'ringpull_published_versions{instance="b",state="copies_missing"}', values: "0x1475 1x25"}
+      - {series: 'ringpull_published_versions{instance="b",state="lost"}', values: "0x1480 1x20"}
       - {series: 'ringpull_pins_incomplete{instance="a"}', values: "1x1500"}
       - {series: 'ringpull_pins_incomplete{instance="b"}', values: "0x1000 1x500"}
       - {series: 'ringpull_store_evicted_bytes_total{instance="a",kind="pinned"}', values: "0x1480 5x20"}
@@ -75,6 +78,8 @@ tests:
           - {labels: '{alertname="RingpullPinsFillStore", instance="a"}', value: 1}
           - {labels: '{alertname="RingpullPullsFallBack", instance="a"}', value: 1}
           - {labels: '{alertname="RingpullPinnedEvicted", instance="a"}', value: 1}
+          - {labels: '{alertname="RingpullCopiesMissing", instance="a"}', value: 1}
+          - {labels: '{alertname="RingpullVersionLost", instance="b"}', value: 1}
           - {labels: '{alertname="RingpullPinsIncomplete", instance="a"}', value: 1}
           - {labels: '{alertname="RingpullStoreTooSmall", instance="b"}', value: 1}
           - {labels: '{alertname="RingpullVersionsDiffer"}', value: 1}

@@ -78,6 +78,20 @@ groups:
         annotations:
           summary: "Pinned or prefetched content has been incomplete on {{ $labels.instance }} for a day"
           description: "Run ringpull status on this node; see docs/reference/troubleshooting.md#disk."
+      - alert: RingpullCopiesMissing
+        expr: ringpull_published_versions{state="copies_missing"} > 0
+        for: 30m
+        labels: {severity: warning}
+        annotations:
+          summary: "A published version has too few copies, as {{ $labels.instance }} reports"
+          description: "Run ringpull status on this node; see docs/guide/models.md#copies-and-deltas."
+      - alert: RingpullVersionLost
+        expr: ringpull_published_versions{state="lost"} > 0
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: "No live node has a copy of a published version, as {{ $labels.instance }} reports"
+          description: "Run ringpull status on this node; see docs/guide/models.md#copies-and-deltas."
       - alert: RingpullPrefetchFailing
         expr: ringpull_problems{kind="prefetch"} > 0
         for: 15m

@@ -13,7 +13,6 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import ringpull.Slow;
 import ringpull.cli.Ran;
-import ringpull.transport.Await;
 
 /** Pins that other nodes keep for a publisher, after {@code add --copies} and after a drain. */
 @Slow
@@ -99,16 +98,19 @@ class AddCopiesTest extends LocalRingFixture {
     }
 
     @Test
-    void aFullNodeGivesUpCachedBlobsAndOlderCopiesForANewOne() throws Exception {
+    void aFullNodeGivesUpCachedBlobsForANewCopyButNoKeptOne() throws Exception {
         LocalNode small = ring.grow(1, config -> config.quota("2560 KiB")).getFirst();
         cache(small, ring.blob(2 * MIB));
         LocalNode trainer = ring.grow(1).getFirst();
 
         root(add(trainer, 11, "--name", "policy", "--copies", "2"));
-        String second = root(add(trainer, 12, "--name", "policy", "--copies", "2"));
-        String third = root(add(trainer, 13, "--name", "policy", "--copies", "2"));
+        root(add(trainer, 12, "--name", "policy", "--copies", "2"));
+        assertEnds(add(trainer, 13, "--name", "policy", "--copies", "2"), 1, "lower --keep");
+        assertThat(pinned(small, "publisher")).hasSize(2);
 
-        assertThat(pinned(small, "publisher")).containsExactlyInAnyOrder(second, third);
+        String third = root(add(trainer, 13, "--name", "policy", "--copies", "2", "--keep", "1"));
+
+        assertThat(pinned(small, "publisher")).containsExactly(third);
     }
 
     @Test
@@ -138,17 +140,6 @@ class AddCopiesTest extends LocalRingFixture {
         assertThat(drained.exitCode()).isEqualTo(1);
         assertThat(drained.json().path("unsaved_total").asInt()).isEqualTo(1);
         assertThat(pinned(small, "publisher")).hasSize(2);
-    }
-
-    @Test
-    void aDrainKeepsVersionsThatAnotherPublisherHasAlreadyReplaced() throws Exception {
-        List<LocalNode> nodes = ring.grow(2);
-        String first = root(add(nodes.getLast(), 1, "--name", "policy", "--keep", "1"));
-        String second = root(add(nodes.getFirst(), 2, "--name", "policy"));
-
-        nodes.getLast().ringpull("drain");
-
-        assertThat(pinned(nodes.getFirst(), "publisher")).containsExactlyInAnyOrder(first, second);
     }
 
     @Test
@@ -186,9 +177,7 @@ class AddCopiesTest extends LocalRingFixture {
         assertThat(pinned(staying, "operator")).isEmpty();
         assertResolvesTo(staying, 2);
 
-        root(add(ring.grow(1).getFirst(), 3, "--name", "policy"));
-        Await.until(
-                "the oldest copy is released",
-                () -> pinned(staying, "publisher").equals(List.of(second)));
+        String third = root(add(ring.grow(1).getFirst(), 3, "--name", "policy"));
+        assertThat(pinned(staying, "publisher")).containsExactlyInAnyOrder(second, third);
     }
 }

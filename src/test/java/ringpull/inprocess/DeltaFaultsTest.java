@@ -55,7 +55,7 @@ class DeltaFaultsTest extends LocalRingFixture {
     /** Returns the record, as another member gets it. */
     private PublishedVersion publish() throws IOException {
         weights = Checkpoints.step(random, weights);
-        trainer.ringpull("add", Files.write(temp.resolve("weights"), weights).toString(), "--name", NAME);
+        trainer.ringpull("add", Files.write(temp.resolve("weights"), weights).toString(), "--name", NAME, "--copies=1");
         return asTrainer()
                 .get(NameQuery.newBuilder()
                         .setCluster(LocalRing.CLUSTER)

@@ -117,7 +117,7 @@ class KeepingAddedFilesTest extends LocalRingFixture {
         server.ringpull("pull", POLICY);
         assertRefused(server.run("rm", current), "is the current version of " + POLICY);
         server.ringpull("rm", "--force", current);
-        trainer.ringpull("rm", POLICY, current);
+        trainer.ringpull("rm", "--everywhere", POLICY, current);
         for (LocalNode node : nodes) {
             assertThat(node.storedFile(Digest.parse(current))).doesNotExist();
         }

@@ -68,15 +68,30 @@ class KeptVersionsTest extends LocalRingFixture {
 
         assertThat(atOnce.exitCode()).isOne();
         assertThat(atOnce.out()).as("no file was read").isEmpty();
-        assertThat(atOnce.err()).contains("raise [store] quota", "ringpull unpin " + NAME);
+        assertThat(atOnce.err()).contains("raise [store] quota", "ringpull rm", "lower --keep");
         assertThat(halfway.exitCode()).isOne();
-        assertThat(halfway.err()).contains("ringpull unpin " + NAME);
+        assertThat(halfway.err()).contains("ringpull rm", "lower --keep");
         assertThat(pinned(node)).hasSize(1);
         assertResolvesTo(node, current);
 
         assertThat(add(node, current).exitCode()).as("unchanged files").isZero();
         node.ringpull("unpin", NAME);
         assertThat(add(node, next).exitCode()).isZero();
+    }
+
+    @Test
+    void noKeptVersionGivesWayUntilALowerKeepSaysSo() throws Exception {
+        LocalNode node = ring.grow(1, config -> config.quota("5 MiB")).getFirst();
+        assertThat(add(node, step(4, MIB / 2)).exitCode()).isZero();
+        assertThat(add(node, step(4, MIB / 2)).exitCode()).isZero();
+        List<String> kept = pinned(node);
+        Path third = step(4, MIB / 2);
+
+        assertThat(add(node, third).exitCode()).isOne();
+        assertThat(pinned(node)).hasSize(2).isEqualTo(kept);
+
+        assertThat(add(node, third, "--keep", "1").exitCode()).isZero();
+        assertResolvesTo(node, third);
     }
 
     @Test

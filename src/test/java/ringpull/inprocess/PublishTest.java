@@ -52,7 +52,8 @@ class PublishTest extends LocalRingFixture {
 
     private static JsonNode publish(LocalNode node, Path folder, String... more) {
         return node.ringpull(Stream.concat(
-                                Stream.of("add", folder.toString(), "--name", "team/policy", "--json"), Stream.of(more))
+                                Stream.of("add", folder.toString(), "--name", "team/policy", "--copies=1", "--json"),
+                                Stream.of(more))
                         .toArray(String[]::new))
                 .json();
     }
@@ -131,6 +132,18 @@ class PublishTest extends LocalRingFixture {
     }
 
     @Test
+    void aCopyTravelsAsADelta() throws Exception {
+        List<LocalNode> nodes = ring.grow(2);
+        nodes.getFirst().ringpull("add", step().toString(), "--name", NAME);
+        long before = nodes.getLast().fromPeers();
+
+        nodes.getFirst().ringpull("add", step().toString(), "--name", NAME);
+
+        assertThat(nodes.getLast().storedFile(Digest.of(weights))).hasBinaryContent(weights);
+        assertThat(nodes.getLast().fromPeers() - before).isLessThan(MIB / 10);
+    }
+
+    @Test
     void anUpdateChangesNothingIfAFileOfTheUserIsInTheWay() throws Exception {
         LocalNode node = ring.grow(1).getFirst();
         Path folder = temp.resolve("served");
@@ -184,7 +197,7 @@ class PublishTest extends LocalRingFixture {
     }
 
     @Test
-    void aRestartedNodeThatHasNotFoundItsRingServesOnlyWhatItHasPublishedOrPins() throws Exception {
+    void aRestartedNodeThatHasNotFoundItsRingServesOnlyWhatItPins() throws Exception {
         List<LocalNode> nodes = ring.grow(2);
         Path first = step();
         String exact =
@@ -201,11 +214,11 @@ class PublishTest extends LocalRingFixture {
                 ring.start(nodes.getLast().config()));
 
         List<Ran> pulled = ring.atOnce(alone, node -> node.run("pull", NAME));
-        assertThat(pulled).extracting(Ran::exitCode).containsExactly(0, 1);
-        assertThat(pulled.getFirst().out() + pulled.getFirst().err()).contains("there may be a newer version");
-        assertThat(pulled.getLast().err()).contains("no other node has answered", exact);
+        assertThat(pulled).extracting(Ran::exitCode).containsExactly(1, 1);
+        assertThat(pulled.getLast().err()).contains("have not answered (n1)", exact);
         alone.getLast().ringpull("pin", exact);
-        alone.getLast().ringpull("pull", NAME);
+        Ran pinned = alone.getLast().ringpull("pull", NAME);
+        assertThat(pinned.out() + pinned.err()).contains("there may be a newer version");
         assertThat(ring.atOnce(
                         alone,
                         node -> node.run("add", first.toString(), "--name", "other")
@@ -237,7 +250,7 @@ class PublishTest extends LocalRingFixture {
     }
 
     @Test
-    void thePublisherKeepsItsLastVersionsAsFarAsTheyFit() throws Exception {
+    void thePublisherKeepsItsLastVersions() throws Exception {
         LocalNode node = ring.grow(1, config -> config.quota("9 MiB")).getFirst();
         List<String> roots = new ArrayList<>();
         for (int i = 0; i < 5; i++) {
@@ -250,7 +263,6 @@ class PublishTest extends LocalRingFixture {
         node.stop();
         node = ring.join(node.config());
 
-        roots.addFirst(publish(node, step(), "--keep", "9").path("root").asText());
         roots.addFirst(publish(node, step(), "--keep", "9").path("root").asText());
         assertThat(versions(node, "publisher")).isEqualTo(roots.subList(0, 4));
 

@@ -49,7 +49,8 @@ class PublishedModelsTest extends HubRingFixture {
             Files.createDirectories(folder.resolve(file.getKey()).resolveSibling(""));
             Files.write(folder.resolve(file.getKey()), file.getValue());
         }
-        List<String> command = new ArrayList<>(List.of("add", folder.toString(), "--name", name, "--json"));
+        List<String> command =
+                new ArrayList<>(List.of("add", folder.toString(), "--name", name, "--copies=1", "--json"));
         command.addAll(List.of(more));
         JsonNode added = node.ringpull(command.toArray(String[]::new)).json();
         return Digest.parse(added.path("root").asText()).hex().substring(0, 40);

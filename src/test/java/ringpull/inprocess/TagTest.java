@@ -2,21 +2,19 @@ package ringpull.inprocess;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static ringpull.inprocess.LocalRing.MIB;
+import static ringpull.inprocess.NamesTest.assertEnds;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.Map;
 import java.util.concurrent.Future;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
-import ringpull.api.client.ControlClient;
 import ringpull.cli.Ran;
 import ringpull.core.limits.Timeouts;
 import ringpull.core.limits.Wait;
-import ringpull.v1.PublishRequest;
-import ringpull.v1.ResolveRequest;
 
 /** Promoting, rolling back and listing the versions of published names, and the selection of their files. */
 class TagTest extends LocalRingFixture {
@@ -37,8 +35,9 @@ class TagTest extends LocalRingFixture {
         return folder;
     }
 
-    private String publish(LocalNode node, String name, int sizeBytes) throws IOException {
-        return node.ringpull("add", step(sizeBytes).toString(), "--name", name, "--keep", "1", "--json")
+    private String publish(LocalNode node, String name, int sizeBytes, String... more) throws IOException {
+        Stream<String> command = Stream.of("add", step(sizeBytes).toString(), "--name", name, "--keep", "1", "--json");
+        return node.ringpull(Stream.concat(command, Stream.of(more)).toArray(String[]::new))
                 .json()
                 .path("root")
                 .asText();
@@ -80,7 +79,7 @@ class TagTest extends LocalRingFixture {
     @Test
     void followersSwitchBackAndEveryNodeListsTheHistory() throws Exception {
         List<LocalNode> nodes = ring.grow(3);
-        String good = publish(nodes.get(0), POLICY, MIB);
+        String good = publish(nodes.get(0), POLICY, MIB, "--copies=1");
         String bad = publish(nodes.get(0), POLICY, MIB);
         String served = temp.resolve("served").toString();
         nodes.get(0).ringpull("pull", "--atomic", "--to", served, POLICY);
@@ -132,16 +131,20 @@ class TagTest extends LocalRingFixture {
     }
 
     @Test
-    void olderVersionsGiveWayToATaggedOne() throws Exception {
+    void aTagThatDoesNotFitBesideTheKeptVersionsNeedsALowerKeep() throws Exception {
         LocalNode trainer = ring.grow(1).getFirst();
         LocalNode small = ring.grow(1, config -> config.quota("5 MiB")).getFirst();
-        String last = "";
-        for (int i = 0; i < 3; i++) {
-            last = publish(trainer, CANARY, 2 * MIB);
+        for (int i = 0; i < 2; i++) {
+            publish(trainer, CANARY, 2 * MIB, "--copies", "1");
             small.ringpull("tag", CANARY, "acme/policy");
         }
+        String last = publish(trainer, CANARY, 2 * MIB);
 
-        assertThat(pinned(small, POLICY)).hasSize(2).contains(last);
+        assertEnds(small.run("tag", CANARY, "acme/policy"), 1, "lower --keep", "ringpull rm");
+        assertThat(pinned(small, POLICY)).hasSize(2);
+
+        small.ringpull("tag", CANARY, "acme/policy", "--keep", "1");
+        assertThat(pinned(small, POLICY)).containsExactly(last);
     }
 
     @Test
@@ -149,15 +152,15 @@ class TagTest extends LocalRingFixture {
         ring.useTimeouts(Timeouts.STRETCHED.withStandard(Wait.NAME_HOLDERS));
         LocalNode trainer = ring.grow(1).getFirst();
         LocalNode small = ring.grow(1, config -> config.quota("5 MiB")).getFirst();
-        small.ringpull("add", step(2 * MIB).toString(), "--name", POLICY);
+        small.ringpull("add", step(2 * MIB).toString(), "--name", POLICY, "--copies=1");
         small.ringpull("add", step(2 * MIB).toString(), "--name", POLICY);
         List<String> kept = pinned(small, POLICY);
         Path sharing = step(2 * MIB);
         Files.copy(temp.resolve("step1/weights"), sharing.resolve("more"));
-        trainer.ringpull("add", sharing.toString(), "--name", "too-large");
-        publish(trainer, CANARY, 2 * MIB);
+        trainer.ringpull("add", sharing.toString(), "--name", "too-large", "--copies=1");
+        publish(trainer, CANARY, 2 * MIB, "--copies=1");
 
-        assertThat(small.run("tag", "too-large", POLICY).err()).contains("does not fit");
+        assertThat(small.run("tag", "too-large", POLICY).err()).contains("not enough space");
         assertThat(pinned(small, POLICY)).hasSize(2).isEqualTo(kept);
 
         small.ringpull("pause");
@@ -169,31 +172,6 @@ class TagTest extends LocalRingFixture {
         trainer.stop();
         assertThat(small.run("tag", CANARY, POLICY).err()).contains("a file of the version");
         assertThat(pinned(small, POLICY)).isEqualTo(kept);
-    }
-
-    @Test
-    void aVersionThatGaveWayToAFailedTagIsPinnedAgainUnlessItWasEvicted() throws Exception {
-        LocalNode trainer = ring.grow(1).getFirst();
-        LocalNode small = ring.grow(1, config -> config.quota("5 MiB")).getFirst();
-        small.ringpull("add", step(2 * MIB).toString(), "--name", POLICY);
-        small.ringpull("add", step(2 * MIB).toString(), "--name", POLICY);
-        List<String> kept = pinned(small, POLICY);
-        String root = publish(trainer, CANARY, 2 * MIB);
-
-        try (ControlClient interrupted = ControlClient.open(small.socket())) {
-            var _ = interrupted.resolve(
-                    ResolveRequest.newBuilder().setName(CANARY).build(), _ -> {});
-            interrupted.prepare(
-                    PublishRequest.newBuilder().setName(POLICY).setRoot(root).build());
-            assertThat(pinned(small, POLICY)).hasSize(1);
-        }
-        assertThat(pinned(small, POLICY)).hasSize(2).isEqualTo(kept);
-
-        Files.createFile(small.config().directory().resolve("state/published-keep"));
-        assertThat(small.run("tag", CANARY, POLICY, "--keep", "5").exitCode()).isOne();
-        small.evict();
-        assertThat(small.metric("ringpull_pins_incomplete", Map.of())).isZero();
-        assertThat(pinned(small, POLICY)).contains(current(small, POLICY));
     }
 
     @Test

@@ -70,11 +70,12 @@ class TensorDeltasTest extends LocalRingFixture {
     void tensorsArePairedAcrossFiles(int oldShards, String oldPrefix, int newShards, String newPrefix)
             throws Exception {
         List<LocalNode> nodes = ring.grow(2);
-        nodes.getFirst().ringpull("add", folder(shards(oldShards, oldPrefix, 0, 0)), "--name", "base");
+        nodes.getFirst().ringpull("add", folder(shards(oldShards, oldPrefix, 0, 0)), "--name", "base", "--copies=1");
         nodes.getLast().ringpull("pull", "ring://base");
         Map<String, byte[]> tuned = shards(newShards, newPrefix, 0, 1);
 
-        Ran added = nodes.getFirst().ringpull("add", folder(tuned), "--name", "tuned", "--base", "ring://base");
+        Ran added = nodes.getFirst()
+                .ringpull("add", folder(tuned), "--name", "tuned", "--copies=1", "--base", "ring://base");
 
         assertThat(added.err()).isEmpty();
         assertThat(reusedBytes(nodes.getLast(), tuned)).isGreaterThan((TENSORS - 2L) * TENSOR_BYTES);
@@ -90,10 +91,10 @@ class TensorDeltasTest extends LocalRingFixture {
             shards(2, "", 1_000 * part, 0).forEach((path, bytes) -> base.put(folder + path, bytes));
             shards(1, "", 1_000 * part, 0).forEach((path, bytes) -> tuned.put(folder + path, bytes));
         }
-        node.ringpull("add", folder(base), "--name", "tuned");
+        node.ringpull("add", folder(base), "--name", "tuned", "--copies=1");
 
-        JsonNode added =
-                node.ringpull("add", folder(tuned), "--name", "tuned", "--json").json();
+        JsonNode added = node.ringpull("add", folder(tuned), "--name", "tuned", "--copies=1", "--json")
+                .json();
 
         assertThat(added.path("moved_bytes").asLong()).isLessThan(TENSOR_BYTES);
     }
@@ -102,14 +103,14 @@ class TensorDeltasTest extends LocalRingFixture {
     void aNodeThatLacksOneShardOfTheBaseDownloadsTheWholeFile() throws Exception {
         List<LocalNode> nodes = ring.grow(2);
         Map<String, byte[]> base = shards(2, "", 0, 0);
-        nodes.getFirst().ringpull("add", folder(base), "--name", "tuned");
+        nodes.getFirst().ringpull("add", folder(base), "--name", "tuned", "--copies=1");
         nodes.getLast()
                 .ringpull(
                         "pull",
                         Digest.of(base.getOrDefault("model-0-of-2.safetensors", new byte[0]))
                                 .toString());
         Map<String, byte[]> tuned = shards(1, "", 0, 1);
-        nodes.getFirst().ringpull("add", folder(tuned), "--name", "tuned");
+        nodes.getFirst().ringpull("add", folder(tuned), "--name", "tuned", "--copies=1");
 
         assertThat(reusedBytes(nodes.getLast(), tuned)).isZero();
     }
@@ -117,50 +118,29 @@ class TensorDeltasTest extends LocalRingFixture {
     @Test
     void aPromotedVersionKeepsItsDeltas() throws Exception {
         List<LocalNode> nodes = ring.grow(3);
-        nodes.getFirst().ringpull("add", folder(shards(2, "", 0, 0)), "--name", "base");
+        nodes.getFirst().ringpull("add", folder(shards(2, "", 0, 0)), "--name", "base", "--copies=1");
         nodes.getLast().ringpull("pull", "ring://base");
         Map<String, byte[]> tuned = shards(1, "", 0, 1);
-        nodes.getFirst().ringpull("add", folder(tuned), "--name", "canary", "--base", "base");
+        nodes.getFirst().ringpull("add", folder(tuned), "--name", "canary", "--copies=1", "--base", "base");
 
-        nodes.get(1).ringpull("tag", "canary", "tuned");
+        nodes.get(1).ringpull("tag", "canary", "tuned", "--copies=1");
 
         assertThat(reusedBytes(nodes.getLast(), tuned)).isGreaterThan((TENSORS - 2L) * TENSOR_BYTES);
     }
 
     @Test
-    void aRecordThatHasLostSomeBasesOfADeltaGivesTheWholeFile() throws Exception {
-        List<LocalNode> nodes = ring.grow(2);
-        nodes.getFirst().ringpull("add", folder(shards(2, "", 0, 0)), "--name", "tuned");
-        nodes.getLast().ringpull("pull", "ring://tuned");
-        Map<String, byte[]> tuned = shards(1, "", 0, 1);
-        nodes.getFirst().ringpull("add", folder(tuned), "--name", "tuned");
-        nodes.getLast().stop();
-        Path file = nodes.getLast()
-                .config()
-                .directory()
-                .resolve("state/published")
-                .resolve(Digest.of("ring://tuned".getBytes(StandardCharsets.UTF_8))
-                        .hex());
-        PublishedVersion.Builder record = PublishedVersion.parseFrom(Files.readAllBytes(file)).toBuilder();
-        assertThat(record.getDeltas(0).getMoreBaseDigestsList()).isNotEmpty();
-        record.getDeltasBuilder(0).clearMoreBaseDigests();
-        Files.write(file, record.build().toByteArray());
-
-        assertThat(reusedBytes(ring.join(nodes.getLast().config()), tuned)).isZero();
-    }
-
-    @Test
     void aBaseThatGivesNoDeltaSaysWhy() throws Exception {
         LocalNode node = ring.grow(1).getFirst();
-        node.ringpull("add", folder(shards(2, "", 0, 0)), "--name", "base");
+        node.ringpull("add", folder(shards(2, "", 0, 0)), "--name", "base", "--copies=1");
 
-        assertThat(node.ringpull("add", folder(shards(1, "a.b.", 0, 0)), "--name", "x", "--base", "base")
+        assertThat(node.ringpull("add", folder(shards(1, "a.b.", 0, 0)), "--name", "x", "--copies=1", "--base", "base")
                         .err())
                 .contains("model-0-of-1.safetensors has no delta: no file of the base has its path");
-        assertThat(node.ringpull("add", folder(shards(3, "", 0, TENSORS)), "--name", "x", "--base", "base")
+        assertThat(node.ringpull(
+                                "add", folder(shards(3, "", 0, TENSORS)), "--name", "x", "--copies=1", "--base", "base")
                         .err())
                 .contains("would not save half", "2 more files");
-        assertThat(node.ringpull("add", folder(shards(3, "", 500, 0)), "--name", "x")
+        assertThat(node.ringpull("add", folder(shards(3, "", 500, 0)), "--name", "x", "--copies=1")
                         .err())
                 .as("without --base")
                 .isEmpty();
@@ -170,9 +150,10 @@ class TensorDeltasTest extends LocalRingFixture {
     void rolloutsAndTracesCountTheBytesOfTheDelta() throws Exception {
         List<LocalNode> nodes = ring.grow(2);
         LocalNode trainer = nodes.getFirst();
-        trainer.ringpull("add", folder(shards(1, "", 0, 0)), "--name", "tuned");
+        trainer.ringpull("add", folder(shards(1, "", 0, 0)), "--name", "tuned", "--copies=1");
         trainer.ringpull("pull", "--everywhere", "ring://tuned");
-        long deltaBytes = trainer.ringpull("add", folder(shards(1, "", 0, 5)), "--name", "tuned", "--json")
+        long deltaBytes = trainer.ringpull(
+                        "add", folder(shards(1, "", 0, 5)), "--name", "tuned", "--copies=1", "--json")
                 .json()
                 .path("moved_bytes")
                 .asLong();

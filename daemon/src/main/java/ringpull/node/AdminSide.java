@@ -114,7 +114,8 @@ final class AdminSide {
                         new RosterExchange(members.roster, others, config.peer().certified()));
         roster.start(() -> drain.isFinished() || cordon.isFinished());
         Intake intake = new Intake(store, fetching.pulls, ring, published, records, cordon);
-        copying = new CopyService(store, ring, others, published);
+        copying = new CopyService(store, ring, others, intake, published);
+        fetching.published.start(members, copying, meters);
         MountedPages pages = context.parts().add("read-ahead", new MountedPages(store));
         context.parts()
                 .add("mounted pages", Periodic.platform("mounted-pages"))

@@ -548,6 +548,7 @@ final class Daemon implements AutoCloseable {
         metrics.notReady(() -> Optional.of("the daemon is stopping"));
         try {
             stop.run(() -> {
+                fetching.published.beforeStop();
                 beforeLeaving.run();
                 isLeaving = true;
             });

@@ -225,9 +225,7 @@ final class FetchSide {
                         signatures,
                         this::newHolderWait,
                         new PublishedPatterns(config.hub().published())),
-                new Abbreviations(
-                        store, journal, names, name -> published.names().versions(name)));
-        published.start(members, meters.problems());
+                new Abbreviations(store, journal, names, published));
         live.follow(LiveConfig.Part.REGISTRIES, parts, next -> registries.prepare(next.registries()));
         live.follow(LiveConfig.Part.REGISTRIES, parts, next -> gateways.prepare(next.registries()));
         live.follow(

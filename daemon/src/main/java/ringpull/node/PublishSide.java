@@ -1,9 +1,11 @@
 package ringpull.node;
 
+import java.util.Map;
 import io.grpc.BindableService;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
@@ -11,36 +13,49 @@ import org.jspecify.annotations.Nullable;
 import ringpull.api.admin.PublishService;
 import ringpull.catalog.publish.MemberNamesService;
 import ringpull.catalog.publish.PublishedNames;
-import ringpull.catalog.publish.Solitude;
+import ringpull.catalog.publish.RingPictures;
+import ringpull.catalog.publish.VersionCopier;
+import ringpull.catalog.resolve.Abbreviations;
 import ringpull.catalog.tag.Tags;
 import ringpull.cluster.ring.MemberId;
+import ringpull.core.blob.Digest;
 import ringpull.core.blob.ImageName;
+import ringpull.core.metrics.Meters;
 import ringpull.core.metrics.ProblemList;
 import ringpull.core.text.Problem;
+import ringpull.store.PinOwner;
 
 /** Wires {@code ring://} names. Their components are created when a command or a member first uses a name. */
 @SuppressWarnings("try") // only the daemon's Closer calls close
-final class PublishSide implements AutoCloseable {
+final class PublishSide implements Abbreviations.PublishedVersions, AutoCloseable {
     private final Supplier<PublishedNames> create;
     private final MemberNamesService service;
     private final Path folder;
+    private final boolean hasPins;
     private final Thread restoring = Thread.ofVirtual().name("published-names").unstarted(() -> names().restore());
     private volatile @Nullable PublishedNames names;
+    private volatile @Nullable VersionCopier copier;
 
     /** @param fetching is used only after the daemon has constructed it */
     PublishSide(NodeContext node, MemberSide members, FetchSide fetching) {
         folder = node.state("published");
+        hasPins = !node.store().pins().of(PinOwner.Kind.PUBLISHER).isEmpty();
         String cluster = node.config().ring().cluster();
         Predicate<MemberId> isTrusted =
                 id -> members.swarm.member(id).isPresent() && !node.reputation().isQuarantined(id);
-        Solitude solitude = new Solitude(members.ring, members.roster, node.state("names-in-ring"));
+        RingPictures pictures = new RingPictures(
+                members.ring,
+                members.roster,
+                () -> node.live().of(LiveConfig.Part.SEEDS).ring().seeds(),
+                node.config().peer().certified() && node.config().ring().remoteCommands());
         create = () -> {
             PublishedNames created = new PublishedNames(new PublishedNames.Parts(
                     folder,
                     cluster,
                     members.ring,
                     isTrusted,
-                    solitude,
+                    pictures,
+                    () -> Objects.requireNonNull(copier),
                     fetching.records,
                     node.store(),
                     fetching.pulls,
@@ -53,11 +68,14 @@ final class PublishSide implements AutoCloseable {
         service = new MemberNamesService(cluster, isTrusted, this::names);
     }
 
-    /** Called when the download side is complete. */
-    void start(MemberSide members, ProblemList problems) {
+    /** Called when the daemon can download and hand over content. */
+    void start(MemberSide members, VersionCopier versions, Meters meters) {
+        copier = versions;
         members.serve(service);
-        problems.watch(ProblemList.Kind.RING, this::problems);
-        if (Files.isDirectory(folder)) {
+        meters.problems().watch(ProblemList.Kind.RING, this::problems);
+        Map.of("copies_missing", false, "lost", true)
+                .forEach((state, areLost) -> meters.gauge("ringpull.published.versions", this, side -> side.count(areLost), state));
+        if (Files.isDirectory(folder) || hasPins) {
             restoring.start();
         }
     }
@@ -67,6 +85,16 @@ final class PublishSide implements AutoCloseable {
             names = create.get();
         }
         return names;
+    }
+
+    @Override
+    public List<String> of(String name) throws InterruptedException {
+        return names().versions(name);
+    }
+
+    @Override
+    public boolean isRemoved(String name, Digest root) throws InterruptedException {
+        return names().isRemoved(name, root);
     }
 
     /** Resolves published names as well as these tags. */
@@ -94,6 +122,22 @@ final class PublishSide implements AutoCloseable {
     private List<Problem> problems() {
         PublishedNames created = names;
         return created == null ? List.of() : created.problems();
+    }
+
+    private long count(boolean areLost) {
+        PublishedNames created = names;
+        return created == null ? 0 : created.loop().count(areLost);
+    }
+
+    void beforeStop() {
+        PublishedNames created = names;
+        try {
+            if (created != null) {
+                created.beforeStop();
+            }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
     }
 
     /** The service for the control socket. */

@@ -88,6 +88,11 @@ final class BlobPins {
         this.lasting = lasting;
     }
 
+    /** Whether a published name keeps versions here. */
+    boolean keepsVersions() {
+        return lasting.get().stream().anyMatch(pin -> pin.owner() == PinOwner.Kind.PUBLISHER);
+    }
+
     void limitBy(Supplier<BlobLimit> limit) {
         blobLimit = limit;
     }

@@ -518,6 +518,10 @@ public abstract class FileBlobStore implements BlobStore {
         return namedContent;
     }
 
+    public final StateDisk disk() {
+        return layout.disk;
+    }
+
     public final PageBudget pages() {
         return pins.pages;
     }

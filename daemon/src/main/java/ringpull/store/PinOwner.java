@@ -40,7 +40,7 @@ public final class PinOwner implements AutoCloseable {
 
     /** Who holds a pin. All but a command keep theirs through {@link Pins}. */
     public enum Kind {
-        /** Keeps the last versions that this node has published under a name. */
+        /** Keeps a version for its published name, as long as the name's record says so. */
         PUBLISHER,
         OPERATOR,
         PREFETCH,
@@ -193,7 +193,8 @@ public final class PinOwner implements AutoCloseable {
                     + (lasting == 0
                             ? ""
                             : "; pinned content uses " + size(lasting)
-                                    + " (see ringpull ls, and release some with ringpull rm or unpin)")
+                                    + " (see ringpull ls, and release some with ringpull rm or unpin"
+                                    + (pins.keepsVersions() ? ", or publish with a lower --keep)" : ")"))
                     + ". To make space, " + limit.advice(LongMath.saturatedAdd(pinned, neededBytes)));
         }
     }

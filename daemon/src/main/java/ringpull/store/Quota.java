@@ -179,7 +179,8 @@ final class Quota {
         throw new StoreFull("not enough space for " + what + ", " + bytes + " bytes: " + load.promised.bytes()
                 + " bytes are used or reserved of the current limit of " + limitBytes
                 + ", and after evicting all unused blobs " + missingBytes + " bytes would still be missing: "
-                + capacity.advice(limitBytes + missingBytes));
+                + capacity.advice(limitBytes + missingBytes)
+                + (pins.keepsVersions() ? ". Published versions are pinned: release some with ringpull rm, or publish with a lower --keep" : ""));
     }
 
     /**

@@ -136,7 +136,17 @@ public final class TestDaemon implements AutoCloseable {
                         Optional.empty(),
                         () -> Duration.ZERO,
                         new PublishedPatterns(List.of())),
-                new Abbreviations(store, journal, names, _ -> List.of()));
+                new Abbreviations(store, journal, names, new Abbreviations.PublishedVersions() {
+                    @Override
+                    public List<String> of(String name) {
+                        return List.of();
+                    }
+
+                    @Override
+                    public boolean isRemoved(String name, Digest root) {
+                        return false;
+                    }
+                }));
         boolean bound = false;
         try {
             server = ControlServer.bind(

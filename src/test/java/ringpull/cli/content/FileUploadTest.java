@@ -5,6 +5,8 @@ import static java.nio.file.StandardCopyOption.ATOMIC_MOVE;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import java.io.Writer;
+import java.io.PrintWriter;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -88,19 +90,23 @@ class FileUploadTest {
     void aChangeBetweenTwoFilesFailsAndNamesTheFile(String how, String message) throws Exception {
         Path latest = Files.createSymbolicLink(temp.resolve("latest"), step("one"));
         AtomicInteger files = new AtomicInteger();
-        FileUpload.Space beforeEachFile = _ -> {
-            try {
-                if (files.incrementAndGet() == 2) {
-                    change(how, latest);
+        // The command prints a line after each file.
+        PrintWriter afterEachFile = new PrintWriter(Writer.nullWriter()) {
+            @Override
+            public void println(String line) {
+                try {
+                    if (files.incrementAndGet() == 1) {
+                        change(how, latest);
+                    }
+                } catch (IOException | InterruptedException e) {
+                    throw new AssertionError(e);
                 }
-            } catch (IOException | InterruptedException e) {
-                throw new AssertionError(e);
             }
         };
 
         try (AddClient port = AddClient.connect(node.socket())) {
-            FileUpload adding = new FileUpload(port, Optional.empty(), false);
-            assertThatThrownBy(() -> adding.store(FolderFiles.of(latest, TreeRules.DEFAULT), beforeEachFile))
+            FileUpload adding = new FileUpload(port, Optional.of(afterEachFile), false);
+            assertThatThrownBy(() -> adding.store(FolderFiles.of(latest, TreeRules.DEFAULT)))
                     .isInstanceOf(FolderFiles.Changed.class)
                     .hasMessageStartingWith(latest + "/" + message);
         }
@@ -120,7 +126,7 @@ class FileUploadTest {
 
         try (AddClient port = AddClient.connect(node.socket())) {
             assertThat(new FileUpload(port, Optional.empty(), false)
-                            .store(found, _ -> {})
+                            .store(found)
                             .root())
                     .hasToString(root);
         }

@@ -168,7 +168,7 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
             String name = node.completed(request.getName());
             var _ = NamePattern.parse(name);
             Selection selection = others.select(request.getOn(), true);
-            return new RingRelease(node, others).run(selection, name, namesOnOthers(name));
+            return new RingRelease(node, others, request.getOn().isEmpty()).run(selection, name, namesOnOthers(name));
         });
     }
 
@@ -210,7 +210,7 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
 
     @Override
     public void forget(ForgetRequest request, StreamObserver<ForgetReply> caller) {
-        answers.send(caller, () -> roster.forget(request.getNodes()));
+        answers.send(caller, () -> roster.forget(request.getNodes(), node.withdrawals()));
     }
 
     @Override

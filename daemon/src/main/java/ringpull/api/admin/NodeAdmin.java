@@ -31,6 +31,7 @@ import ringpull.catalog.name.NamePattern;
 import ringpull.catalog.name.NameRecorder;
 import ringpull.catalog.name.Removal;
 import ringpull.catalog.publish.PublishedNames;
+import ringpull.catalog.publish.Withdrawals;
 import ringpull.cluster.ring.Holders;
 import ringpull.cluster.ring.MemberId;
 import ringpull.cluster.ring.Membership;
@@ -294,49 +295,49 @@ public final class NodeAdmin {
         }
         List<NamePattern> patterns =
                 request.getNamesList().stream().map(NamePattern::parse).toList();
-        return request.getUnnamedCopiesCount() > 0
-                ? removeCopies(request, patterns, caller)
-                : remove(request, patterns, request.getForce() ? Set.of() : currentVersions(patterns), caller);
+        if (request.getUnnamedCopiesCount() > 0) {
+            return removeCopies(request, patterns, caller);
+        }
+        List<NamedContent> versions = publishedVersions(patterns);
+        if (versions.isEmpty() && request.getNamesList().stream().noneMatch(Withdrawals::isPublished)) {
+            return remove(request, patterns, Map.of(), caller);
+        }
+        Withdrawals withdrawals = withdrawals();
+        boolean isEverywhere = request.getEverywhere() && request.getOn().isEmpty();
+        List<NamedContent> pinned = isEverywhere ? List.of() : withdrawals.pinnedHere(versions);
+        NodeRemoval removal = remove(
+                request,
+                patterns.stream()
+                        .map(pattern ->
+                                Withdrawals.isPublished(pattern.toString()) ? withdrawals.withModels(pattern) : pattern)
+                        .toList(),
+                request.getForce() ? Map.of() : withdrawals.refusals(versions, patterns, isEverywhere),
+                caller);
+        withdrawals.afterRelease(pinned);
+        return removal;
     }
 
-    /**
-     * The ids of the current versions that these patterns select apart from their whole published names. This asks other members, because
-     * a node's own record of a name may be outdated.
-     */
-    private Set<String> currentVersions(List<NamePattern> patterns) throws IOException, InterruptedException {
-        List<NamePattern> ofVersions = new ArrayList<>();
-        List<NamePattern> ofNames = new ArrayList<>();
-        for (NamePattern pattern : patterns) {
-            boolean isVersion = pattern.isDigest()
-                    || Reference.parse(pattern.toString()).versioned().isPresent();
-            (isVersion ? ofVersions : ofNames).add(pattern);
-        }
-        if (ofVersions.isEmpty()) {
-            return Set.of();
-        }
-        Map<String, List<NamedContent>> byName = names.holdings()
-                .entries(header -> Reference.parse(header.name()) instanceof Reference.Published
-                        && ofVersions.stream().anyMatch(pattern -> pattern.selects(header))
-                        && ofNames.stream().noneMatch(pattern -> pattern.selects(header)))
+    Withdrawals withdrawals() {
+        return published.get().withdrawals();
+    }
+
+    /** The headers of the versions of published names that these patterns select on this node. */
+    private List<NamedContent> publishedVersions(List<NamePattern> patterns) throws IOException {
+        return names.holdings()
+                .entries(header -> Withdrawals.isPublished(header.name())
+                        && patterns.stream().anyMatch(pattern -> pattern.selects(header)))
                 .map(entry -> entry.content().header())
-                .collect(Collectors.groupingBy(NamedContent::name));
-        Set<String> ids = new HashSet<>();
-        for (Map.Entry<String, List<NamedContent>> name : byName.entrySet()) {
-            String current = published.get().versions(name.getKey()).getFirst();
-            name.getValue().stream()
-                    .filter(header -> header.version().equals(current))
-                    .forEach(header -> ids.add(header.id()));
-        }
-        return ids;
+                .toList();
     }
 
     private synchronized NodeRemoval remove(
-            RemoveRequest request, List<NamePattern> patterns, Set<String> current, String caller) throws IOException {
+            RemoveRequest request, List<NamePattern> patterns, Map<String, String> refusals, String caller)
+            throws IOException {
         for (NamePattern pattern : patterns) {
             refuseIfAmbiguous(pattern);
         }
         NodeRemoval removal = new Removal(store, names.holdings(), request.getDryRun(), request.getForce())
-                .keeping(current)
+                .keeping(refusals)
                 .run(patterns, listener::removing)
                 .setNode(name())
                 .build();
@@ -465,7 +466,7 @@ public final class NodeAdmin {
     }
 
     /** Like {@link #release}, as one of several nodes. Not all of them need to have the pin. */
-    PinReply releaseAny(PinRequest request) throws IOException {
+    PinReply releaseAny(PinRequest request) throws IOException, InterruptedException {
         try {
             return release(request);
         } catch (StatusRuntimeException e) {
@@ -476,15 +477,29 @@ public final class NodeAdmin {
         }
     }
 
-    synchronized PinReply release(PinRequest request) throws IOException {
+    PinReply release(PinRequest request) throws IOException, InterruptedException {
         NamePattern pattern = NamePattern.parse(request.getName());
+        List<NamedContent> versions = request.getEverywhere() ? List.of() : publishedVersions(List.of(pattern));
+        if (versions.isEmpty()) {
+            return release(pattern, List.of());
+        }
+        List<NamedContent> pinned = withdrawals().pinnedHere(versions);
+        PinReply reply = release(pattern, withdrawals().needed(pinned));
+        withdrawals().afterRelease(pinned);
+        return reply;
+    }
+
+    /** @param needed published versions whose names keep their pins */
+    private synchronized PinReply release(NamePattern pattern, List<NamedContent> needed) throws IOException {
         List<Pins.Pin> pins = names.holdings()
                 .select(pattern)
                 .flatMap(entry -> entry.pins().stream())
                 .toList();
         PinReply.Builder reply = PinReply.newBuilder();
         for (Pins.Pin pin : pins) {
-            if (pin.owner() == PinOwner.Kind.OPERATOR || pin.owner() == PinOwner.Kind.PUBLISHER) {
+            boolean isNeeded = needed.stream()
+                    .anyMatch(version -> version.id().equals(pin.content().id()));
+            if (pin.owner() == PinOwner.Kind.OPERATOR || (pin.owner() == PinOwner.Kind.PUBLISHER && !isNeeded)) {
                 store.pins().release(pin);
                 listener.unpinned(pin.content());
                 log.info("unpinned {} ({})", pin.content().name(), pin.content().version());
@@ -495,6 +510,15 @@ public final class NodeAdmin {
             throw Status.NOT_FOUND
                     .withDescription(pattern + " is not pinned on this node: see ringpull ls")
                     .asRuntimeException();
+        }
+        needed.stream()
+                .map(NamedContent::name)
+                .distinct()
+                .forEach(name ->
+                        reply.addNotes(name + " keeps a copy on this node, which stays pinned: run ringpull drain"
+                                + " before you remove the node, or give up all copies with unpin --everywhere"));
+        if (reply.getEntriesCount() == 0 && !needed.isEmpty()) {
+            throw Status.FAILED_PRECONDITION.withDescription(reply.getNotes(0)).asRuntimeException();
         }
         if (reply.getEntriesCount() == 0) {
             List<String> points = pins.stream()

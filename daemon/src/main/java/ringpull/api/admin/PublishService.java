@@ -1,15 +1,12 @@
 package ringpull.api.admin;
 
 import io.grpc.stub.StreamObserver;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Supplier;
-import ringpull.catalog.name.CommandPins;
 import ringpull.catalog.publish.NameHistory;
 import ringpull.catalog.publish.PublishedNames;
 import ringpull.cluster.rpc.Answers;
 import ringpull.core.blob.Digest;
-import ringpull.store.PinOwner;
 import ringpull.v1.NewestReply;
 import ringpull.v1.NewestRequest;
 import ringpull.v1.PublishReply;
@@ -34,9 +31,8 @@ public final class PublishService extends PublishingGrpc.PublishingImplBase {
 
     @Override
     public void prepare(PublishRequest request, StreamObserver<PublishReply> caller) {
-        PinOwner command = Objects.requireNonNull(CommandPins.OF_CALL.get());
         answers.send(caller, () -> {
-            names.get().publisher().prepare(request, command);
+            names.get().publisher().prepare(request);
             return PublishReply.getDefaultInstance();
         });
     }
@@ -66,18 +62,10 @@ public final class PublishService extends PublishingGrpc.PublishingImplBase {
         waits.send(
                 caller,
                 () -> names.get()
-                        .written(
+                        .written()
+                        .add(
                                 request.getName(),
                                 Digest.parse(request.getRoot()),
                                 Digest.tryParse(request.getReplacedRoot())));
-    }
-
-    @Override
-    public void makeRoom(PublishRequest request, StreamObserver<PublishReply> caller) {
-        PinOwner command = Objects.requireNonNull(CommandPins.OF_CALL.get());
-        answers.send(caller, () -> {
-            names.get().publisher().makeRoom(request.getName(), request.getSizeBytes(), command);
-            return PublishReply.getDefaultInstance();
-        });
     }
 }

@@ -13,14 +13,19 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import ringpull.api.members.OtherMembers;
 import ringpull.api.members.Selection;
+import ringpull.catalog.name.NamePattern;
 import ringpull.catalog.name.Removal;
+import ringpull.catalog.publish.Withdrawals;
+import ringpull.catalog.publish.record.NameVersion;
 import ringpull.cluster.ring.Member;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.Reference;
 import ringpull.core.limits.Wait;
 import ringpull.core.text.SafeText;
+import ringpull.store.NamedContent;
 import ringpull.v1.MemberAdminGrpc;
 import ringpull.v1.NodeRemoval;
 import ringpull.v1.RemoveReply;
@@ -83,12 +88,43 @@ final class RingRemoval {
 
         List<NodeRemoval.Builder> removals = new ArrayList<>(answered.values());
         removals.add(own);
+        boolean isRefused = removals.stream().anyMatch(removal -> removal.getRefusalsCount() > 0);
+        List<String> removed = removals.stream()
+                .flatMap(removal -> removal.getNamesList().stream())
+                .toList();
+        // A command that was refused altogether has changed nothing.
+        if (selection.isPresent()
+                && request.getOn().isEmpty()
+                && !request.getDryRun()
+                && !(isRefused && removed.isEmpty())) {
+            withdraw(request, removed, unknown);
+        }
         removals.stream()
                 .filter(removal -> removal.getNamesCount() + removal.getRefusalsCount() + removal.getBlobs() > 0)
                 .sorted(Comparator.comparing(NodeRemoval.Builder::getNode))
                 .forEach(reply::addNodes);
         unknown.stream().map(RingRemoval::reported).distinct().forEach(reply::addUnknown);
         return reply.setDryRun(request.getDryRun()).build();
+    }
+
+    private void withdraw(RemoveRequest request, List<String> removed, Set<String> unknown)
+            throws IOException, InterruptedException {
+        if (Stream.concat(removed.stream(), request.getNamesList().stream()).noneMatch(Withdrawals::isPublished)) {
+            return;
+        }
+        List<NamePattern> patterns =
+                request.getNamesList().stream().map(NamePattern::parse).toList();
+        Withdrawals.Withdrawn withdrawn =
+                node.withdrawals().withdraw(patterns, removed, NameVersion.State.REMOVED, !request.getForce());
+        for (NamedContent version : withdrawn.versions()) {
+            if (unknown.removeIf(name -> NamePattern.parse(name).selects(version))) {
+                own.addNames(version.name()); // no node had its files any more
+            }
+        }
+        withdrawn
+                .unconfirmed()
+                .forEach(name -> own.addRefusals("too few nodes have recorded that " + name
+                        + " was removed: see ringpull members, and run the command again"));
     }
 
     /** @param onNode what the answering node calls a name */

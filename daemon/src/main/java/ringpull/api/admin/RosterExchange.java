@@ -1,5 +1,6 @@
 package ringpull.api.admin;
 
+import com.google.common.collect.Sets;
 import io.grpc.Status;
 import java.io.IOException;
 import java.time.Duration;
@@ -15,6 +16,7 @@ import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import ringpull.api.members.OtherMembers;
+import ringpull.catalog.publish.Withdrawals;
 import ringpull.cluster.ring.Member;
 import ringpull.cluster.ring.Membership;
 import ringpull.cluster.ring.wire.Roster;
@@ -96,14 +98,15 @@ public final class RosterExchange implements AutoCloseable {
         }
     }
 
-    ForgetReply forget(String hostList) throws IOException, InterruptedException {
+    ForgetReply forget(String hostList, Withdrawals published) throws IOException, InterruptedException {
         Set<String> names = new TreeSet<>(HostList.expand(hostList));
         if (!roster.hasJoined()) {
             throw Answers.refusal(
                     "this node does not know the members of its ring yet: try again later, or on another node");
         }
         catchUp();
-        List<String> refused = roster.forget(names);
+        Set<String> witnesses = published.witnesses(names);
+        List<String> refused = roster.forget(Sets.difference(names, witnesses));
         List<String> live = roster.members().stream()
                 .map(state -> state.member().name())
                 .filter(refused::contains)
@@ -119,6 +122,7 @@ public final class RosterExchange implements AutoCloseable {
                     .asRuntimeException();
         }
         roster.save();
+        published.forget(witnesses);
         return ForgetReply.newBuilder()
                 .addAllForgotten(names)
                 .addAllMissed(exchange(

@@ -576,10 +576,6 @@ public final class ControlClient implements AutoCloseable {
         var _ = publishing(stub -> stub.prepare(request));
     }
 
-    public void makeRoom(PublishRequest request) throws CommandFailed {
-        var _ = publishing(stub -> stub.makeRoom(request));
-    }
-
     public NewestReply newest(NewestRequest request) throws CommandFailed {
         return publishing(stub -> stub.newest(request));
     }

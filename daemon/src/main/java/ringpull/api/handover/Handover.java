@@ -35,6 +35,8 @@ import ringpull.catalog.name.DefaultPins;
 import ringpull.catalog.name.Holdings;
 import ringpull.catalog.name.NameRecorder;
 import ringpull.catalog.publish.PublishedNames;
+import ringpull.catalog.publish.record.NameRecord;
+import ringpull.catalog.publish.record.RecordCodec;
 import ringpull.cluster.home.HomeAnswers;
 import ringpull.cluster.ring.Holders;
 import ringpull.cluster.ring.Member;
@@ -394,7 +396,7 @@ final class Handover {
     }
 
     /** A pin that this node took over in another member's cordon still belongs to that cordon, as long as that member is in the ring. */
-    private List<HandoverBatch> batches(Holdings.Entry entry, List<BlobSummary> blobs) throws IOException {
+    private List<HandoverBatch> batches(Holdings.Entry entry, List<BlobSummary> blobs) {
         Map<String, List<Pins.Pin>> byCordon = entry.pins().stream()
                 .filter(CordonPins::isHandedOver)
                 .collect(Collectors.groupingBy(
@@ -422,21 +424,24 @@ final class Handover {
                         .allMatch(DefaultPins::isOne);
     }
 
-    private int keptVersions(List<Pins.Pin> pins) throws IOException {
-        int keep = 0;
-        for (Pins.Pin pin : pins) {
-            if (pin.owner() == PinOwner.Kind.PUBLISHER) {
-                keep = Math.max(keep, published.publisher().keptVersions(pin));
-            }
-        }
-        return keep;
+    private int keptVersions(List<Pins.Pin> pins) {
+        return pins.stream()
+                .filter(pin -> pin.owner() == PinOwner.Kind.PUBLISHER)
+                .mapToInt(pin -> Math.max(
+                        1,
+                        published
+                                .record(pin.content().name())
+                                .map(NameRecord::keptVersions)
+                                .orElse(NameRecord.DEFAULT_KEEP)))
+                .max()
+                .orElse(0);
     }
 
     private TakeRequest request(HandoverBatch batch) {
         TakeRequest.Builder request =
                 batch.request(store).setIsDefaultPin(batch.isPinned() && hasOnlyDefaultPins(batch.content()));
         if (Reference.parse(batch.content().name()) instanceof Reference.Published) {
-            published.record(batch.content().name()).ifPresent(request::setPublished);
+            published.record(batch.content().name()).map(RecordCodec::encode).ifPresent(request::setPublished);
         }
         return request.build();
     }

@@ -24,6 +24,7 @@ import ringpull.catalog.image.PartProgress;
 import ringpull.catalog.image.PullFailed;
 import ringpull.catalog.name.DefaultPins;
 import ringpull.catalog.publish.PublishedNames;
+import ringpull.catalog.publish.record.RecordCodec;
 import ringpull.cluster.ring.Restriction;
 import ringpull.cluster.ring.wire.RingNode;
 import ringpull.cluster.swarm.wire.SwarmDecoder;
@@ -100,7 +101,7 @@ public final class Intake {
         Map<ContentPart, Source> missing = new LinkedHashMap<>();
         boolean isKept = request.getPin() || request.getKeep() > 0;
         if (request.hasPublished()) {
-            published.get().learn(request.getPublished());
+            var _ = published.get().learn(request.getPublished());
         }
         try (PinOwner pins = store.pinOwner()) {
             if (request.getPin()) {
@@ -108,10 +109,9 @@ public final class Intake {
             }
             Map<Digest, Long> sizes = new HashMap<>();
             blobs.keySet().forEach(blob -> sizes.put(blob.digest(), blob.sizeBytes()));
-            if (request.getIsNextVersion()) {
-                published.get().copies().reserve(content.name(), sizes, pins);
-            } else {
-                pins.pin(sizes);
+            pins.pin(sizes);
+            if (request.getIsDefaultCopy()) {
+                space.checkRoomForMounts(sizes);
             }
             blobs.keySet().stream()
                     .filter(blob -> store.summary(blob.digest()).isEmpty())
@@ -134,7 +134,11 @@ public final class Intake {
                                     : " without evicting last copies: ")
                             + store.capacity().advice(0));
                 }
-                if (request.getMayEvict() && PublishedNames.isVersion(content, request.getPublished())) {
+                if (request.getDeltasCount() > 0) {
+                    published.get().offerDeltas(Digest.parse(content.version()), request.getDeltasList());
+                } else if (request.getMayEvict()
+                        && PublishedNames.isVersion(
+                                content, request.getPublished().getRoot())) {
                     useDeltas(request.getPublished());
                 }
                 try {
@@ -206,7 +210,7 @@ public final class Intake {
         String suffix = CordonPins.keySuffix(request.getCordon());
         keep(present, request.getPin(), (request.getIsDefaultPin() ? DefaultPins.key(content) : content.id()) + suffix);
         if (request.getKeep() > 0) {
-            published.get().copies().pin(content, request.getKeep(), suffix);
+            published.get().pins().pin(content, request.getKeep(), suffix);
         }
     }
 
@@ -238,7 +242,7 @@ public final class Intake {
     /** This node's record of the content's name, if that is a published one, or of the name that it is the current model of. */
     public Optional<PublishedVersion> publishedVersion(NamedContent content) {
         return switch (Reference.parse(content.name())) {
-            case Reference.Published name -> published.get().record(name.text());
+            case Reference.Published name -> published.get().record(name.text()).map(RecordCodec::encode);
             case Reference.Model model
             when content.kind() == NamedContent.Kind.MODEL -> {
                 String repository = ModelName.of(model).repository();
@@ -247,7 +251,8 @@ public final class Intake {
                                 .get()
                                 .record(Reference.Published.of(name).text())
                                 .stream())
-                        .filter(record -> PublishedNames.isVersion(content, record))
+                        .map(RecordCodec::encode)
+                        .filter(record -> PublishedNames.isVersion(content, record.getRoot()))
                         .findFirst();
             }
             default -> Optional.empty();

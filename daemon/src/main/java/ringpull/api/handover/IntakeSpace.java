@@ -16,6 +16,7 @@ import java.util.stream.Stream;
 import ringpull.catalog.publish.PublishedNames;
 import ringpull.cluster.ring.MemberId;
 import ringpull.cluster.ring.wire.RingNode;
+import ringpull.cluster.rpc.Answers;
 import ringpull.core.blob.Digest;
 import ringpull.core.limits.Caches;
 import ringpull.core.manifest.ContentPart;
@@ -79,6 +80,21 @@ final class IntakeSpace {
             promised.addAll(missing);
         }
         return lackingBytes <= 0;
+    }
+
+    /** Refuses a copy that no command has asked for, if pins would then fill more than half of the store. */
+    void checkRoomForMounts(Map<Digest, Long> blobs) {
+        long newBytes = blobs.entrySet().stream()
+                .filter(blob -> !store.hasLastingPin(blob.getKey()))
+                .mapToLong(Map.Entry::getValue)
+                .sum();
+        if (newBytes > 0
+                && store.pins().pinnedBytes() + newBytes > store.capacity().bytes() / 2) {
+            throw Answers.refusal(
+                    "the copy would leave less than half of its store for mounts and the cache: pass --copies"
+                            + " to demand it, or "
+                            + store.capacity().advice(2 * (store.pins().pinnedBytes() + newBytes)));
+        }
     }
 
     synchronized void release(Set<ContentPart> parts) {

@@ -200,6 +200,11 @@ public final class NamePattern {
                 };
     }
 
+    /** The same text, selecting more. */
+    public NamePattern or(Predicate<NamedContent> more) {
+        return new NamePattern(reference, selects.or(more), digest);
+    }
+
     public boolean selects(NamedContent content) {
         return selects.test(content)
                 || (ServerNames.isOne(content) && reference.text().equals(ServerNames.typed(content)));

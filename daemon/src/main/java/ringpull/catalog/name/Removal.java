@@ -5,7 +5,6 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -46,7 +45,7 @@ public final class Removal {
 
     private final Map<Digest, Long> partialBytes = new HashMap<>();
 
-    private final Set<String> currentVersions = new HashSet<>();
+    private final Map<String, String> kept = new HashMap<>();
 
     private record Selected(NamedContent header, List<Pins.Pin> pins, List<Digest> blobs) {}
 
@@ -59,9 +58,9 @@ public final class Removal {
         notePartials();
     }
 
-    /** @param ids of the versions that published names resolve to. These are refused */
-    public Removal keeping(Set<String> ids) {
-        currentVersions.addAll(ids);
+    /** @param refusals the ids of published versions that must stay, each with the reason */
+    public Removal keeping(Map<String, String> refusals) {
+        kept.putAll(refusals);
         return this;
     }
 
@@ -191,10 +190,9 @@ public final class Removal {
     }
 
     private boolean mayRemove(Holdings.Entry entry) {
-        if (currentVersions.contains(entry.content().id())) {
-            refuse(entry.content().version() + " is the current version of "
-                    + entry.content().name()
-                    + ": publish another version first, remove the whole name, or add --force");
+        String why = kept.get(entry.content().id());
+        if (why != null) {
+            refuse(why);
             return false;
         }
         Optional<Pins.Pin> obstacle = entry.pins().stream()

@@ -10,6 +10,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import ringpull.catalog.image.ContentPulls;
 import ringpull.catalog.image.PartProgress;
+import ringpull.catalog.publish.record.RecordCodec;
 import ringpull.core.blob.BlobFile;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.Source;
@@ -29,7 +30,7 @@ import ringpull.v1.PublishedVersion;
 
 /** Rebuilds the files of published versions from their deltas, if this node has the base. Thread-safe. */
 final class DeltaRecipes implements Recipes {
-    private static final int OFFERS_MAX = 8 * NameRecords.DELTAS_MAX;
+    private static final int OFFERS_MAX = 8 * RecordCodec.DELTAS_MAX;
 
     private final BlobStore store;
     private final ContentPulls pulls;
@@ -74,13 +75,12 @@ final class DeltaRecipes implements Recipes {
     }
 
     /** Lets later downloads use the deltas of a version. */
-    void offer(PublishedVersion version) {
-        Version offered = new Version(version.toBuilder()
-                .clearEarlierRoots()
-                .clearEarlierPublications()
+    void offer(Digest root, List<PublishedVersion.Delta> deltas) {
+        Version offered = new Version(PublishedVersion.newBuilder()
+                .setRoot(root.toString())
+                .addAllDeltas(deltas)
                 .build());
-        version.getDeltasList()
-                .forEach(delta -> offers.put(Digest.parse(delta.getFileDigest()), new Offer(delta, offered)));
+        deltas.forEach(delta -> offers.put(Digest.parse(delta.getFileDigest()), new Offer(delta, offered)));
     }
 
     /**

@@ -17,6 +17,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import ringpull.catalog.publish.record.RecordCodec;
 import ringpull.core.blob.BlobFile;
 import ringpull.core.blob.Digest;
 import ringpull.core.delta.BaseFiles;
@@ -109,7 +110,7 @@ final class DeltaWriter {
                         || counterpart(file.getKey()).isPresent())
                 .sorted(Comparator.comparingLong(file -> -file.getValue().sizeBytes()))
                 .filter(file -> covered.add(file.getValue().digest()))
-                .limit(NameRecords.DELTAS_MAX)
+                .limit(RecordCodec.DELTAS_MAX)
                 .<Callable<Outcome>>map(
                         file -> () -> attempt(file.getKey(), file.getValue().digest()))
                 .toList();
@@ -155,7 +156,7 @@ final class DeltaWriter {
             }
         }
         List<Digest> used = tensors.usedBases().stream()
-                .limit(NameRecords.BASES_PER_DELTA_MAX)
+                .limit(RecordCodec.BASES_PER_DELTA_MAX)
                 .map(offered::get)
                 .toList();
         if (used.isEmpty() && !isBaseWhole) {
@@ -199,9 +200,9 @@ final class DeltaWriter {
                 return new Outcome.None(
                         path, "it differs so much from the base that a delta would not save half", false);
             }
-            if (baseFiles.addAndGet(old.files().size()) > NameRecords.BASES_MAX) {
+            if (baseFiles.addAndGet(old.files().size()) > RecordCodec.BASES_MAX) {
                 throw new IOException(
-                        "the deltas of a version may use " + NameRecords.BASES_MAX + " base files at most");
+                        "the deltas of a version may use " + RecordCodec.BASES_MAX + " base files at most");
             }
             temporary.position(0);
             Digest delta = parts.store()

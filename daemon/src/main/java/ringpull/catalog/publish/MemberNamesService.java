@@ -8,6 +8,8 @@ import java.time.Duration;
 import java.util.concurrent.Semaphore;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
+import ringpull.catalog.publish.record.NameRecord;
+import ringpull.catalog.publish.record.RecordCodec;
 import ringpull.cluster.ring.MemberId;
 import ringpull.cluster.ring.wire.ControlPort;
 import ringpull.cluster.rpc.CallFailures;
@@ -17,7 +19,6 @@ import ringpull.v1.MemberNamesGrpc;
 import ringpull.v1.NameQuery;
 import ringpull.v1.NameState;
 import ringpull.v1.NameUpdate;
-import ringpull.v1.PublishedVersion;
 
 /** Answers other members' requests about names. Each runs on a virtual thread. */
 public final class MemberNamesService extends MemberNamesGrpc.MemberNamesImplBase {
@@ -40,15 +41,12 @@ public final class MemberNamesService extends MemberNamesGrpc.MemberNamesImplBas
     public void get(NameQuery query, StreamObserver<NameState> caller) {
         boolean waits = query.getWait() && waiting.tryAcquire();
         try {
-            answer(
-                    query.getCluster(),
-                    query.getSender(),
-                    query.getStamp(),
-                    caller,
-                    records -> records.await(
-                            ImageName.checkPublished(query.getName()),
-                            query.getStamp(),
-                            waits ? NameExchange.HELD : Duration.ZERO));
+            answer(query.getCluster(), query.getSender(), caller, published -> {
+                String name = ImageName.checkPublished(query.getName());
+                var _ = published.records().await(name, query.getStamp(), waits ? NameExchange.HELD : Duration.ZERO);
+                return NameExchange.encode(
+                        published.site().reply(name, query.getListsPins()), query.getStamp(), query.getFingerprint());
+            });
         } finally {
             waiting.release(waits ? 1 : 0);
         }
@@ -56,18 +54,18 @@ public final class MemberNamesService extends MemberNamesGrpc.MemberNamesImplBas
 
     @Override
     public void put(NameUpdate update, StreamObserver<NameState> caller) {
-        answer(update.getCluster(), update.getSender(), update.getVersion().getStamp(), caller, records -> {
-            names.get().learn(update.getVersion());
-            return records.find(update.getVersion().getName());
+        answer(update.getCluster(), update.getSender(), caller, published -> {
+            NameRecord sent = published.learn(update.getVersion());
+            return NameExchange.encode(
+                    published.site().reply(sent.name(), true), sent.stamp(), RecordCodec.fingerprint(sent));
         });
     }
 
     private interface Work {
-        PublishedVersion on(NameRecords records) throws IOException, InterruptedException;
+        NameState on(PublishedNames published) throws IOException, InterruptedException;
     }
 
-    private void answer(
-            String ofCluster, ByteString sender, long knownStamp, StreamObserver<NameState> caller, Work work) {
+    private void answer(String ofCluster, ByteString sender, StreamObserver<NameState> caller, Work work) {
         CallFailures.PEER.answer(caller, () -> {
             MemberId from = SwarmDecoder.member(sender);
             if (!ofCluster.equals(cluster) || !ControlPort.speaksAs(from) || !isTrusted.test(from)) {
@@ -75,9 +73,7 @@ public final class MemberNamesService extends MemberNamesGrpc.MemberNamesImplBas
                         .withDescription("this member does not know the sender")
                         .asRuntimeException();
             }
-            PublishedVersion version = work.on(names.get().records());
-            NameState.Builder state = NameState.newBuilder().setStamp(version.getStamp());
-            return (version.getStamp() > knownStamp ? state.setNewer(version) : state).build();
+            return work.on(names.get());
         });
     }
 }

@@ -1,18 +1,16 @@
 package ringpull.catalog.publish;
 
 import java.io.IOException;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.NavigableSet;
 import java.util.Optional;
 import java.util.TreeSet;
-import java.util.concurrent.Future;
-import java.util.concurrent.TimeUnit;
+import ringpull.catalog.publish.keep.Inquiry;
+import ringpull.catalog.publish.keep.Retention;
+import ringpull.catalog.publish.record.NameRecord;
+import ringpull.catalog.publish.record.NameVersion;
 import ringpull.core.blob.ImageName;
 import ringpull.core.limits.Tasks;
-import ringpull.v1.PublishedVersion;
-import ringpull.v1.PublishedVersion.Publication;
 import ringpull.v1.VersionsReply;
 import ringpull.v1.VersionsRequest;
 
@@ -32,8 +30,9 @@ public final class NameHistory {
         request.getNamesList().forEach(name -> all.add(ImageName.checkPublished(name)));
         boolean hasPrefix = !request.getPrefix().isEmpty();
         if (hasPrefix) {
-            published.records().all().stream()
-                    .map(PublishedVersion::getName)
+            published.site().files().all().stream()
+                    .filter(record -> record.history().findAny().isPresent())
+                    .map(NameRecord::name)
                     .filter(name -> name.startsWith(request.getPrefix()))
                     .forEach(all::add);
         }
@@ -42,37 +41,31 @@ public final class NameHistory {
         if (names.size() < all.size()) {
             reply.addNotes("only the versions of the first " + NAMES_MAX + " names are listed: use a longer prefix");
         }
-        Tasks.inParallel(
-                        "versions",
-                        NAMES_AT_ONCE,
-                        names,
-                        name -> () -> published.newest(name, Optional.empty()).getDoubt())
-                .stream()
-                .map(done -> done.state() == Future.State.SUCCESS
-                        ? done.resultNow()
-                        : String.valueOf(done.exceptionNow().getMessage()))
-                .filter(doubt -> !doubt.isEmpty())
+        List<Inquiry> inquiries = Tasks.results(
+                Tasks.inParallel(
+                        "versions", NAMES_AT_ONCE, names, name -> () -> Inquiry.census(published.site(), name)),
+                Tasks::asIOException);
+        inquiries.stream()
+                .flatMap(census -> published.doubt(census).stream())
                 .findFirst()
-                .ifPresent(doubt -> reply.addNotes("there may be newer versions: " + doubt));
-        for (String name : names) {
-            add(published.records().find(name), hasPrefix ? RECENT : Integer.MAX_VALUE, reply);
-        }
+                .ifPresent(doubt -> reply.addNotes("there may be newer versions: " + doubt.why()));
+        inquiries.forEach(census -> add(census, hasPrefix ? RECENT : Integer.MAX_VALUE, reply));
         return reply.build();
     }
 
-    private static void add(PublishedVersion record, int versionsMax, VersionsReply.Builder reply) {
-        Map<String, Publication> publications = new HashMap<>();
-        NameRecords.publications(record).forEach(one -> publications.putIfAbsent(one.getRoot(), one));
-        VersionPins.history(record).stream().limit(versionsMax).forEach(root -> {
-            VersionsReply.Version.Builder version = reply.addVersionsBuilder()
-                    .setName(record.getName())
-                    .setVersion(root)
-                    .setCurrent(root.equals(record.getRoot()));
-            Publication known = publications.get(root);
-            if (known != null) {
-                version.setPublishedMs(TimeUnit.MICROSECONDS.toMillis(known.getStamp()))
-                        .setPublisher(known.getPublisher());
-            }
+    private static void add(Inquiry census, int versionsMax, VersionsReply.Builder reply) {
+        NameRecord record = census.record();
+        List<NameVersion> kept = record.kept();
+        record.history().limit(versionsMax).forEach(version -> {
+            VersionsReply.Version.Builder row = reply.addVersionsBuilder()
+                    .setName(record.name())
+                    .setVersion(version.root().toString())
+                    .setCurrent(record.current().equals(Optional.of(version)))
+                    .setPublisher(version.publisher())
+                    .setPod(version.pod())
+                    .setCopies(census.copies(version.root()).size())
+                    .setWantedCopies(kept.contains(version) ? Retention.wantedCopies(census, version) : 0);
+            version.published().ifPresent(time -> row.setPublishedMs(time.toEpochMilli()));
         });
     }
 }

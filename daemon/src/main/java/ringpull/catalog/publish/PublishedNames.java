@@ -6,20 +6,31 @@ import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.Collection;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.concurrent.TimeUnit;
+import java.util.concurrent.Callable;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 import ringpull.catalog.image.ContentPulls;
 import ringpull.catalog.image.PullFailed;
 import ringpull.catalog.name.NameRecorder;
+import ringpull.catalog.publish.keep.Inquiry;
+import ringpull.catalog.publish.keep.NameLoop;
+import ringpull.catalog.publish.keep.Quorum.Doubt;
+import ringpull.catalog.publish.keep.Retention;
+import ringpull.catalog.publish.record.NameRecord;
+import ringpull.catalog.publish.record.NameRecords;
+import ringpull.catalog.publish.record.NameVersion;
+import ringpull.catalog.publish.record.RecordCodec;
+import ringpull.catalog.publish.record.RecordFiles;
 import ringpull.catalog.tag.Tags;
 import ringpull.cluster.records.SharedRecords;
+import ringpull.cluster.ring.Member;
 import ringpull.cluster.ring.MemberId;
 import ringpull.cluster.ring.wire.RingNode;
 import ringpull.core.blob.Digest;
@@ -36,10 +47,10 @@ import ringpull.core.text.Problem;
 import ringpull.fetch.Recipes;
 import ringpull.store.FileBlobStore;
 import ringpull.store.NamedContent;
+import ringpull.store.PinOwner;
 import ringpull.store.Pins;
 import ringpull.v1.NewestReply;
 import ringpull.v1.PublishedVersion;
-import ringpull.v1.WrittenFiles;
 
 /** Resolves {@code ring://} names to their newest version. Blocks on other members. Thread-safe. */
 public final class PublishedNames implements Tags, AutoCloseable {
@@ -48,7 +59,14 @@ public final class PublishedNames implements Tags, AutoCloseable {
     private static final Duration NEW = Duration.ofMinutes(1);
     private static final long ANNOUNCEMENT_POLL_MILLIS = 10;
     private static final int SEEN_MAX = 256;
-    private static final int SUPERSEDED_MAX = 4;
+    private static final int CHECKED_MAX = 4_096;
+    private static final Duration RETRY_PAUSE = Duration.ofMillis(200);
+
+    /** A node that serves a version by its commit learns of its removal within this time. */
+    private static final Duration REMOVAL_CHECKED = Duration.ofMinutes(1);
+
+    /** For the last exchange of records before a stop. */
+    private static final Duration FAREWELL = Duration.ofSeconds(2);
 
     /** The holders of further blobs are searched when their downloads start. */
     private static final int SEARCHES_MAX = 256;
@@ -59,15 +77,23 @@ public final class PublishedNames implements Tags, AutoCloseable {
     private static final Duration TICK = Duration.ofSeconds(1);
 
     private final Parts parts;
+    private final Set<String> woken = ConcurrentHashMap.newKeySet();
+    private final RecordFiles files;
     private final NameRecords records;
-    private final NameExchange members;
+    private final RingSite site;
+    private final NameLoop loop;
+    private final LoopThreads running;
     private final DeltaRecipes recipes;
     private final Publisher publisher;
-    private final CopiedVersions copies;
+    private final Withdrawals withdrawals;
+    private final WrittenVersions written;
     private final HashThreads threads = new HashThreads("delta");
 
     /** When each version was first resolved, in {@link System#nanoTime}. */
     private final Map<Long, Long> firstSeen = Caches.map(SEEN_MAX);
+
+    /** The names that were recently looked up. */
+    private final Set<String> checked = Caches.set(CHECKED_MAX, REMOVAL_CHECKED, System::nanoTime);
 
     /**
      * The components that names need.
@@ -81,7 +107,8 @@ public final class PublishedNames implements Tags, AutoCloseable {
             String cluster,
             RingNode ring,
             Predicate<MemberId> isTrusted,
-            Solitude solitude,
+            RingPictures pictures,
+            Supplier<VersionCopier> copier,
             SharedRecords shared,
             FileBlobStore store,
             ContentPulls pulls,
@@ -91,11 +118,41 @@ public final class PublishedNames implements Tags, AutoCloseable {
 
     public PublishedNames(Parts parts) {
         this.parts = parts;
-        records = new NameRecords(parts.folder, parts.clock);
-        members = new NameExchange(parts, records);
+        files = new RecordFiles(parts.folder, parts.store.disk(), this::worth);
+        records = new NameRecords(files, parts.clock, this::changed);
+        VersionPins versions = new VersionPins(parts, records, woken::add);
+        site = new RingSite(parts, files, records, new NameExchange(parts, records), versions);
+        loop = new NameLoop(site, woken);
+        running = new LoopThreads(parts, loop, versions);
         recipes = new DeltaRecipes(parts.store, parts.pulls, parts.isWithheld, threads);
-        copies = new CopiedVersions(parts, records);
-        publisher = new Publisher(parts, records, members, threads, this::awaitHolders);
+        publisher = new Publisher(site, threads, this::awaitHolders);
+        withdrawals = new Withdrawals(site, checked::remove);
+        written = new WrittenVersions(parts, files);
+        running.start();
+    }
+
+    private boolean isWitness(NameRecord record) {
+        return record.witnesses().contains(parts.ring.self().id());
+    }
+
+    private RecordFiles.Worth worth(NameRecord record) {
+        if (!site.versions().of(record.name()).isEmpty()
+                || record.current().filter(current -> isPinned(record, current)).isPresent()) {
+            return RecordFiles.Worth.NEEDED;
+        }
+        return !isWitness(record)
+                ? RecordFiles.Worth.CACHED
+                : record.kept().isEmpty() ? RecordFiles.Worth.EMPTY : RecordFiles.Worth.NEEDED;
+    }
+
+    private void changed(NameRecord record) {
+        if (isWitness(record) || loop.isWatching(record.name())) {
+            loop.wake(record.name());
+        }
+    }
+
+    RingSite site() {
+        return site;
     }
 
     NameRecords records() {
@@ -110,205 +167,272 @@ public final class PublishedNames implements Tags, AutoCloseable {
         return publisher;
     }
 
+    public Withdrawals withdrawals() {
+        return withdrawals;
+    }
+
+    public WrittenVersions written() {
+        return written;
+    }
+
+    public VersionPins pins() {
+        return site.versions();
+    }
+
+    /** The loop that keeps the names' copies. */
+    public NameLoop loop() {
+        return loop;
+    }
+
+    /** Brings this node's record up to date, and then those of the members that were behind. */
+    private Inquiry lookUp(String name) throws InterruptedException {
+        long endNanos = System.nanoTime() + parts.ring.timeouts().nanos(Wait.NAME_CALL);
+        Inquiry inquiry = Inquiry.lookUp(site, name);
+        // The others refuse a node that has just started, until they have heard of it.
+        while (inquiry.quorum().isRefused() && endNanos - System.nanoTime() > 0) {
+            var _ = inquiry.spread();
+            Thread.sleep(RETRY_PAUSE);
+            inquiry = Inquiry.lookUp(site, name);
+        }
+        checked.add(name);
+        if (inquiry.record().isKnown() && inquiry.quorum().doubt().isPresent() && !loop.isWatching(name)) {
+            loop.wake(name);
+        }
+        NameRecord record = inquiry.record();
+        List<Member> behind = inquiry.behind();
+        if (!behind.isEmpty()) {
+            var _ = Tasks.start("names", () -> site.send(behind, record));
+        }
+        return inquiry;
+    }
+
+    /** Why the name may have a newer version than this node's record says. */
+    Optional<Doubt> doubt(Inquiry inquiry) {
+        Optional<Doubt> doubt = inquiry.quorum().doubt();
+        return records.clockProblem(inquiry.record().name())
+                .map(why -> new Doubt(
+                        !inquiry.record().isKnown()
+                                || doubt.filter(Doubt::isRefused).isPresent(),
+                        why))
+                .or(() -> doubt);
+    }
+
     @Override
     public TagOutcome resolve(ImageName typed) throws InterruptedException {
         String name = typed.recordedName();
-        boolean hasAnswer = members.refresh(name);
-        PublishedVersion version = records.find(name);
-        Optional<String> staleReason = staleReason(name, hasAnswer);
+        Inquiry inquiry = lookUp(name);
+        NameRecord record = inquiry.record();
+        Optional<Doubt> doubt = doubt(inquiry);
         Optional<Digest> wanted = typed.publishedVersion();
-        if (wanted.isPresent() && !wanted.get().toString().equals(version.getRoot())) {
-            return wasVersion(name, version, wanted.get().toString())
+        Optional<NameVersion> found = wanted.isPresent()
+                ? record.find(wanted.get())
+                : record.versions().stream().findFirst();
+        boolean isRefused = doubt.filter(Doubt::isRefused).isPresent();
+        if (wanted.isPresent() && found.isEmpty()) {
+            return isPinned(name, wanted.get())
                     ? new TagOutcome.Resolved(wanted.get(), "", -1, Optional.empty())
                     : new TagOutcome.Unresolved(
                             Reason.NOT_FOUND,
                             "this is none of the known versions of the name: see ringpull ls, or pull the digest"
                                     + " alone");
         }
-        if (version.getStamp() == 0) {
-            return staleReason.isEmpty()
+        if (found.isEmpty()) {
+            return isRefused
                     ? new TagOutcome.Unresolved(
+                            Reason.UNREACHABLE,
+                            "this node knows no version of the name, and "
+                                    + doubt.get().why())
+                    : new TagOutcome.Unresolved(
                             Reason.NOT_FOUND,
                             "no node has published this name. Publish it with ringpull add DIR --name, or wait for it"
-                                    + " with pull --wait")
-                    : new TagOutcome.Unresolved(
-                            Reason.UNREACHABLE, "this node knows no version of the name, and " + staleReason.get());
+                                    + " with pull --wait");
         }
-        Digest root = Digest.parse(version.getRoot());
-        if (!hasAnswer && wanted.isEmpty() && !isOwn(version)) {
+        NameVersion version = found.get();
+        if (version.isRemoved()) {
+            return new TagOutcome.Unresolved(
+                    Reason.NOT_FOUND,
+                    (wanted.isPresent() ? "this version" : "its current version")
+                            + " was removed with ringpull rm --everywhere: publish another with ringpull add or tag");
+        }
+        if (version.stamp() < record.stamp()) {
+            return new TagOutcome.Resolved(version.root(), "", -1, Optional.empty());
+        }
+        if (isRefused && wanted.isEmpty() && !isPinned(record, version)) {
             return new TagOutcome.Unresolved(
                     Reason.UNREACHABLE,
-                    "its newest version is unknown, because no other node has answered: see ringpull members, or name"
-                            + " the last version that this node knows, " + name + "@" + root);
+                    "its newest version is unknown, because " + doubt.get().why()
+                            + ". The last version that this node knows is " + name + "@" + version.root());
         }
-        awaitAnnouncement(version);
-        if (!isHeld(root)) {
+        awaitAnnouncement(version, record.deltas());
+        if (!isHeld(version.root())) {
             return new TagOutcome.Unresolved(
                     Reason.NOT_HELD,
-                    "no live node has its newest version, " + root + ": start a node that has it, or publish it again");
+                    "no live node has its newest version, " + version.root()
+                            + ": start a node that has it, or publish it again");
         }
-        share(parts, version);
-        supersede(parts.store, version);
-        recipes.offer(version);
+        share(parts, record);
+        OldVersions.supersede(parts.store, record, OldVersions.RECENT);
+        recipes.offer(version.root(), record.deltas());
         Optional<Earlier> earlier =
-                wanted.isEmpty() ? staleReason.map(why -> new Earlier(Duration.ZERO, "", why)) : Optional.empty();
-        return new TagOutcome.Resolved(root, "", -1, earlier);
+                doubt.filter(_ -> wanted.isEmpty()).map(one -> new Earlier(Duration.ZERO, "", one.why()));
+        return new TagOutcome.Resolved(version.root(), "", -1, earlier);
     }
 
-    /** Whether this node has published a version, or pins it under its name, also as a model. It then serves it in an outage. */
-    private boolean isOwn(PublishedVersion version) {
-        String name = Reference.parse(version.getName()).withoutScheme();
-        return version.getPublisher().equals(parts.ring.self().name())
-                || parts.store.pins().all().stream()
-                        .map(Pins.Pin::content)
-                        .anyMatch(content -> isVersion(content, version)
-                                && Reference.parse(content.name())
-                                        .withoutScheme()
-                                        .equalsIgnoreCase(name));
+    /** Whether {@code pin} or {@code [prefetch]} keeps a version under its name, also as a model. The node then serves it in doubt. */
+    private boolean isPinned(NameRecord record, NameVersion version) {
+        String name = Reference.parse(record.name()).withoutScheme();
+        return parts.store.pins().all().stream()
+                .filter(pin -> pin.owner() == PinOwner.Kind.OPERATOR || pin.owner() == PinOwner.Kind.PREFETCH)
+                .map(Pins.Pin::content)
+                .anyMatch(content -> isVersion(content, version.root().toString())
+                        && Reference.parse(content.name()).withoutScheme().equalsIgnoreCase(name));
     }
 
-    /** Whether content has a record's version. A model has the first digits of it as its commit. */
-    public static boolean isVersion(NamedContent content, PublishedVersion record) {
+    /** Rules that allow a name must not also allow any other digest behind it. */
+    private boolean isPinned(String name, Digest root) {
+        return parts.store.pins().all().stream()
+                .map(Pins.Pin::content)
+                .anyMatch(content ->
+                        content.name().equals(name) && content.version().equals(root.toString()));
+    }
+
+    /** Whether content has this version. A model has the first digits of it as its commit. */
+    public static boolean isVersion(NamedContent content, String root) {
         return content.kind() == NamedContent.Kind.MODEL
-                ? record.getRoot().startsWith("sha256:" + content.version())
-                : record.getRoot().equals(content.version());
+                ? root.startsWith("sha256:" + content.version())
+                : root.equals(content.version());
     }
 
-    /** Why the name may have a newer version than this node's record says. */
-    private Optional<String> staleReason(String name, boolean hasAnswer) {
-        return records.clockProblem(name)
-                .or(() ->
-                        hasAnswer ? Optional.empty() : Optional.of("no other node has answered: see ringpull members"));
+    /** Whether a version was removed under a name. Other members are asked at most once a minute. */
+    public boolean isRemoved(String name, Digest root) throws InterruptedException {
+        NameRecord record = checked.add(name) ? Inquiry.lookUp(site, name).record() : records.find(name);
+        return record.find(root).filter(NameVersion::isRemoved).isPresent();
     }
 
     /** Announces the recorded names after a start, and marks their replaced versions for eviction again. */
     public void restore() {
         try {
-            for (PublishedVersion version : records.all()) {
-                if (isStored(Digest.parse(version.getRoot()))) {
-                    share(parts, version);
+            site.versions().names().forEach(site.versions()::announce);
+            for (NameRecord record : files.all()) {
+                changed(record);
+                if (record.current().filter(current -> isStored(current.root())).isPresent()) {
+                    share(parts, record);
                 }
-                supersede(parts.store, version);
+                OldVersions.supersede(parts.store, record, NameRecord.VERSIONS_MAX);
             }
         } catch (IOException e) {
             log.warn("cannot read the records of published names: {}", e.toString());
         }
     }
 
-    public CopiedVersions copies() {
-        return copies;
-    }
-
     /** This node's record of a name. */
-    public Optional<PublishedVersion> record(String name) {
-        return Optional.of(records.find(name)).filter(version -> version.getStamp() > 0);
+    public Optional<NameRecord> record(String name) {
+        return Optional.of(records.find(name)).filter(NameRecord::isKnown);
     }
 
     /**
-     * Records a version that a member has sent, and releases the copies that it replaces. Returns when it is on disk.
+     * Merges a record that a member has sent, and releases the pins that it ends. Returns it when the result is on disk.
      *
      * @throws IllegalArgumentException if it is invalid
      */
-    public void learn(PublishedVersion sent) throws IOException {
-        parts.solitude.record(true);
+    public NameRecord learn(PublishedVersion message) throws IOException {
+        NameRecord sent = RecordCodec.decode(message);
         if (!records.learn(sent)) {
-            throw new IOException("cannot save the record of " + sent.getName());
+            throw new IOException("cannot save the record of " + sent.name());
         }
-        copies.follow(sent.getName());
+        Retention.releasePins(site, sent.name(), false);
+        changed(records.find(sent.name())); // a holder also sends an equal record, when its pins have changed
+        return sent;
     }
 
-    /** Sends each record to the members that keep it from now on. Returns the names that none has recorded. */
+    /** Brings the members that stay up to date. Returns the names that none of them has recorded. */
     public List<String> handOver(BooleanSupplier hasTime) throws IOException, InterruptedException {
         List<String> unsaved = new ArrayList<>();
-        for (PublishedVersion version : records.all()) {
-            if (!hasTime.getAsBoolean() || !members.handOver(version)) {
-                unsaved.add(version.getName());
+        for (NameRecord record : files.all()) {
+            if (!hasTime.getAsBoolean() || !Inquiry.lookUp(site, record.name()).handOver()) {
+                unsaved.add(record.name());
             }
         }
         return unsaved;
     }
 
+    /** Brings nodes that have just appeared up to date, because they will not wait for one that has stopped cleanly. */
+    public void beforeStop() throws InterruptedException {
+        Callable<Boolean> check = () -> {
+            running.check();
+            return true;
+        };
+        var _ = Tasks.inTime("name-farewell", check, _ -> {}, FAREWELL.toNanos());
+    }
+
     public List<Problem> problems() {
-        return records.problems();
+        return Stream.concat(records.problems().stream(), loop.problems().stream())
+                .toList();
     }
 
-    /** The versions of a name that this node or the name's keepers know. */
+    /** The versions that a name has had, the newest first, including the removed ones. */
     public List<String> versions(String name) throws InterruptedException {
-        var _ = members.refresh(ImageName.checkPublished(name));
-        PublishedVersion newest = records.find(name);
-        return Stream.concat(Stream.of(newest.getRoot()), newest.getEarlierRootsList().stream())
+        return lookUp(ImageName.checkPublished(name)).record().versions().stream()
+                .map(version -> version.root().toString())
                 .toList();
     }
 
-    /** Rules that allow a name must not also allow any other digest behind it. */
-    private boolean wasVersion(String name, PublishedVersion newest, String root) {
-        return newest.getEarlierRootsList().contains(root)
-                || parts.store.pins().all().stream()
-                        .map(Pins.Pin::content)
-                        .anyMatch(content ->
-                                content.name().equals(name) && content.version().equals(root));
-    }
-
-    /** Deltas and old versions end as some node's last copy, but are not worth keeping for that. The previous version is still a base. */
-    static void supersede(FileBlobStore store, PublishedVersion version) {
-        Set<Digest> old = new HashSet<>();
-        Set<Digest> current = new HashSet<>();
-        version.getDeltasList().forEach(delta -> old.add(Digest.parse(delta.getDeltaDigest())));
-        List<Digest> stored = version.getEarlierRootsList().stream()
-                .map(Digest::parse)
-                .filter(root -> store.find(root).isPresent())
-                .limit(SUPERSEDED_MAX)
-                .toList();
-        try {
-            for (Digest root : stored.reversed()) {
-                List<Digest> blobs = ManifestContents.digests(store, root);
-                if (root.equals(stored.getFirst())) {
-                    blobs.forEach(old::remove);
-                } else {
-                    old.addAll(blobs);
-                }
-            }
-            current.addAll(ManifestContents.digests(store, Digest.parse(version.getRoot())));
-        } catch (IOException e) {
-            log.warn("cannot read an earlier version of {}: {}", version.getName(), e.toString());
-        }
-        old.removeAll(current);
-        store.evictions().supersede(old);
-        store.evictions().reinstate(current);
-    }
-
-    /** Whether a newer version has replaced this content under its published name. */
+    /** Whether a newer version has replaced this content under its published name, or it was removed. */
     public boolean isReplaced(NamedContent content) {
         return Reference.parse(content.name()) instanceof Reference.Published
                 && record(content.name())
-                        .filter(newest -> !newest.getRoot().equals(content.version()))
+                        .filter(record -> record.current()
+                                .filter(current ->
+                                        isVersion(content, current.root().toString()))
+                                .isEmpty())
                         .isPresent();
     }
 
     /** Announces that this node has a record of the name. */
-    static void share(Parts parts, PublishedVersion version) {
-        ImageName key = ImageName.parse(version.getName());
-        Digest root = Digest.parse(version.getRoot());
+    static void share(Parts parts, NameRecord record) {
+        ImageName key = ImageName.parse(record.name());
+        Digest root = record.versions().getFirst().root();
         if (parts.shared.own(key).filter(own -> own.digest().equals(root)).isEmpty()) {
             parts.shared.put(key, root, "", -1);
         }
     }
 
-    private void awaitAnnouncement(PublishedVersion version) throws InterruptedException {
-        long end = firstSeen.computeIfAbsent(version.getStamp(), _ -> System.nanoTime())
+    private void awaitAnnouncement(NameVersion version, List<PublishedVersion.Delta> deltas)
+            throws InterruptedException {
+        long end = firstSeen.computeIfAbsent(version.stamp(), _ -> System.nanoTime())
                 + parts.ring().timeouts().nanos(Wait.NAME_HOLDERS);
-        Digest root = Digest.parse(version.getRoot());
-        List<Digest> needed = new ArrayList<>(List.of(root));
         // The deltas of an old version may have been evicted.
-        boolean isNew = TimeUnit.MICROSECONDS.toMillis(version.getStamp()) > parts.clock.millis() - NEW.toMillis();
-        for (PublishedVersion.Delta delta : version.getDeltasList()) {
-            if (isNew
-                    && isStored(Digest.parse(delta.getBaseDigest()))
-                    && !isStored(Digest.parse(delta.getFileDigest()))) {
-                needed.add(Digest.parse(delta.getDeltaDigest()));
-            }
+        boolean isNew = version.published()
+                .filter(parts.clock.instant().minus(NEW)::isBefore)
+                .isPresent();
+        awaitHolders(
+                Stream.concat(Stream.of(version.root()), usable(isNew ? deltas : List.of()))
+                        .toList(),
+                end);
+    }
+
+    /** The deltas from which this node can rebuild a file that it lacks. */
+    private Stream<Digest> usable(List<PublishedVersion.Delta> deltas) {
+        return deltas.stream()
+                .filter(delta ->
+                        isStored(Digest.parse(delta.getBaseDigest())) && !isStored(Digest.parse(delta.getFileDigest())))
+                .map(delta -> Digest.parse(delta.getDeltaDigest()));
+    }
+
+    /**
+     * Lets downloads use the deltas of a version that a member is about to publish.
+     *
+     * @throws IllegalArgumentException if they are invalid
+     */
+    public void offerDeltas(Digest root, List<PublishedVersion.Delta> sent) throws InterruptedException {
+        List<PublishedVersion.Delta> deltas = RecordCodec.deltas(sent);
+        try {
+            var _ = parts.pulls.describe(new ImageName(Source.RING_ONLY, root.toString()), Optional.empty());
+            awaitHolders(usable(deltas).toList());
+            recipes.offer(root, deltas);
+        } catch (PullFailed e) {
+            log.warn("the files of {} are copied whole: {}", root, e.getMessage());
         }
-        awaitHolders(needed, end);
     }
 
     /** Waits some seconds until members announce these blobs. A message about new blobs can be faster than their announcement. */
@@ -339,49 +463,34 @@ public final class PublishedNames implements Tags, AutoCloseable {
 
     /** @param otherThan if present, waits for some seconds while this is the root of the newest version, which is empty if there is none */
     public NewestReply newest(String name, Optional<String> otherThan) throws IOException, InterruptedException {
-        boolean hasAnswer = members.refresh(ImageName.checkPublished(name));
+        Inquiry inquiry = lookUp(ImageName.checkPublished(name));
         long end = System.nanoTime() + WAIT.toNanos();
-        PublishedVersion version = records.find(name);
+        NameRecord record = inquiry.record();
         while (otherThan.isPresent()
-                && (version.getStamp() == 0 || version.getRoot().equals(otherThan.get()))
+                && record.current()
+                        .filter(current -> !current.root().toString().equals(otherThan.get()))
+                        .isEmpty()
                 && end - System.nanoTime() > 0) {
-            members.watch(name);
-            version = records.await(name, version.getStamp(), TICK);
+            site.members().watch(site.keepers(name), name);
+            record = records.await(name, record.stamp(), TICK);
         }
-        boolean isHere = version.getStamp() > 0
-                && ManifestContents.of(parts.store, Digest.parse(version.getRoot()))
+        Optional<Digest> root = record.current().map(NameVersion::root);
+        boolean isHere = root.isPresent()
+                && ManifestContents.of(parts.store, root.get())
                         .filter(listing -> listing.payload().stream()
                                 .allMatch(part -> part.sizeBytes() == 0 || isStored(part.digest())))
                         .isPresent();
         return NewestReply.newBuilder()
-                .setRoot(version.getRoot())
+                .setRoot(root.map(Digest::toString).orElse(""))
                 .setIsHere(isHere)
-                .setDoubt(staleReason(name, hasAnswer).orElse(""))
+                .setDoubt(doubt(inquiry).map(Doubt::why).orElse(""))
                 .build();
-    }
-
-    /** Records that a version is being written to a folder. Returns the files of all such versions, which a later one may replace. */
-    public WrittenFiles written(String name, Digest root, Optional<Digest> replaced)
-            throws IOException, InterruptedException {
-        if (replaced.isPresent() && !replaced.get().equals(root)) {
-            try {
-                var _ = parts.pulls.describe(
-                        new ImageName(Source.RING_ONLY, replaced.get().toString()), Optional.empty());
-                var _ = written(name, replaced.get(), Optional.empty());
-            } catch (PullFailed e) {
-                // No node has the list any more, so the folder's files count as the user's.
-            }
-        }
-        return records.written(
-                ImageName.checkPublished(name),
-                ManifestContents.of(parts.store, root)
-                        .map(ManifestContents::files)
-                        .orElse(Map.of()));
     }
 
     @Override
     public void close() {
-        members.close();
+        running.close();
+        site.members().close();
         threads.close();
     }
 }

@@ -12,12 +12,18 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.ThreadLocalRandom;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import ringpull.catalog.hub.WholeModels;
 import ringpull.catalog.name.Holdings;
 import ringpull.catalog.name.NamePattern;
+import ringpull.catalog.publish.keep.Inquiry;
+import ringpull.catalog.publish.keep.NameMove;
+import ringpull.catalog.publish.record.NameRecord;
+import ringpull.catalog.publish.record.NameVersion;
+import ringpull.catalog.publish.record.RecordFiles;
 import ringpull.cluster.ring.Restriction;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.ImageName;
@@ -28,22 +34,20 @@ import ringpull.core.manifest.ContentPart;
 import ringpull.store.FileBlobStore;
 import ringpull.store.NamedContent;
 import ringpull.store.PinOwner;
-import ringpull.store.Pins;
 import ringpull.store.StoreFull;
 import ringpull.v1.PublishReply;
 import ringpull.v1.PublishRequest;
 import ringpull.v1.PublishedVersion;
 
-/** Moves a name to files that are on this node, computes their deltas, and keeps the last versions pinned. Thread-safe. */
+/** Moves a name to files that are on this node, and computes their deltas. Thread-safe. */
 public final class Publisher {
     private static final Logger log = LoggerFactory.getLogger(Publisher.class);
+    private static final int JITTER_MAX = 1_000_000;
 
     private final PublishedNames.Parts parts;
     private final FileBlobStore store;
-    private final NameRecords records;
-    private final NameExchange members;
+    private final RingSite site;
     private final HashThreads threads;
-    private final KeptVersions kept;
     private final HolderWait holders;
 
     /** See {@link PublishedNames#awaitHolders(Collection)}. */
@@ -53,46 +57,55 @@ public final class Publisher {
 
     private record Base(String version, Map<String, ContentPart> files, List<ContentPart> packs) {}
 
-    Publisher(
-            PublishedNames.Parts parts,
-            NameRecords records,
-            NameExchange members,
-            HashThreads threads,
-            HolderWait holders) {
+    Publisher(RingSite site, HashThreads threads, HolderWait holders) {
         this.holders = holders;
-        this.parts = parts;
+        this.site = site;
+        this.parts = site.parts();
         this.store = parts.store();
-        this.records = records;
-        this.members = members;
         this.threads = threads;
-        this.kept = new KeptVersions(store, parts.folder().resolveSibling("published-keep"), records::find);
     }
 
-    /** Checks a request before its files are added or pulled. They may need the space of the kept versions. */
-    public void prepare(PublishRequest request, PinOwner command) throws IOException, StoreFull, InterruptedException {
+    /** Checks a request before its files are added or pulled. */
+    public void prepare(PublishRequest request) throws IOException, StoreFull, InterruptedException {
         String name = ImageName.checkPublished(request.getName());
+        NameMove move = new NameMove(site, request);
         if (!request.getBase().isEmpty()) {
             var _ = named(request.getBase());
         }
-        if (request.getRoot().isEmpty()) {
-            kept.checkSpace(name, request);
-            return;
+        Optional<ManifestContents> listing = request.getRoot().isEmpty()
+                ? Optional.empty()
+                : Optional.of(listing(store, Digest.parse(request.getRoot())));
+        if (listing.isPresent()) {
+            checkObtainable(listing.get());
         }
-        ManifestContents listing = listing(Digest.parse(request.getRoot()));
-        checkObtainable(name, listing);
-        // A version that is released may share files with this one, which then need space too.
-        for (long freedBytes = 0; freedBytes < neededBytes(listing); ) {
-            freedBytes = neededBytes(listing);
-            kept.makeRoom(name, freedBytes, command);
+        site.versions().adoptKeep(name, true);
+        Inquiry census = Inquiry.census(site, name);
+        if (request.hasCopies()) {
+            if (move.keep(census.record()) == 0 && !request.getPin()) {
+                throw new IllegalArgumentException("--copies needs pinned files: pass --keep 1 or more, or --pin");
+            }
+            parts.copier().get().checkCopies(name, request.getCopies());
+        }
+        try {
+            site.files().makeRoom(name);
+        } catch (RecordFiles.Full e) {
+            throw Status.RESOURCE_EXHAUSTED.withDescription(e.getMessage()).asRuntimeException();
+        }
+        // A tag asks again when it knows its files. If those cannot be had, nothing is released.
+        if (listing.isPresent() || request.getSizeBytes() > 0) {
+            move.lowerKeep(census, ThreadLocalRandom.current().nextInt(JITTER_MAX));
+        }
+        if (listing.isPresent()) {
+            new VersionSpace(store).check(listing.get());
+        } else {
+            new VersionSpace(store).check(request, site.versions().of(name));
         }
     }
 
-    /** Fails before any kept version is released for one that cannot arrive. */
-    private void checkObtainable(String name, ManifestContents listing) throws StoreFull, InterruptedException {
-        Map<Digest, Long> sizes = new HashMap<>();
-        listing.parts().forEach(part -> sizes.put(part.digest(), part.sizeBytes()));
-        kept.checkSpace(name, sizes);
-        List<Digest> missing = sizes.keySet().stream()
+    private void checkObtainable(ManifestContents listing) throws InterruptedException {
+        List<Digest> missing = listing.parts().stream()
+                .map(ContentPart::digest)
+                .distinct()
                 .filter(blob -> !blob.canHave(0) && store.summary(blob).isEmpty())
                 .toList();
         if (!missing.isEmpty() && parts.ring().has(Restriction.PAUSED)) {
@@ -111,67 +124,65 @@ public final class Publisher {
         }
     }
 
-    /** The size of a version's blobs that do not stay on this node anyway. */
-    private long neededBytes(ManifestContents listing) {
-        return listing.parts().stream()
-                .distinct()
-                .filter(part -> !kept.stays(part.digest()))
-                .mapToLong(ContentPart::sizeBytes)
-                .sum();
-    }
-
-    /** See {@link KeptVersions#makeRoom}. */
-    public void makeRoom(String name, long sizeBytes, PinOwner command) throws IOException {
-        kept.makeRoom(name, sizeBytes, command);
-    }
-
     /** Returns when the version is on disk. The caller keeps the files pinned meanwhile. */
     public PublishReply publish(PublishRequest request) throws IOException, StoreFull, InterruptedException {
         String name = ImageName.checkPublished(request.getName());
         Digest root = Digest.parse(request.getRoot());
-        ManifestContents listing = listing(root);
-        var _ = members.refresh(name);
-        PublishedVersion previous = records.find(name);
+        NameMove move = new NameMove(site, request);
+        ManifestContents listing = listing(store, root);
+        Inquiry before = Inquiry.census(site, name);
         PublishReply.Builder reply = PublishReply.newBuilder();
-        PublishedVersion.Builder next = PublishedVersion.newBuilder()
-                .setName(name)
-                .setRoot(root.toString())
-                .setPublisher(parts.ring().self().name());
-        Optional<Base> base = request.getBase().isEmpty() ? previous(previous, reply) : named(request.getBase(), reply);
-        PublishedVersion version;
-        try (PinOwner deltas = store.pinOwner()) {
+        Optional<Base> base =
+                request.getBase().isEmpty() ? previous(before.record(), reply) : named(request.getBase(), reply);
+        List<PublishedVersion.Delta> deltas = List.of();
+        NameMove.Moved moved;
+        try (PinOwner deltaPins = store.pinOwner()) {
             if (base.isPresent()) {
-                next.addAllDeltas(new DeltaWriter(parts, base.get().files, listing.files(), deltas)
-                        .write(threads, !request.getBase().isEmpty(), reply));
+                deltas = new DeltaWriter(parts, base.get().files, listing.files(), deltaPins)
+                        .write(threads, !request.getBase().isEmpty(), reply);
             }
-            if (next.getDeltasCount() == 0) {
-                next.addAllDeltas(knownDeltas(previous, root));
-                if (next.getDeltasCount() > 0 && request.getBase().isEmpty()) {
+            if (deltas.isEmpty()) {
+                deltas = knownDeltas(before.record(), root);
+                if (!deltas.isEmpty() && request.getBase().isEmpty()) {
                     reply.clearNotes(); // they say why there are no deltas
                 }
             }
-            // The long part comes before the lock, which the commands for all names share.
             store.sync(Stream.concat(
                             listing.parts().stream()
                                     .filter(part -> part.sizeBytes() > 0)
                                     .map(ContentPart::digest),
-                            deltas.pinned().keySet().stream())
+                            deltaPins.pinned().keySet().stream())
                     .toList());
-            version = kept.publish(content(name, root, listing), request, () -> records.publish(next));
+            NamedContent content = content(parts, name, root, listing);
+            moved = move.run(
+                    before,
+                    deltas,
+                    keep -> keep(content, keep),
+                    ThreadLocalRandom.current().nextInt(JITTER_MAX));
         }
-        PublishedNames.share(parts, version);
-        PublishedNames.supersede(store, version);
-        reply.setIsConfirmed(members.announce(version));
-        PublishedVersion newest = records.find(name);
-        if (!newest.getRoot().equals(version.getRoot())) {
-            reply.addNotes(
-                    "a later version was published at the same time, so " + name + " is now " + newest.getRoot());
+        PublishedNames.share(parts, moved.record());
+        OldVersions.supersede(store, moved.record(), OldVersions.RECENT);
+        reply.addAllHolders(moved.holders());
+        moved.unconfirmed().ifPresent(reply::setUnconfirmed);
+        moved.shortage().ifPresent(why -> {
+            if (request.hasCopies()) {
+                reply.setShortage(why);
+            } else {
+                reply.addNotes("the version has "
+                        + (moved.holders().size() == 1
+                                ? "one copy"
+                                : moved.holders().size() + " copies") + ", and the ring adds more when it can: " + why);
+            }
+        });
+        Digest newest = moved.record().versions().getFirst().root();
+        if (!newest.equals(root)) {
+            reply.addNotes("a later version was published at the same time, so " + name + " is now " + newest);
         }
-        log.info("published {} as {}, with {} deltas", root, name, version.getDeltasCount());
+        log.info("published {} as {}, with {} deltas", root, name, deltas.size());
         Set<Digest> counted = new HashSet<>();
         base.ifPresent(found -> Stream.concat(found.files.values().stream(), found.packs.stream())
                 .forEach(file -> counted.add(file.digest())));
-        version.getDeltasList().stream()
+        deltas.stream()
                 .filter(delta -> counted.contains(Digest.parse(delta.getBaseDigest())))
                 .forEach(delta -> reply.putDeltaBytes(delta.getFileDigest(), delta.getDeltaBytes()));
         return reply.setBase(base.map(Base::version).orElse(""))
@@ -183,30 +194,40 @@ public final class Publisher {
                 .build();
     }
 
+    private void keep(NamedContent content, int keep) throws IOException, StoreFull {
+        store.names().forget(content); // a version that returns is the newest again
+        store.names().recordDurably(content);
+        if (keep > 0) {
+            site.versions().pin(content, keep, "");
+        }
+    }
+
     /** The deltas that a version already has, if the command is repeated or the version is another name's current one. */
-    private List<PublishedVersion.Delta> knownDeltas(PublishedVersion previous, Digest root) throws IOException {
+    private List<PublishedVersion.Delta> knownDeltas(NameRecord previous, Digest root) throws IOException {
         parts.names().record();
-        Stream<PublishedVersion> others = store.names().headers().stream()
+        Stream<NameRecord> others = store.names().headers().stream()
                 .filter(header -> header.version().equals(root.toString()))
                 .map(NamedContent::name)
                 .filter(name -> Reference.parse(name) instanceof Reference.Published)
-                .map(records::find);
+                .map(site::record);
         return Stream.concat(Stream.of(previous), others)
-                .filter(record -> record.getRoot().equals(root.toString()) && record.getDeltasCount() > 0)
+                .filter(record -> !record.deltas().isEmpty()
+                        && record.versions().getFirst().root().equals(root))
                 .findFirst()
-                .map(PublishedVersion::getDeltasList)
+                .map(NameRecord::deltas)
                 .orElse(List.of());
     }
 
-    private Optional<Base> previous(PublishedVersion previous, PublishReply.Builder reply) throws IOException {
-        if (previous.getStamp() == 0) {
+    private Optional<Base> previous(NameRecord record, PublishReply.Builder reply) throws IOException {
+        Optional<Digest> root = record.current().map(NameVersion::root);
+        if (root.isEmpty()) {
             return Optional.empty();
         }
-        Optional<ManifestContents> listing = ManifestContents.of(store, Digest.parse(previous.getRoot()));
+        Optional<ManifestContents> listing = ManifestContents.of(store, root.get());
         if (listing.isEmpty()) {
             reply.addNotes("this version has no deltas, because the previous one is not on this node");
         }
-        return listing.map(found -> new Base(previous.getRoot(), found.files(), found.packs()));
+        return listing.map(found -> new Base(root.get().toString(), found.files(), found.packs()));
     }
 
     /** The base was checked before the files were added, but may have been evicted for them. */
@@ -256,29 +277,27 @@ public final class Publisher {
                 .asRuntimeException();
     }
 
-    /** The number of versions that a name keeps, as far as this node knows. */
-    public int keptVersions(String name) throws IOException {
-        return kept.versions(name);
+    private static ManifestContents listing(FileBlobStore store, Digest root) throws IOException {
+        Optional<ManifestContents> listing = ManifestContents.of(store, root)
+                .filter(found -> !found.payload().isEmpty());
+        Optional<String> fault = listing.isEmpty() ? store.fault(root) : Optional.empty();
+        if (fault.isPresent()) {
+            throw new IOException(fault.get());
+        }
+        return listing.orElseThrow(() -> new IllegalArgumentException(root + " is not a list of files on this node"));
     }
 
-    /** The number of versions that the name of a publisher's pin keeps. */
-    public int keptVersions(Pins.Pin pin) throws IOException {
-        return Math.max(
-                1, CopiedVersions.keep(pin).orElse(kept.versions(pin.content().name())));
-    }
-
-    private ManifestContents listing(Digest root) throws IOException {
-        return ManifestContents.of(store, root)
-                .filter(listing -> !listing.payload().isEmpty())
-                .orElseThrow(() -> new IllegalArgumentException(root + " is not a list of files on this node"));
-    }
-
-    /** Describes files that were added on this node. */
+    /** Describes files whose list is on this node. */
     public NamedContent content(String name, Digest root) throws IOException {
-        return content(name, root, listing(root));
+        return content(parts, name, root);
     }
 
-    private NamedContent content(String name, Digest root, ManifestContents listing) {
+    static NamedContent content(PublishedNames.Parts parts, String name, Digest root) throws IOException {
+        return content(parts, name, root, listing(parts.store(), root));
+    }
+
+    private static NamedContent content(
+            PublishedNames.Parts parts, String name, Digest root, ManifestContents listing) {
         return new NamedContent(
                 name,
                 NamedContent.Kind.FILES,

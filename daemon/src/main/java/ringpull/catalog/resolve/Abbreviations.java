@@ -9,6 +9,7 @@ import ringpull.catalog.image.PullFailed;
 import ringpull.catalog.name.NamePattern;
 import ringpull.catalog.name.NameRecorder;
 import ringpull.core.blob.Digest;
+import ringpull.core.blob.ImageName;
 import ringpull.core.blob.Reason;
 import ringpull.core.blob.Reference;
 import ringpull.core.blob.TypedDigest;
@@ -23,9 +24,12 @@ public final class Abbreviations {
     private final NameRecorder names;
     private final PublishedVersions published;
 
-    /** Lists the known versions of {@code ring://NAME}. */
+    /** The history of each {@code ring://NAME}. */
     public interface PublishedVersions {
+        /** The versions that the name has had, including the removed ones. */
         List<String> of(String name) throws InterruptedException;
+
+        boolean isRemoved(String name, Digest root) throws InterruptedException;
     }
 
     public Abbreviations(BlobStore store, Journal journal, NameRecorder names, PublishedVersions published) {
@@ -101,6 +105,10 @@ public final class Abbreviations {
     /** The versions that a published name has had. */
     List<String> history(Reference.Published name) throws InterruptedException {
         return published.of(name.text());
+    }
+
+    boolean isRemoved(ImageName name, Digest root) throws InterruptedException {
+        return published.isRemoved(name.recordedName(), root);
     }
 
     /** The versions that a name selects, the newest first. */

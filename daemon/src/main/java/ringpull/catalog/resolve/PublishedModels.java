@@ -119,11 +119,22 @@ public final class PublishedModels {
         List<String> names = listed.names(repository.name());
         for (String name : names) {
             Version known = versions.get(name + "@" + revision);
-            if (known != null) {
+            if (known != null && !abbreviations.isRemoved(known.name, known.root)) {
                 return known;
             }
         }
         return find(repository, names, revision).version;
+    }
+
+    /** Whether a covered model has ever had a version, which a loader may still have in its cache. */
+    public boolean wasPublished(HubRepository repository) throws InterruptedException {
+        for (String name : listed.names(repository.name())) {
+            if (NAME.matcher(name).matches()
+                    && !abbreviations.history(Reference.Published.of(name)).isEmpty()) {
+                return true;
+            }
+        }
+        return false;
     }
 
     /** @param names the published names that the model may stand for */

@@ -58,8 +58,8 @@ import ringpull.volume.list.FolderFiles;
             "",
             "With --name, the files become the newest version of ring://NAME. A node that has the previous version"
                     + " downloads only a delta of each changed file, if that saves at least half. Every node may move"
-                    + " every name, and the latest version wins. Exit code 3 means that no other node has recorded the"
-                    + " version yet."
+                    + " every name, and the latest version wins. Exit code 3 means that the name has moved, but other"
+                    + " nodes may still get the previous version."
         },
         footer = {
             "  ringpull add /models/llama",
@@ -67,8 +67,9 @@ import ringpull.volume.list.FolderFiles;
             "  ringpull add /checkpoints/step-200 --name policy --copies 2",
             "",
             "Keys of --json, printed at the end: root (the digest of the whole set), size_bytes, files [path, digest,"
-                + " size_bytes], warnings; with --copies: copies (the nodes); with --name: name, base (its version),"
-                + " moved_bytes (what a node with the base downloads), and delta_bytes for each file that has a delta"
+                + " size_bytes], warnings; with --copies or --name: copies (the nodes); with --name: name, base (its"
+                + " version), moved_bytes (what a node with the base downloads), and delta_bytes for each file that"
+                + " has a delta"
         })
 public final class AddCommand extends ControlCommand {
     private final boolean terminal;
@@ -118,12 +119,12 @@ public final class AddCommand extends ControlCommand {
         try (AddClient port = AddClient.connect(socket())) {
             FolderFiles found = tree.list(path);
             List<String> warnings = tree.checkShards(found, publishing.name());
-            publishing.prepare(daemon, found);
+            publishing.prepare(daemon, found, copies, pin);
             if (publishing.name().isEmpty()) {
                 port.checkSpace(found.storeBytes());
+                copies.prepare(daemon, absolutePath());
+                pin |= copies.isGiven();
             }
-            pin |= copies.isGiven() && publishing.name().isEmpty();
-            copies.prepare(daemon, publishing.name().orElse(absolutePath()), pin, publishing.keep());
             found.notes().forEach(note -> err().println("ringpull: " + note));
             return add(daemon, port, found, warnings);
         } catch (CommandFailed e) {
@@ -142,16 +143,14 @@ public final class AddCommand extends ControlCommand {
     }
 
     private int add(ControlClient daemon, AddClient port, FolderFiles found, List<String> warnings) throws IOException {
-        FileUpload.Result added = new FileUpload(port, json() ? Optional.empty() : Optional.of(out()), terminal)
-                .store(found, sizeBytes -> publishing.makeRoom(daemon, sizeBytes));
+        FileUpload.Result added = new FileUpload(port, json() ? Optional.empty() : Optional.of(out()), terminal).store(found);
         warnings.forEach(warning -> err().println("ringpull: warning: " + warning));
         warnings.forEach(added.json().putArray("warnings")::add);
         if (publishing.name().isPresent()) {
-            copies.make(daemon, added.root(), added.json(), publishing.name().get() + " was not changed");
-            return publish(daemon, added.root(), added.json(), added.summary() + copies.summary());
+            return publish(daemon, added.root(), added.json(), added.summary());
         }
         name(daemon, added.root());
-        copies.make(daemon, added.root(), added.json(), "the files are pinned on this node as " + added.root());
+        copies.make(daemon, absolutePath(), added.root(), added.json());
         print(added.json(), added.summary() + copies.summary(), added.root().toString());
         return ExitCode.DONE;
     }
@@ -169,9 +168,11 @@ public final class AddCommand extends ControlCommand {
         }
     }
 
-    private int publish(ControlClient daemon, Digest root, ObjectNode json, String summary) throws CommandFailed {
+    private int publish(ControlClient daemon, Digest root, ObjectNode json, String added) throws CommandFailed {
         String name = publishing.name().orElseThrow();
         PublishReply reply = publishing.publish(daemon, root);
+        copies.report(reply.getHoldersList(), json);
+        String summary = added + copies.summary();
         json.put("name", name).put("base", reply.getBase()).put("moved_bytes", reply.getMovedBytes());
         for (JsonNode file : json.path("files")) {
             Long deltaBytes = reply.getDeltaBytesMap().get(file.path("digest").asText());

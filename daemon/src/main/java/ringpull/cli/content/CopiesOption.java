@@ -7,57 +7,70 @@ import picocli.CommandLine.Option;
 import ringpull.api.client.CommandFailed;
 import ringpull.api.client.ControlClient;
 import ringpull.api.client.ExitCode;
+import ringpull.catalog.publish.record.NameRecord;
 import ringpull.core.blob.Digest;
 import ringpull.v1.CopyRequest;
+import ringpull.v1.PublishRequest;
 
-/** The option {@code --copies} of {@code ringpull add}. */
+/** The option {@code --copies} of {@code ringpull add} and {@code tag}. */
 final class CopiesOption {
     @Option(
             names = "--copies",
             paramLabel = "N",
-            description = "Return when N nodes, including this one, have the files pinned and on disk. With --name, the"
-                    + " name moves only then, and the copies are released as --keep says. Otherwise it implies --pin.")
+            description =
+                    "Fail unless N nodes, including this one, have the files pinned and on disk. A name moves only"
+                            + " then, and remembers the number. Without the option, a name gets that number or "
+                            + NameRecord.DEFAULT_COPIES
+                            + " copies, as far as other nodes take them. For files without a name,"
+                            + " it implies --pin.")
     private Optional<Integer> copies = Optional.empty();
 
-    private CopyRequest request = CopyRequest.getDefaultInstance();
     private List<String> nodes = List.of();
 
     boolean isGiven() {
         return copies.isPresent();
     }
 
-    /**
-     * Fails before any file is read, if the ring has too few nodes.
-     *
-     * @param name {@code ring://NAME}, or the absolute path of the files
-     */
-    void prepare(ControlClient daemon, String name, boolean pin, Optional<Integer> keep) throws CommandFailed {
+    /** @param pin whether the operator pins the version too */
+    PublishRequest.Builder addTo(PublishRequest.Builder request, boolean pin) {
+        copies.ifPresent(number -> request.setCopies(number).setPin(pin));
+        return request;
+    }
+
+    /** For files without a name. Fails before any of them is read, if the ring has too few nodes. */
+    void prepare(ControlClient daemon, String path) throws CommandFailed {
         if (copies.isPresent()) {
-            CopyRequest.Builder next = CopyRequest.newBuilder()
-                    .setName(name)
-                    .setCopies(copies.get())
-                    .setPin(pin);
-            keep.ifPresent(next::setKeep);
-            request = next.build();
-            var _ = daemon.copy(request);
+            var _ = daemon.copy(request(path).build());
         }
     }
 
-    /** @param outcome what has happened to the files if this fails */
-    void make(ControlClient daemon, Digest root, ObjectNode json, String outcome) throws CommandFailed {
-        if (copies.isPresent()) {
-            try {
-                nodes = daemon.copy(request.toBuilder().setRoot(root.toString()).build())
-                        .getNodesList();
-            } catch (CommandFailed e) {
-                throw new CommandFailed(ExitCode.FAILED, outcome + ": " + e.getMessage());
+    /** Copies files without a name. */
+    void make(ControlClient daemon, String path, Digest root, ObjectNode json) throws CommandFailed {
+        try {
+            if (copies.isPresent()) {
+                report(
+                        daemon.copy(request(path).setRoot(root.toString()).build())
+                                .getNodesList(),
+                        json);
             }
-            nodes.forEach(json.putArray("copies")::add);
+        } catch (CommandFailed e) {
+            throw new CommandFailed(
+                    ExitCode.FAILED, "the files are pinned on this node as " + root + ": " + e.getMessage());
         }
     }
 
-    /** A clause for the command's summary; empty without the option. */
+    private CopyRequest.Builder request(String path) {
+        return CopyRequest.newBuilder().setName(path).setCopies(copies.orElseThrow());
+    }
+
+    /** Notes the nodes that have pinned the files. */
+    void report(List<String> holders, ObjectNode json) {
+        nodes = holders;
+        holders.forEach(json.putArray("copies")::add);
+    }
+
+    /** A clause for the command's summary. */
     String summary() {
-        return nodes.isEmpty() ? "" : ", pinned on " + String.join(", ", nodes);
+        return nodes.size() > (isGiven() ? 0 : 1) ? ", pinned on " + String.join(", ", nodes) : "";
     }
 }

@@ -32,11 +32,6 @@ final class FileUpload {
     private final boolean terminal;
     private final Consistency.Finder mounts = new Consistency.Finder();
 
-    /** Called before each file or pack. */
-    interface Space {
-        void reserve(long sizeBytes) throws CommandFailed;
-    }
-
     /**
      * The stored files.
      *
@@ -52,11 +47,10 @@ final class FileUpload {
         this.terminal = terminal;
     }
 
-    Result store(FolderFiles found, Space space) throws IOException {
+    Result store(FolderFiles found) throws IOException {
         FolderManifest manifest = new FolderManifest(found.isPacked(), found.keepsTimes());
         Map<String, Digest> digests = new HashMap<>();
         for (FolderFiles.File file : found.singleFiles()) {
-            space.reserve(file.sizeBytes());
             Digest digest = store(file);
             if (!found.isPacked()) {
                 out.ifPresent(lines -> lines.println(digest + "  " + file.name()));
@@ -65,7 +59,7 @@ final class FileUpload {
             digests.put(file.name(), digest);
         }
         List<Pack> packs = found.packs();
-        storePacks(packs, space, manifest, digests);
+        storePacks(packs, manifest, digests);
         for (FolderFiles.File touched : found.checkUnchanged()) {
             if (!read(touched, mounts, FileUpload::hash).equals(digests.get(touched.name()))) {
                 throw new FolderFiles.Changed(touched.path(), "changed");
@@ -95,14 +89,13 @@ final class FileUpload {
                 root, json, summary + (packs.isEmpty() ? "" : ", with the small files in " + packs.size() + " packs"));
     }
 
-    private void storePacks(List<Pack> packs, Space space, FolderManifest manifest, Map<String, Digest> digests)
+    private void storePacks(List<Pack> packs, FolderManifest manifest, Map<String, Digest> digests)
             throws IOException {
         long totalBytes = packs.stream().mapToLong(Pack::sizeBytes).sum();
         long storedBytes = 0;
         Optional<PullView> view = out.map(lines -> new PullView(lines, terminal, System::nanoTime));
         try (PackedFiles reader = new PackedFiles(packs)) {
             for (Pack pack : packs) {
-                space.reserve(pack.sizeBytes());
                 PackedFiles.Read read = reader.next();
                 try (Descriptor content = read.content()) {
                     manifest.add(pack, port.add(content, _ -> {}), read.digests());

@@ -210,13 +210,16 @@ public final class ListCommand extends ControlCommand {
     }
 
     private void printVersions(VersionList list) {
-        Table table = new Table("NAME", "VERSION", "PUBLISHED", "BY", "SIZE", "LAST USED", "NODES", "STATE");
+        Table table = new Table("NAME", "VERSION", "PUBLISHED", "BY", "SIZE", "LAST USED", "NODES", "COPIES", "STATE");
         int selected = list.content().getSelected();
         int absent = 0;
         for (VersionList.Row row : list.rows()) {
             VersionsReply.Version version = row.version();
             Optional<ListEntry> entry = row.content();
-            if (entry.isEmpty() && !version.getCurrent() && ++absent > ABSENT_VERSIONS_MAX) {
+            if (entry.isEmpty()
+                    && !version.getCurrent()
+                    && version.getWantedCopies() == 0
+                    && ++absent > ABSENT_VERSIONS_MAX) {
                 continue;
             }
             String state = entry.map(found -> state(found, selected)).orElse("not on " + nodes.anyNode());
@@ -224,10 +227,11 @@ public final class ListCommand extends ControlCommand {
                     version.getName(),
                     NameArgument.brief(version.getVersion()),
                     ago(version.getPublishedMs()),
-                    Text.orDash(version.getPublisher()),
+                    Text.orDash(version.getPod().isEmpty() ? version.getPublisher() : version.getPod()),
                     entry.map(found -> Text.bytes(found.getSizeBytes())).orElse("-"),
                     ago(entry.map(ListEntry::getLastUseMs).orElse(0L)),
                     entry.map(found -> nodes(found, selected)).orElse("-"),
+                    version.getWantedCopies() == 0 ? "-" : version.getCopies() + " of " + version.getWantedCopies(),
                     version.getCurrent() ? "current" + (state.isEmpty() ? "" : ", " + state) : Text.orDash(state));
         }
         table.print(out());

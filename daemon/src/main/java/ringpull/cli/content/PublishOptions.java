@@ -24,13 +24,6 @@ final class PublishOptions {
     /** More would not fit into a request. */
     private static final int SAMPLES_MAX = 512;
 
-    /** Small files are added without asking the daemon for each, up to this many bytes together. */
-    private static final long UNASKED_BYTES_MAX = 4 << 20;
-
-    private static final int UNASKED_FILES_MAX = 32;
-
-    private long unaskedBytes;
-
     @Option(
             names = "--name",
             paramLabel = "NAME",
@@ -40,29 +33,28 @@ final class PublishOptions {
     @Mixin
     private VersionOptions version = new VersionOptions();
 
+    private PublishRequest request = PublishRequest.getDefaultInstance();
+
     /** With {@code ring://}; empty if the files get no name. */
     Optional<String> name() {
         return name.map(typed -> Reference.Published.of(typed).text());
     }
 
-    Optional<Integer> keep() {
-        return version.keep();
-    }
-
-    /** Fails before any file is read, if the name or the base is invalid, or the files cannot fit. */
-    void prepare(ControlClient daemon, FolderFiles found) throws IOException {
+    /** Fails before any file is read, if the name or the base is invalid, the files cannot fit, or the ring has too few nodes. */
+    void prepare(ControlClient daemon, FolderFiles found, CopiesOption copies, boolean pin) throws IOException {
         if (name.isEmpty() && version.isGiven()) {
             throw new CommandFailed(ExitCode.WRONG_USAGE, "--base and --keep need --name");
         }
         version.prepare(daemon);
         if (name.isPresent()) {
-            PublishRequest.Builder request = request().setSizeBytes(found.storeBytes());
+            request = copies.addTo(version.request(name().orElseThrow()), pin).build();
+            PublishRequest.Builder check = request.toBuilder().setSizeBytes(found.storeBytes());
             for (FolderFiles.File file : found.files()) {
-                if (file.sizeBytes() >= SAMPLED_FILE_BYTES_MIN && request.getSamplesCount() < SAMPLES_MAX) {
-                    request.addSamples(sample(file));
+                if (file.sizeBytes() >= SAMPLED_FILE_BYTES_MIN && check.getSamplesCount() < SAMPLES_MAX) {
+                    check.addSamples(sample(file));
                 }
             }
-            daemon.prepare(request.build());
+            daemon.prepare(check.build());
         }
     }
 
@@ -77,20 +69,7 @@ final class PublishOptions {
                 .build();
     }
 
-    /** Called before each file, because unchanged files need no more space than they have. */
-    void makeRoom(ControlClient daemon, long sizeBytes) throws CommandFailed {
-        unaskedBytes -= Math.max(sizeBytes, UNASKED_BYTES_MAX / (UNASKED_FILES_MAX - 1));
-        if (name.isPresent() && unaskedBytes < 0) {
-            daemon.makeRoom(request().setSizeBytes(sizeBytes).build());
-            unaskedBytes = Math.min(UNASKED_BYTES_MAX, daemon.availableBytes(0) - sizeBytes);
-        }
-    }
-
     PublishReply publish(ControlClient daemon, Digest root) throws CommandFailed {
-        return daemon.publish(request().setRoot(root.toString()).build());
-    }
-
-    private PublishRequest.Builder request() {
-        return version.request(name().orElseThrow());
+        return daemon.publish(request.toBuilder().setRoot(root.toString()).build());
     }
 }

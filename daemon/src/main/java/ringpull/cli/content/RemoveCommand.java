@@ -39,9 +39,11 @@ import ringpull.v1.RemoveRequest;
             "An image without a tag means :latest, and a path means the files that this node lists under it. The"
                     + " command names the other tags, and the nodes that keep other files under that path.",
             "",
-            "Refuses content that is mounted, or pinned with ringpull pin, add --pin or [prefetch]. It also refuses the"
-                    + " current version of a ring:// name, unless you remove the whole name. A client that requests the"
-                    + " content later gets it again, if another node or its origin has it.",
+            "Refuses content that is mounted, or pinned with ringpull pin, add --pin or [prefetch]. It also refuses"
+                + " the current version of a ring:// name, unless you remove the whole name, and without --everywhere,"
+                + " a copy that such a name keeps. With --everywhere, the name is withdrawn, also as hf://NAME and on"
+                + " nodes that return later. A client that requests the content later gets it again, if another node"
+                + " or its origin has it.",
             "",
             "Exits with code 1 if anything was refused or a node did not answer, and with code 5 if a name matches"
                     + " nothing."
@@ -67,8 +69,8 @@ public final class RemoveCommand extends ControlCommand {
     @Option(
             names = "--force",
             description =
-                    "Also remove what was pinned with ringpull pin or add --pin, and the current version of a ring://"
-                            + " name.")
+                    "Also remove what was pinned with ringpull pin or add --pin, and the current version or a copy of a"
+                            + " ring:// name.")
     private boolean force;
 
     @Override

@@ -11,7 +11,6 @@ import ringpull.cli.common.ControlCommand;
 import ringpull.cli.common.Json;
 import ringpull.cli.common.NameArgument;
 import ringpull.cli.pull.StorePull;
-import ringpull.core.blob.Digest;
 import ringpull.core.blob.Reference;
 import ringpull.v1.PublishReply;
 import ringpull.v1.PublishRequest;
@@ -29,14 +28,14 @@ import ringpull.volume.pull.PullTarget;
             "",
             "This publishes a version as add --name does, and works on any node. This node downloads and pins the"
                     + " version before the name moves, so it stays when its first name moves on. Exit code 3 means that"
-                    + " no other node has recorded the version yet."
+                    + " other nodes may still get the previous version."
         },
         footer = {
-            "  ringpull tag ring://acme/canary acme/policy --copies 2",
-            "  ringpull tag ring://acme/policy@4bc453b53cb3 acme/policy --copies 2",
+            "  ringpull tag ring://acme/canary acme/policy",
+            "  ringpull tag ring://acme/policy@4bc453b53cb3 acme/policy",
             "",
             "Keys of --json: name, root (the version), base (the version that the deltas need), moved_bytes (what a"
-                    + " node with the base downloads); with --copies: copies (the nodes)"
+                    + " node with the base downloads), copies (the nodes)"
         })
 public final class TagCommand extends ControlCommand {
     private final boolean terminal;
@@ -66,12 +65,12 @@ public final class TagCommand extends ControlCommand {
         String target = Reference.Published.of(name).text();
         daemon.members(); // fails with advice if no daemon runs, or the caller is no administrator
         version.prepare(daemon);
-        daemon.prepare(version.request(target).build());
-        copies.prepare(daemon, target, false, version.keep());
+        PublishRequest.Builder asked = copies.addTo(version.request(target), false);
+        daemon.prepare(asked.build());
 
         String root = daemon.resolve(ResolveRequest.newBuilder().setName(from).build(), _ -> {})
                 .getVersion();
-        PublishRequest request = version.request(target).setRoot(root).build();
+        PublishRequest request = asked.setRoot(root).build();
         daemon.prepare(request);
         // The source's name may move meanwhile.
         String exact = Reference.parse(from) instanceof Reference.Published ? ExactName.of(from, root) : root;
@@ -79,8 +78,8 @@ public final class TagCommand extends ControlCommand {
                 .pull(PullTarget.of(exact, false), ResolveRequest.getDefaultInstance());
 
         ObjectNode json = Json.object().put("name", target).put("root", root);
-        copies.make(daemon, Digest.parse(root), json, target + " was not changed");
         PublishReply reply = daemon.publish(request);
+        copies.report(reply.getHoldersList(), json);
         if (json()) {
             Json.print(out(), json.put("base", reply.getBase()).put("moved_bytes", reply.getMovedBytes()));
         } else {

@@ -5,6 +5,7 @@ import picocli.CommandLine.Option;
 import ringpull.api.client.CommandFailed;
 import ringpull.api.client.ControlClient;
 import ringpull.api.client.ExitCode;
+import ringpull.catalog.publish.record.NameRecord;
 import ringpull.cli.common.NameArgument;
 import ringpull.core.blob.Reference;
 import ringpull.v1.PublishReply;
@@ -12,8 +13,6 @@ import ringpull.v1.PublishRequest;
 
 /** The options that {@code add --name} and {@code tag} share. */
 final class VersionOptions {
-    private static final int KEEP = 3;
-
     @Option(
             names = "--base",
             paramLabel = "NAME",
@@ -24,23 +23,16 @@ final class VersionOptions {
     @Option(
             names = "--keep",
             paramLabel = "N",
-            description = "How many of the versions that this node has published under the name stay pinned. This node"
-                    + " remembers it for the name, and so do nodes that keep copies. Default: " + KEEP + ".")
+            description = "How many of the name's newest versions stay pinned. The name remembers it. The store needs"
+                    + " space for one more. Default: " + NameRecord.DEFAULT_KEEP + ".")
     private Optional<Integer> keep = Optional.empty();
 
     boolean isGiven() {
         return base.isPresent() || keep.isPresent();
     }
 
-    Optional<Integer> keep() {
-        return keep;
-    }
-
-    /** Checks the options, and completes the name of the base. */
+    /** Completes the name of the base. */
     void prepare(ControlClient daemon) throws CommandFailed {
-        if (keep.orElse(KEEP) < 0) {
-            throw new CommandFailed(ExitCode.WRONG_USAGE, "--keep must not be negative");
-        }
         if (base.isPresent()) {
             base = Optional.of(baseName(daemon, base.get()));
         }
@@ -48,20 +40,24 @@ final class VersionOptions {
 
     /** @param name with {@code ring://} */
     PublishRequest.Builder request(String name) {
-        return PublishRequest.newBuilder()
-                .setName(name)
-                .setBase(base.orElse(""))
-                .setKeep(keep.orElse(KEEP))
-                .setIsKeepGiven(keep.isPresent());
+        PublishRequest.Builder request =
+                PublishRequest.newBuilder().setName(name).setBase(base.orElse(""));
+        keep.ifPresent(request::setKeep);
+        return request;
     }
 
-    /** Fails if other nodes may not learn of the version. */
+    /** Fails if the name has moved, but other nodes may not learn of it, or it lacks demanded copies. */
     static void checkConfirmed(PublishReply reply) throws CommandFailed {
-        if (!reply.getIsConfirmed()) {
+        if (!reply.getUnconfirmed().isEmpty()) {
             throw new CommandFailed(
                     ExitCode.ACTION_NEEDED,
-                    "no other node has recorded the new version, so they may still get the previous one: check"
-                            + " ringpull members and the daemon's log, and run the command again");
+                    "other nodes may still get the previous version, because " + reply.getUnconfirmed()
+                            + ": check ringpull members and the daemon's log, and run the command again");
+        }
+        if (!reply.getShortage().isEmpty()) {
+            throw new CommandFailed(
+                    ExitCode.ACTION_NEEDED,
+                    "the name has moved, but a copy was released meanwhile, and " + reply.getShortage());
         }
     }
 

@@ -283,8 +283,9 @@ public final class PinCommand extends ControlCommand {
     }
 
     static void print(ControlCommand command, String verb, PinReply reply) {
+        reply.getNotesList().forEach(note -> command.err().println("ringpull: " + note));
         if (command.json()) {
-            Json.print(command.out(), Json.of(reply));
+            Json.print(command.out(), Json.of(reply).without("notes"));
             return;
         }
         reply.getEntriesList().forEach(entry -> command.out().println(line(verb, entry)));

@@ -25,8 +25,10 @@ import ringpull.v1.ReleaseOnRequest;
         header = "Let pinned content be evicted again.",
         description = {
             "Releases the pins that ringpull pin and ringpull add --pin have set on this node, for every version of"
-                + " the name, and those that keep its published versions. The content stays until its space is needed,"
-                + " or until ringpull rm removes it.",
+                    + " the name. The content stays until its space is needed, or until ringpull rm removes it.",
+            "",
+            "The copies that a ring:// name keeps are released only with --everywhere, or in a ring of one node. The"
+                    + " name still resolves while any node has the files.",
             "",
             "Exits with code 5 if the name is not pinned. With --everywhere or --on, exits with code 1 if a node did"
                     + " not answer, or has pinned the content only for [prefetch] or a mount."
@@ -84,12 +86,13 @@ public final class UnpinCommand extends ControlCommand {
                 .build();
         ReleaseOnReply reply = daemon.release(request);
         if (json()) {
-            Json.print(out(), Json.of(reply));
+            Json.print(out(), Json.of(reply).without("notes"));
         } else if (reply.getNodesCount() > 0) {
             reply.getEntriesList().forEach(entry -> out().println(PinCommand.line("unpinned", entry)));
             out().println("on " + reply.getNodesCount() + (reply.getNodesCount() == 1 ? " node: " : " nodes: ")
                     + HostList.compress(reply.getNodesList()));
         }
+        reply.getNotesList().forEach(note -> err().println("ringpull: " + note));
         MissedNodes.print(reply.getMissedList(), err());
         MissedNodes.printLeft(reply.getLeftList(), err());
         if (reply.getMissedCount() == 0 && reply.getNodesCount() == 0) {

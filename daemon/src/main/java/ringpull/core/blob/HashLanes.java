@@ -11,7 +11,8 @@ import java.util.concurrent.TimeUnit;
 import ringpull.core.hash.Sha256;
 
 /**
- * Gathers whole chunks from all reads, and hashes them side by side. A thread that needs a result hashes the chunks of others
+ * Gathers whole chunks from all reads, and hashes them side by side, because one SHA-256 computation leaves most of a core idle.
+ * A thread that needs a result hashes the chunks of others
  * along with its own. It waits briefly for the lanes to fill, and only while some read is about to add more. Thread-safe.
  */
 public final class HashLanes {

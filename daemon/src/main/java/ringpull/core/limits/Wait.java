@@ -282,6 +282,12 @@ public enum Wait {
     NAME_CALL(ofSeconds(3)),
     /** The announcement of a new version's blobs, which is slower than its record. */
     NAME_HOLDERS(ofSeconds(10)),
+    /** The current version of a published model. A loader waits ten seconds, and then loads the version in its cache. */
+    NAME_FOR_LOADER(ofSeconds(8)),
+    /** The return of a node that keeps a published name's record or a copy. Reboots and updates take less. */
+    NAME_ABSENCE(ofMinutes(10)),
+    /** The next bytes of a copy that no command demands. The taker sends no progress while it syncs the files. */
+    COPY_STALL(ofMinutes(1)),
     /** A verdict for containerd. It waits 10 s for its verifier, which waits 9 s for the daemon. */
     SIGNATURE_FOR_RUNTIME(ofSeconds(7)),
     /** A verdict for a command. */

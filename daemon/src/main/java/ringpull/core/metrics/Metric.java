@@ -174,6 +174,13 @@ enum Metric {
             "ringpull.pins.incomplete",
             "pins",
             "Pinned or prefetched names of which a blob is missing on this node."),
+    PUBLISHED_VERSIONS(
+            Kind.GAUGE,
+            "ringpull.published.versions",
+            "versions",
+            "Versions that published names keep, by state: copies_missing, or lost (without any copy). Each node that"
+                    + " has a name's record or a copy counts them.",
+            "state"),
     PREFETCH_NAMES(
             Kind.GAUGE,
             "ringpull.prefetch.names",

@@ -622,6 +622,32 @@ public enum ProblemType {
      */
     VERSION_IGNORED(Text.PRIVATE, "a published version is ignored"),
 
+    /**
+     * More than half of the nodes that keep the record of a `ring://` name have not answered, so this node may have
+     * missed a publication. It refuses the name, unless it has kept running for ten minutes since they vanished.
+     *
+     * <p>Fix: Start the nodes that the message names, or repair the network. If they will not return, run `ringpull
+     * members --forget` for them. Meanwhile, you can pull a version as `NAME@VERSION`.
+     */
+    NAME_IN_DOUBT(Text.PRIVATE, "this node may have missed the newest version of a published name"),
+
+    /**
+     * A version that a `ring://` name keeps has fewer copies than it was published with. The ring replaces a copy ten
+     * minutes after its node has gone, or at once if that node was drained or forgotten.
+     *
+     * <p>Fix: If the problem lasts, follow the message. It says why the other nodes have refused the copy.
+     */
+    COPIES_MISSING(Text.PRIVATE, "a published version lacks copies"),
+
+    /**
+     * No live node has a pinned copy of a version that a `ring://` name keeps. If other nodes still have all its files,
+     * the ring restores the copies from those.
+     *
+     * <p>Fix: Start a node that has it, or add its files again. To give it up, run `ringpull unpin --everywhere
+     * NAME@VERSION`. If it is the current version, also move the name to another one with `ringpull tag`.
+     */
+    VERSION_LOST(Text.PRIVATE, "a published version has no copy"),
+
     // Section: Registries and hubs
 
     /**

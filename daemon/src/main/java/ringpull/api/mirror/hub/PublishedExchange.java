@@ -13,6 +13,9 @@ import ringpull.api.mirror.exchange.Refusal;
 import ringpull.catalog.hub.HubFailed;
 import ringpull.catalog.image.PullFailed;
 import ringpull.catalog.resolve.PublishedModels;
+import ringpull.core.blob.Reason;
+import ringpull.core.limits.Tasks;
+import ringpull.core.limits.Wait;
 import ringpull.core.text.Mapper;
 import ringpull.origin.http.HttpBody;
 import ringpull.origin.hub.CommitAnswers;
@@ -27,6 +30,9 @@ record PublishedExchange(
     private static final int FORM_BYTES_MAX = 64 << 10;
     private static final int MESSAGE_CHARS_MAX = 1_000;
 
+    /** The only error after which no loader falls back to the version in its cache. */
+    private static final String NO_REVISION = "RevisionNotFound";
+
     void run() throws Refusal, Abort, IOException, InterruptedException {
         Optional<HubQuestion> question = question();
         if (question.isEmpty()) {
@@ -40,17 +46,42 @@ record PublishedExchange(
             switch (e.reason()) {
                 case NOT_FOUND ->
                     notFound(
-                            question.get().revision().equals(HubQuestion.DEFAULT_BRANCH)
+                            isMain(question.get())
+                                            && !models.wasPublished(
+                                                    question.get().repository())
                                     ? "RepoNotFound"
-                                    : "RevisionNotFound",
+                                    : NO_REVISION,
                             why);
                 case UNSIGNED, FORBIDDEN, MALFORMED ->
                     throw new Refusal(HttpResponseStatus.FORBIDDEN, "DENIED", e.reason(), why);
-                default ->
-                    throw HubRefusals.unavailable(
-                            new HubFailed(e.reason(), why), request.path().isFile());
+                default -> {
+                    if (!isMain(question.get())) {
+                        throw HubRefusals.unavailable(
+                                new HubFailed(e.reason(), why), request.path().isFile());
+                    }
+                    notFound(NO_REVISION, why);
+                }
             }
         }
+    }
+
+    private static boolean isMain(HubQuestion question) {
+        return question.revision().equals(HubQuestion.DEFAULT_BRANCH);
+    }
+
+    /** Answers for the branch before the loader gives up. The search continues, so that the next attempt finds more on this node. */
+    private PublishedModels.Version find(HubQuestion question) throws PullFailed, InterruptedException {
+        if (!isMain(question)) {
+            return models.find(question.repository(), question.revision());
+        }
+        return Tasks.within(
+                        exchange.context().timeouts().of(Wait.NAME_FOR_LOADER),
+                        Tasks.start("published-model", () -> models.find(question.repository(), question.revision())),
+                        Tasks.only(PullFailed.class))
+                .orElseThrow(() -> new PullFailed(
+                        Reason.STALLED,
+                        "no node has supplied the current version of "
+                                + question.repository().name() + " in time: see ringpull status"));
     }
 
     /** A form that is too long for a path arrives as a write. */
@@ -82,7 +113,7 @@ record PublishedExchange(
     }
 
     private void answer(HubQuestion question) throws PullFailed, Refusal, Abort, IOException, InterruptedException {
-        PublishedModels.Version version = models.find(question.repository(), question.revision());
+        PublishedModels.Version version = find(question);
         PublishedModels.Admitted admitted = models.admit(question.repository(), version);
         admitted.verdict().ifPresent(exchange.record()::signature);
         CommitFiles files = question.route() == HubQuestion.Route.INFO

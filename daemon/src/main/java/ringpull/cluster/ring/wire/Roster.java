@@ -102,21 +102,26 @@ public final class Roster implements Membership {
     public List<MemberState> members() {
         List<MemberState> all = new ArrayList<>(ring.members());
         if (hasJoined(all)) {
-            // A node that was installed again has a new id.
-            Set<String> names = all.stream().map(state -> state.member().name()).collect(Collectors.toSet());
-            Set<MemberId> ids = ids(all);
-            entries.values().stream()
-                    .filter(entry -> !ids.contains(entry.member.id())
-                            && !names.contains(entry.member.name())
-                            && !isExpired(entry))
-                    .forEach(entry -> all.add(new MemberState(
-                            entry.member, entry.status.counts() ? Status.DEAD : entry.status, "", 0, age(entry))));
+            all.addAll(unseen(all));
         }
         all.removeIf(state -> !state.status().counts() && departure(state.member()) == Departure.FORGOTTEN);
         all.replaceAll(state -> state.status() == Status.DEAD && hasRetired(state.member())
                 ? new MemberState(state.member(), Status.LEFT, "", 0, state.lastHeard())
                 : state);
         return all;
+    }
+
+    /** The remembered members that are not among those which gossip knows, including the forgotten ones. */
+    public List<MemberState> unseen(List<MemberState> known) {
+        // A node that was installed again has a new id.
+        Set<String> names = known.stream().map(state -> state.member().name()).collect(Collectors.toSet());
+        Set<MemberId> ids = ids(known);
+        return entries.values().stream()
+                .filter(entry ->
+                        !ids.contains(entry.member.id()) && !names.contains(entry.member.name()) && !isExpired(entry))
+                .map(entry -> new MemberState(
+                        entry.member, entry.status.counts() ? Status.DEAD : entry.status, "", 0, age(entry)))
+                .toList();
     }
 
     /** Whether this node has had the time to meet all live members. */
